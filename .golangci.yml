@@ -60,6 +60,8 @@ linters:
             - {pkg: github.com/twmb, desc: "franz-go is for tests, benchmarks and the demo's cluster"}
         service:
           files: ["**/service/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/coordsvc/coordsvc/internal/english, github.com/coordsvc/coordsvc/internal/shell] # they import nothing of ours
           deny:
             - {pkg: github.com/prometheus, desc: "metrics are made in internal/telemetry, of what service.Observer is told"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry, of what service.Tracer is told"}

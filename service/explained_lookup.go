@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
@@ -62,7 +60,7 @@ func explanationToProto(t kafkawire.KeyType, key string, e *inspect.Explanation)
 	if e.Finding == inspect.NotAllowed {
 		m.Advice, m.Command = missingACL(t, key, e)
 	}
-	m.Message = capitalized(m.Message)
+	m.Message = english.Capitalized(m.Message)
 	if p := e.Partition; p != nil {
 		next, fate := p.IfStopped([]int32{p.Leader}, e.Topic.MinInSync)
 		m.Partition = partitionToProto(e.Topic, p, next, fate, 0)
@@ -70,15 +68,12 @@ func explanationToProto(t kafkawire.KeyType, key string, e *inspect.Explanation)
 	return m
 }
 
-// capitalized returns text with an upper-case first letter.
-func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
-
 // words returns the message and the advice of a finding. name names the key.
 func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
 	topic := internalTopic(t)
 	var broker string
 	if e.Found != nil {
-		broker = inspect.Brokers([]int32{e.Found.NodeID})
+		broker = english.Brokers([]int32{e.Found.NodeID})
 	}
 	switch e.Finding {
 	case inspect.BrokerStarting:
@@ -119,7 +114,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			"Try again in some seconds, because the coordinator may be moving. If this persists, the broker could not load the partition: check its log and restart it."
 	case inspect.CommitsFail:
 		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Topic.MinInSync),
-			"Wait until " + inspect.Brokers(e.Partition.Lagging()) + " is back in sync, or start it if it is down."
+			"Wait until " + english.Brokers(e.Partition.Lagging()) + " is back in sync, or start it if it is down."
 	default:
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
@@ -127,7 +122,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 
 // whyNoLeader says what the partition waits for.
 func whyNoLeader(start, inSync []int32) string {
-	who := capitalized(inspect.Brokers(start))
+	who := english.Capitalized(english.Brokers(start))
 	switch {
 	case len(start) > 1 && len(inSync) > 0:
 		return who + " have the only in-sync replicas and are down."
@@ -143,9 +138,9 @@ func whyNoLeader(start, inSync []int32) string {
 // anyOf returns "broker 2", or "one of brokers 2 and 3".
 func anyOf(nodes []int32) string {
 	if len(nodes) > 1 {
-		return "one of " + inspect.Brokers(nodes)
+		return "one of " + english.Brokers(nodes)
 	}
-	return inspect.Brokers(nodes)
+	return english.Brokers(nodes)
 }
 
 // missingACL returns the advice and the command for a finding NOT_ALLOWED.
@@ -158,9 +153,9 @@ func missingACL(t kafkawire.KeyType, key string, e *inspect.Explanation) (advice
 		permission, operation = "CLUSTER_ACTION", "ClusterAction"
 		resource, option = "CLUSTER", "--cluster"
 	case t == kafkawire.KeyTypeTransaction:
-		resource, option = "TRANSACTIONAL_ID "+quoteKey(key), "--transactional-id "+shellQuote(key)
+		resource, option = "TRANSACTIONAL_ID "+quoteKey(key), "--transactional-id "+shell.Quote(key)
 	default:
-		resource, option = "GROUP "+quoteKey(key), "--group "+shellQuote(key)
+		resource, option = "GROUP "+quoteKey(key), "--group "+shell.Quote(key)
 	}
 	server := "BROKER:9092"
 	if e.Found != nil {
@@ -168,15 +163,4 @@ func missingACL(t kafkawire.KeyType, key string, e *inspect.Explanation) (advice
 	}
 	return fmt.Sprintf("Grant coordsvc's principal %s on %s.", permission, resource),
 		fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --add --allow-principal User:coordsvc --operation %s %s", server, operation, option)
-}
-
-// shellQuote quotes text for a POSIX shell, unless it has only harmless characters.
-func shellQuote(text string) string {
-	harmless := func(r rune) bool {
-		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || slices.Contains([]rune("-_./:=@%+,"), r))
-	}
-	if text != "" && strings.TrimLeftFunc(text, harmless) == "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

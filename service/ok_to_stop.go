@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -40,7 +41,7 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 
 func stopReportToProto(nodes []int32, r *inspect.StopReport) *coordsvcv1.OkToStopResponse {
 	resp := &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_Verdict(r.Verdict), NotSeen: r.NotSeen}
-	resp.Message, resp.Advice = verdictWords(inspect.Brokers(nodes), r)
+	resp.Message, resp.Advice = verdictWords(english.Brokers(nodes), r)
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
 		resp.Partitions = append(resp.Partitions, partitionToProto(p.Topic, p.Partition, p.Leader, p.Fate, p.Keys))
@@ -60,11 +61,11 @@ func verdictWords(brokers string, r *inspect.StopReport) (message, advice string
 	case inspect.Wait:
 		var reasons, ends []string
 		if len(r.Lagging) > 0 {
-			replicas := "replicas on " + inspect.Brokers(r.Lagging) + " are "
+			replicas := "replicas on " + english.Brokers(r.Lagging) + " are "
 			reasons, ends = append(reasons, replicas+"not in sync"), append(ends, "until "+replicas+"back in sync")
 		}
 		if len(r.Loading) > 0 {
-			loading, is, has, its := inspect.Brokers(r.Loading), " is", " has", "its"
+			loading, is, has, its := english.Brokers(r.Loading), " is", " has", "its"
 			if len(r.Loading) > 1 {
 				is, has, its = " are", " have", "their"
 			}
@@ -88,7 +89,7 @@ func verdictWords(brokers string, r *inspect.StopReport) (message, advice string
 
 func notSafeAdvice(r *inspect.StopReport) string {
 	if len(r.Lagging) > 0 {
-		return "Wait until replicas on " + inspect.Brokers(r.Lagging) + " are back in sync."
+		return "Wait until replicas on " + english.Brokers(r.Lagging) + " are back in sync."
 	}
 	return "Give the internal topics more replicas, or lower their min.insync.replicas. Waiting does not help, because all replicas are in sync."
 }

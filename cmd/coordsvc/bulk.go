@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service"
 )
@@ -103,9 +104,9 @@ func (b *bulkLookup) noAnswer(results []*coordsvcv1.CoordinatorResult, failure e
 // lossText describes a failed call, and says what happens to the remaining keys.
 func lossText(done, part, keys, lost int, err error) string {
 	if lost == lostParts {
-		return fmt.Sprintf("%d calls in a row failed; the remaining %s keys fail without a lookup", lost, thousands(keys-done))
+		return fmt.Sprintf("%d calls in a row failed; the remaining %s keys fail without a lookup", lost, english.Number(keys-done))
 	}
-	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", thousands(part), thousands(done), displayText(status.Convert(err).Message()))
+	return fmt.Sprintf("%s keys after the first %s failed; continuing with the next keys: %s", english.Number(part), english.Number(done), displayText(status.Convert(err).Message()))
 }
 
 // manyKeys is the number of keys from which a lookup may exceed the timeout. Brokers older than

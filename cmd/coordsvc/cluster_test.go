@@ -405,16 +405,6 @@ func TestGrpcurlCommand(t *testing.T) {
 	require.Equal(t, "grpcurl", grpcurlCommand())
 }
 
-func TestShellWord(t *testing.T) {
-	require.Equal(t, "127.0.0.1:9090", shellWord("127.0.0.1:9090"))
-	require.Equal(t, "'[::1]:9090'", shellWord("[::1]:9090"))
-	for _, text := range []string{"", "a b", "it's", "$HOME", "~", "größe", `\`, "*", "a\nb"} {
-		out, err := exec.Command("sh", "-c", "printf %s "+shellWord(text)).Output()
-		require.NoError(t, err)
-		require.Equal(t, text, string(out))
-	}
-}
-
 // Every setting that is a secret is set, and seen nowhere.
 func TestSecretsAreNotShown(t *testing.T) {
 	const secret = "hunter2"

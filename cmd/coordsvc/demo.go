@@ -11,13 +11,13 @@ import (
 	"regexp"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
 type demoCmd struct {
@@ -161,7 +161,7 @@ func demoLines(own, grpcurl string, open *builtService, loaded *config.Loaded) [
 	}
 	if loaded.GRPC.Reflection { // which grpcurl needs
 		lines = append(lines, fmt.Sprintf(`%s -plaintext -emit-defaults -d '{"keys":["orders","payments"]}' %s coordsvc.v1.CoordinatorService/FindCoordinators`,
-			grpcurl, shellWord(dialable(open.GRPCAddr()))))
+			grpcurl, shell.Quote(dialable(open.GRPCAddr()))))
 	}
 	return lines
 }
@@ -198,17 +198,5 @@ func ownCommand(program string) string {
 	if goRun.MatchString(filepath.ToSlash(program)) {
 		return "go run ./cmd/coordsvc"
 	}
-	return shellWord(program)
-}
-
-// shellWord quotes text if a shell would not read it as one word, for example a path with a
-// space or an IPv6 address in brackets.
-func shellWord(text string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_-+./:@%,", r)
-	}
-	if text != "" && !strings.ContainsFunc(text, special) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return shell.Quote(program)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
@@ -37,7 +38,7 @@ func keyWarning(keys []askedKey) string {
 		}
 		more := ""
 		if others := count(keys[first+1:], odd.is); others > 0 {
-			more = fmt.Sprintf(" (and %s more)", thousands(others))
+			more = fmt.Sprintf(" (and %s more)", english.Number(others))
 		}
 		return displayText(fmt.Sprintf("%s%q %s%s; %s", keys[first].place(), clipped(keys[first].key), odd.what, more, odd.then))
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/internal/textfile"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service"
@@ -90,7 +91,7 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 			continue
 		}
 		if len(keys) == maxInputKeys {
-			return nil, failf(exitUsage, "standard input has more than %s keys; give them in parts", thousands(maxInputKeys))
+			return nil, failf(exitUsage, "standard input has more than %s keys; give them in parts", english.Number(maxInputKeys))
 		}
 		keys = append(keys, askedKey{text, line})
 	}
@@ -128,7 +129,7 @@ func checkKeys(keyType kafkawire.KeyType, keys []askedKey) error {
 	case len(bad) == 1:
 		return failf(exitUsage, "%s", bad[0])
 	case len(bad) > maxBadKeys:
-		return failf(exitUsage, "%s keys are wrong; the first:\n  %s", thousands(len(bad)), strings.Join(named, "\n  "))
+		return failf(exitUsage, "%s keys are wrong; the first:\n  %s", english.Number(len(bad)), strings.Join(named, "\n  "))
 	default:
 		return failf(exitUsage, "%d keys are wrong:\n  %s", len(bad), strings.Join(named, "\n  "))
 	}

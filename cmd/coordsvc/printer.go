@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/internal/server"
 )
 
@@ -98,10 +99,10 @@ func (p *tablePrinter) end(failed int) {
 	for _, b := range slices.SortedFunc(maps.Keys(p.perNode), func(a, b broker) int {
 		return cmp.Or(cmp.Compare(a.id, b.id), strings.Compare(a.address, b.address))
 	}) {
-		rows = append(rows, row{thousands(p.perNode[b]), b.String()})
+		rows = append(rows, row{english.Number(p.perNode[b]), b.String()})
 	}
 	if failed > 0 {
-		rows = append(rows, row{thousands(failed), p.style.red("failed")})
+		rows = append(rows, row{english.Number(failed), p.style.red("failed")})
 	}
 	width := 0
 	for _, r := range rows {

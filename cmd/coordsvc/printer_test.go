@@ -102,12 +102,6 @@ func TestDisplayKey(t *testing.T) {
 	}
 }
 
-func TestThousands(t *testing.T) {
-	for want, n := range map[string]int{"0": 0, "999": 999, "1,000": 1000, "12,345": 12345, "1,234,567": 1234567} {
-		require.Equal(t, want, thousands(n))
-	}
-}
-
 func TestColoursAreForTerminals(t *testing.T) {
 	require.False(t, styleFor(new(bytes.Buffer), nil).colors)
 	require.True(t, isSet([]string{"NO_COLOR=1"}, "NO_COLOR"))

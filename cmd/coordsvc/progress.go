@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/english"
 )
 
 // progress shows the progress of a lookup in one line of a terminal. The line disappears before
@@ -70,9 +72,9 @@ func progressLine(done, total, failed int, elapsed time.Duration) string {
 	if total < countedKeys {
 		return fmt.Sprintf("waiting for an answer, %ds", int(elapsed.Seconds()))
 	}
-	line := fmt.Sprintf("%s of %s keys looked up", thousands(done), thousands(total))
+	line := fmt.Sprintf("%s of %s keys looked up", english.Number(done), english.Number(total))
 	if failed > 0 {
-		line += fmt.Sprintf(", %s failed", thousands(failed))
+		line += fmt.Sprintf(", %s failed", english.Number(failed))
 	}
 	return line + fmt.Sprintf(", %ds", int(elapsed.Seconds()))
 }

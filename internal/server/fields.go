@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
@@ -45,7 +46,7 @@ func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, 
 		}
 		names = append(names, field.JSONName())
 	}
-	hint := "it can be " + orList(names)
+	hint := "it can be " + english.Or(names)
 	if meant := spelling.Nearest(name, names); meant != "" {
 		hint = "did you mean " + meant + "?"
 	} else if len(names) == 0 {
@@ -130,7 +131,7 @@ func valueOf(field protoreflect.FieldDescriptor) string {
 	case isDuration(field):
 		return "a number of seconds with the suffix s, such as 2.5s"
 	case field.Enum() != nil:
-		return orList(enumNames(field))
+		return english.Or(enumNames(field))
 	case field.Kind() == protoreflect.BoolKind:
 		return "true or false"
 	case field.Kind() == protoreflect.StringKind:
@@ -167,7 +168,7 @@ func enumNamed(field protoreflect.FieldDescriptor, name string) protoreflect.Enu
 }
 
 func refuseEnum(field protoreflect.FieldDescriptor, text string) error {
-	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s is %q: it can be %s", field.JSONName(), clip(text), orList(enumNames(field)))
+	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s is %q: it can be %s", field.JSONName(), clip(text), english.Or(enumNames(field)))
 }
 
 func enumNames(field protoreflect.FieldDescriptor) []string {
@@ -189,12 +190,4 @@ func upperASCII(s string) string {
 		}
 		return r
 	}, s)
-}
-
-func orList(names []string) string {
-	last := len(names) - 1
-	if last < 1 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:last], ", ") + " or " + names[last]
 }

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -283,7 +283,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, notSeen []string) {
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(incomplete)) {
-		notSeen = append(notSeen, fmt.Sprintf("%s of %s: %s", Plural(t.KeyType), Brokers(incomplete[why]), why))
+		notSeen = append(notSeen, fmt.Sprintf("%s of %s: %s", Plural(t.KeyType), english.Brokers(incomplete[why]), why))
 	}
 	return keys, notSeen
 }
@@ -301,27 +301,6 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) (notSeen []s
 		return nil
 	}
 	return []string{fmt.Sprintf("%s in partitions of %s without a leader (%d): no broker lists them", Plural(t.KeyType), t.Name, count)}
-}
-
-// Brokers returns "broker 2", or "brokers 1, 2 and 3".
-func Brokers(nodes []int32) string {
-	if len(nodes) == 1 {
-		return "broker " + decimal(nodes[0])
-	}
-	return "brokers " + list(nodes)
-}
-
-// list returns "1, 2 and 3".
-func list(nodes []int32) string {
-	texts := make([]string, len(nodes))
-	for i, n := range nodes {
-		texts[i] = decimal(n)
-	}
-	last := len(texts) - 1
-	if last < 1 {
-		return strings.Join(texts, "")
-	}
-	return strings.Join(texts[:last], ", ") + " and " + texts[last]
 }
 
 // HiddenKeys says whether ACLs may hide keys of the topic from coordsvc, and what to do

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -32,7 +33,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	}
 	for _, node := range brokers {
 		if !slices.Contains(view.Brokers, node) {
-			return nil, nil, &WrongBrokersError{fmt.Sprintf("broker %d is not running; running brokers: %s", node, list(view.Brokers))}
+			return nil, nil, &WrongBrokersError{fmt.Sprintf("broker %d is not running; running brokers: %s", node, english.And(view.Brokers))}
 		}
 	}
 	for _, p := range indexes {

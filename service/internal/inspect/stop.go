@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -87,7 +88,7 @@ func (i *Inspector) OkToStop(ctx context.Context, nodes []int32) (*StopReport, e
 }
 
 func (view *View) checkBrokers(nodes []int32) error {
-	running := "running brokers: " + list(view.Brokers)
+	running := "running brokers: " + english.And(view.Brokers)
 	for _, node := range nodes {
 		if slices.Contains(view.Brokers, node) {
 			continue
@@ -100,7 +101,7 @@ func (view *View) checkBrokers(nodes []int32) error {
 		return &WrongBrokersError{fmt.Sprintf("the cluster has no broker %d; %s", node, running)}
 	}
 	if !slices.ContainsFunc(view.Brokers, func(b int32) bool { return !slices.Contains(nodes, b) }) {
-		return &WrongBrokersError{fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", list(view.Brokers))}
+		return &WrongBrokersError{fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", english.And(view.Brokers))}
 	}
 	return nil
 }

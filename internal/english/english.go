@@ -1,0 +1,63 @@
+// Package english writes numbers and lists as they appear in sentences.
+package english
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Number returns "1,012". n must not be negative.
+func Number(n int) string {
+	digits := strconv.Itoa(n)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// Count returns "1 group" or "1,012 groups".
+func Count(n int, noun string) string { return Number(n) + " " + Form(n, noun, noun+"s") }
+
+// Form returns the words that fit n things, such as "is" or "are".
+func Form(n int, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// And returns "1, 2 and 3".
+func And[T any](items []T) string { return list(items, " and ") }
+
+// Or returns "1, 2 or 3".
+func Or[T any](items []T) string { return list(items, " or ") }
+
+func list[T any](items []T, beforeLast string) string {
+	var text strings.Builder
+	for i, item := range items {
+		switch i {
+		case 0:
+		case len(items) - 1:
+			text.WriteString(beforeLast)
+		default:
+			text.WriteString(", ")
+		}
+		fmt.Fprint(&text, item)
+	}
+	return text.String()
+}
+
+// Brokers returns "broker 2", or "brokers 1, 2 and 3".
+func Brokers(nodes []int32) string { return Form(len(nodes), "broker ", "brokers ") + And(nodes) }
+
+// Capitalized returns text with an upper-case first letter.
+func Capitalized(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if !unicode.IsLower(first) {
+		return text
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}

@@ -1,0 +1,18 @@
+package english
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestWords(t *testing.T) {
+	for want, got := range map[string]string{
+		"0": Number(0), "999": Number(999), "1,000": Number(1000), "12,345": Number(12345), "1,234,567": Number(1234567),
+		"0 groups": Count(0, "group"), "1 group": Count(1, "group"), "1,012 groups": Count(1012, "group"),
+		"broker 2": Brokers([]int32{2}), "brokers 1, 2 and 3": Brokers([]int32{1, 2, 3}), "a or b": Or([]string{"a", "b"}),
+		"": Capitalized(""), "Über": Capitalized("über"), "__topic": Capitalized("__topic"),
+	} {
+		require.Equal(t, want, got)
+	}
+}
