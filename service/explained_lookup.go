@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -11,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // explain implements FindCoordinators for a request with explain.
@@ -55,7 +57,7 @@ func explainedResult(key string, e *inspect.Explanation) Result {
 }
 
 func explanationToProto(t kafkawire.KeyType, key string, e *inspect.Explanation) *coordsvcv1.Explanation {
-	m := &coordsvcv1.Explanation{Finding: string(e.Finding)}
+	m := &coordsvcv1.Explanation{Finding: string(e.Finding), Cause: cause(t, e)}
 	m.Message, m.Advice = words(t, nameKey(t, key), e)
 	if e.Finding == inspect.NotAllowed {
 		m.Advice, m.Command = missingACL(t, key, e)
@@ -89,8 +91,8 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),
 			"Start a client that uses the key. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.NoLeader:
-		start := e.Partition.ToStart()
-		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, whyNoLeader(start, e.Partition.InSync)), "Start " + anyOf(start) + "."
+		start := slices.Sorted(slices.Values(e.Partition.ToStart()))
+		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, cause(t, e)), "Start " + anyOf(start) + "."
 	case inspect.ListenerMissing:
 		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name),
 			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(e.Partition.ToStart()))
@@ -114,10 +116,39 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			"Try again in some seconds, because the coordinator may be moving. If this persists, the broker could not load the partition: check its log and restart it."
 	case inspect.CommitsFail:
 		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Topic.MinInSync),
-			"Wait until " + english.Brokers(e.Partition.Lagging()) + " is back in sync, or start it if it is down."
+			commitsFailAdvice(e.Partition)
 	default:
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
+}
+
+// cause returns the cause of a finding without the name of the key.
+func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
+	switch e.Finding {
+	case inspect.Serving:
+		return ""
+	case inspect.NotAllowed:
+		return "The principal of coordsvc lacks a permission in Kafka."
+	case inspect.NoLeader:
+		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
+	case inspect.CommitsFail:
+		return fmt.Sprintf("The partition has %s and needs %d.", count(len(e.Partition.InSync), "in-sync replica"), e.Topic.MinInSync)
+	default:
+		message, _ := words(t, "the key", e)
+		return english.Capitalized(message)
+	}
+}
+
+func commitsFailAdvice(p *partitions.Partition) string {
+	lagging := slices.Sorted(slices.Values(p.Lagging()))
+	if len(lagging) == 0 {
+		return "Give the topic more replicas, or lower its min.insync.replicas."
+	}
+	if down := slices.DeleteFunc(slices.Clone(lagging), func(n int32) bool { return !slices.Contains(p.Offline, n) }); len(down) > 0 {
+		return "Start " + english.Brokers(down) + "."
+	}
+	return "Wait until " + english.Brokers(lagging) +
+		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
 }
 
 // whyNoLeader says what the partition waits for.

@@ -55,6 +55,8 @@ func TestEveryFindingHasWords(t *testing.T) {
 		})
 		require.Regexp(t, `^[A-Z_].*\.$`, got.GetMessage(), finding)
 		require.Equal(t, finding == inspect.Serving, got.GetAdvice() == "", finding)
+		require.Equal(t, finding == inspect.Serving, got.GetCause() == "", finding)
+		require.NotContains(t, got.GetCause(), `"tx"`, finding)
 	}
 }
 
@@ -66,4 +68,12 @@ func TestExplainMissingTopic(t *testing.T) {
 	require.Equal(t, "INTERNAL_TOPIC_MISSING", resp.GetResults()[0].GetError().GetReason())
 	require.Equal(t, "TOPIC_MISSING", resp.GetResults()[0].GetExplanation().GetFinding())
 	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a broker that gets a lookup creates the topic")
+}
+
+func TestCommitsFailAdvice(t *testing.T) {
+	require.Equal(t, "Start broker 3.", commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
+	require.Equal(t, "Wait until brokers 1 and 3 are back in sync, or start them if they are down.",
+		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
+	require.Equal(t, "Give the topic more replicas, or lower its min.insync.replicas.",
+		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }

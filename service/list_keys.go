@@ -58,7 +58,7 @@ func (s *CoordinatorService) ListKeys(ctx context.Context, req *coordsvcv1.ListK
 		return nil, inspectionFailure(err)
 	}
 	page, last := pageOf(keys, after, int(cmp.Or(req.GetPageSize(), defaultPageSize)))
-	resp := &coordsvcv1.ListKeysResponse{NotSeen: notSeen}
+	resp := &coordsvcv1.ListKeysResponse{NotSeen: notSeen, TotalSize: uint32(len(keys))}
 	if last != nil {
 		resp.NextPageToken = pageToken(req, *last)
 	}
@@ -67,6 +67,10 @@ func (s *CoordinatorService) ListKeys(ctx context.Context, req *coordsvcv1.ListK
 	}
 	return resp, nil
 }
+
+// WithoutLinger returns a context for calls that a person waits for. Other calls that list or count
+// keys first wait 50 ms, so that they can share their requests to Kafka.
+func WithoutLinger(ctx context.Context) context.Context { return inspect.WithoutLinger(ctx) }
 
 // A position orders keys for paging. It is a hash, so that a page token does not reveal the
 // name of a key that the policy hides from the caller.

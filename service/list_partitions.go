@@ -30,34 +30,45 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
+	counts := s.inspector.Count(ctx, view, (*inspect.Topic).Leaders)
 	resp := &coordsvcv1.ListPartitionsResponse{NotSeen: view.NotSeen}
 	for i := range view.Topics {
 		topic := &view.Topics[i]
-		keys, notSeen := s.countKeys(ctx, view, topic, topic.Leaders())
-		resp.NotSeen = slices.Concat(resp.NotSeen, notSeen, topic.Leaderless(func(*partitions.Partition) bool { return true }))
+		count := counts[topic.KeyType]
+		resp.NotSeen = slices.Concat(resp.NotSeen, count.NotSeen, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			next, fate := p.IfStopped([]int32{p.Leader}, topic.MinInSync)
-			resp.Partitions = append(resp.Partitions, partitionToProto(topic, p, next, fate, keys[p.Index]))
+			resp.Partitions = append(resp.Partitions, partitionToProto(topic, p, next, fate, count.Keys[p.Index]))
+		}
+	}
+	if len(types) == len(allKeyTypes) {
+		for _, report := range s.inspector.StopEach(ctx, view, counts) {
+			resp.Brokers = append(resp.Brokers, runningBrokerToProto(report, counts))
 		}
 	}
 	return resp, nil
 }
 
+func runningBrokerToProto(r *inspect.StopReport, counts map[kafkawire.KeyType]*inspect.Count) *coordsvcv1.RunningBroker {
+	lost, failing := sum(r, partitions.NoCoordinator), sum(r, partitions.CommitsFail)
+	m := &coordsvcv1.RunningBroker{
+		NodeId: r.Stopping[0], Verdict: coordsvcv1.OkToStopResponse_Verdict(r.Verdict), WorstFate: coordsvcv1.Fate_STAYS,
+		GroupsAtRisk: uint32(lost.groups + failing.groups), TransactionalIdsAtRisk: uint32(lost.transactions + failing.transactions),
+	}
+	for i := range r.Partitions {
+		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))
+	}
+	for _, t := range allKeyTypes {
+		if slices.Contains(counts[t].Incomplete, m.GetNodeId()) {
+			m.NotCounted = append(m.NotCounted, keyTypeToProto(t))
+		}
+	}
+	return m
+}
+
 // allKeyTypes are in the order in which responses list them.
 var allKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
-
-// countKeys returns the number of keys in each partition that one of the brokers leads.
-func (s *CoordinatorService) countKeys(ctx context.Context, view *inspect.View, topic *inspect.Topic, nodes []int32) (keys map[int32]uint32, notSeen []string) {
-	if !inspect.Listable(topic.KeyType) || len(nodes) == 0 {
-		return nil, nil
-	}
-	keys, notSeen = topic.Count(s.inspector.Keys(ctx, view, topic, nodes))
-	if why := s.inspector.HiddenKeys(ctx, view, topic); why != "" {
-		notSeen = append(notSeen, why)
-	}
-	return keys, notSeen
-}
 
 func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fate partitions.Fate, keys uint32) *coordsvcv1.KeyPartition {
 	m := &coordsvcv1.KeyPartition{

@@ -91,6 +91,9 @@ func notSafeAdvice(r *inspect.StopReport) string {
 	if len(r.Lagging) > 0 {
 		return "Wait until replicas on " + english.Brokers(r.Lagging) + " are back in sync."
 	}
+	if len(r.Stopping) > 1 {
+		return "Stop fewer brokers at the same time. Waiting does not help, because all replicas are in sync."
+	}
 	return "Give the internal topics more replicas, or lower their min.insync.replicas. Waiting does not help, because all replicas are in sync."
 }
 

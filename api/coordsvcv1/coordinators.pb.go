@@ -273,7 +273,7 @@ func (x OkToStopResponse_Verdict) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OkToStopResponse_Verdict.Descriptor instead.
 func (OkToStopResponse_Verdict) EnumDescriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23, 0}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24, 0}
 }
 
 // FindCoordinatorsRequest names keys of one type.
@@ -716,7 +716,10 @@ type Explanation struct {
 	// principal of coordsvc.
 	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
 	// The key's partition, without its number of keys. Absent if coordsvc could not see it.
-	Partition     *KeyPartition `protobuf:"bytes,5,opt,name=partition,proto3" json:"partition,omitempty"`
+	Partition *KeyPartition `protobuf:"bytes,5,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The cause without the name of the key, so keys with the same cause have the same text.
+	// Empty if nothing is wrong.
+	Cause         string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,6 +787,13 @@ func (x *Explanation) GetPartition() *KeyPartition {
 		return x.Partition
 	}
 	return nil
+}
+
+func (x *Explanation) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 // Coordinator is a broker, with the address that it advertises on the listener that
@@ -1628,7 +1638,10 @@ type ListPartitionsResponse struct {
 	Partitions []*KeyPartition `protobuf:"bytes,1,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Facts that coordsvc could not see, with the permission that shows them. Empty if the
 	// response is complete.
-	NotSeen       []string `protobuf:"bytes,2,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	NotSeen []string `protobuf:"bytes,2,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	// The brokers that Kafka lists as running, by node id. Empty if the request has a
+	// `key_type`, because a verdict needs the partitions of all types.
+	Brokers       []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1677,6 +1690,105 @@ func (x *ListPartitionsResponse) GetNotSeen() []string {
 	return nil
 }
 
+func (x *ListPartitionsResponse) GetBrokers() []*RunningBroker {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+// RunningBroker says what happens if one broker stops alone. OkToStop has the details.
+type RunningBroker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node id of the broker. Example: `2`.
+	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// The verdict of OkToStop. NOT_SAFE for the last running broker.
+	Verdict OkToStopResponse_Verdict `protobuf:"varint,2,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
+	// The worst fate of the partitions that the broker leads or follows.
+	WorstFate Fate `protobuf:"varint,3,opt,name=worst_fate,json=worstFate,proto3,enum=coordsvc.v1.Fate" json:"worst_fate,omitempty"`
+	// How many groups would have no coordinator, or could not commit.
+	GroupsAtRisk uint32 `protobuf:"varint,4,opt,name=groups_at_risk,json=groupsAtRisk,proto3" json:"groups_at_risk,omitempty"`
+	// How many transactional ids would have no coordinator, or could not commit.
+	TransactionalIdsAtRisk uint32 `protobuf:"varint,5,opt,name=transactional_ids_at_risk,json=transactionalIdsAtRisk,proto3" json:"transactional_ids_at_risk,omitempty"`
+	// The types of keys that coordsvc could not count on this broker, so `keys` may be too low
+	// in the partitions that it leads. `not_seen` says why.
+	NotCounted    []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RunningBroker) Reset() {
+	*x = RunningBroker{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RunningBroker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RunningBroker) ProtoMessage() {}
+
+func (x *RunningBroker) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RunningBroker.ProtoReflect.Descriptor instead.
+func (*RunningBroker) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *RunningBroker) GetNodeId() int32 {
+	if x != nil {
+		return x.NodeId
+	}
+	return 0
+}
+
+func (x *RunningBroker) GetVerdict() OkToStopResponse_Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return OkToStopResponse_VERDICT_UNSPECIFIED
+}
+
+func (x *RunningBroker) GetWorstFate() Fate {
+	if x != nil {
+		return x.WorstFate
+	}
+	return Fate_FATE_UNSPECIFIED
+}
+
+func (x *RunningBroker) GetGroupsAtRisk() uint32 {
+	if x != nil {
+		return x.GroupsAtRisk
+	}
+	return 0
+}
+
+func (x *RunningBroker) GetTransactionalIdsAtRisk() uint32 {
+	if x != nil {
+		return x.TransactionalIdsAtRisk
+	}
+	return 0
+}
+
+func (x *RunningBroker) GetNotCounted() []KeyType {
+	if x != nil {
+		return x.NotCounted
+	}
+	return nil
+}
+
 // ListKeysRequest selects keys.
 type ListKeysRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1702,7 +1814,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1826,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1839,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{19}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListKeysRequest) GetKeyType() KeyType {
@@ -1789,14 +1901,16 @@ type ListKeysResponse struct {
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// Keys that coordsvc could not see, with the permission that shows them. Empty if the
 	// list is complete.
-	NotSeen       []string `protobuf:"bytes,3,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	NotSeen []string `protobuf:"bytes,3,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	// The number of keys on all pages, including those that the policy of coordsvc hides.
+	TotalSize     uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +1922,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +1935,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{20}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListKeysResponse) GetKeys() []*CoordinatedKey {
@@ -1843,6 +1957,13 @@ func (x *ListKeysResponse) GetNotSeen() []string {
 		return x.NotSeen
 	}
 	return nil
+}
+
+func (x *ListKeysResponse) GetTotalSize() uint32 {
+	if x != nil {
+		return x.TotalSize
+	}
+	return 0
 }
 
 // CoordinatedKey is a group or a transactional id that exists.
@@ -1867,7 +1988,7 @@ type CoordinatedKey struct {
 
 func (x *CoordinatedKey) Reset() {
 	*x = CoordinatedKey{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +2000,7 @@ func (x *CoordinatedKey) String() string {
 func (*CoordinatedKey) ProtoMessage() {}
 
 func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +2013,7 @@ func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoordinatedKey.ProtoReflect.Descriptor instead.
 func (*CoordinatedKey) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{21}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CoordinatedKey) GetKey() string {
@@ -1946,7 +2067,7 @@ type OkToStopRequest struct {
 
 func (x *OkToStopRequest) Reset() {
 	*x = OkToStopRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1958,7 +2079,7 @@ func (x *OkToStopRequest) String() string {
 func (*OkToStopRequest) ProtoMessage() {}
 
 func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1971,7 +2092,7 @@ func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopRequest.ProtoReflect.Descriptor instead.
 func (*OkToStopRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OkToStopRequest) GetNodeIds() []int32 {
@@ -2016,7 +2137,7 @@ type OkToStopResponse struct {
 
 func (x *OkToStopResponse) Reset() {
 	*x = OkToStopResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2028,7 +2149,7 @@ func (x *OkToStopResponse) String() string {
 func (*OkToStopResponse) ProtoMessage() {}
 
 func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2041,7 +2162,7 @@ func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopResponse.ProtoReflect.Descriptor instead.
 func (*OkToStopResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OkToStopResponse) GetVerdict() OkToStopResponse_Verdict {
@@ -2116,7 +2237,7 @@ type KeyPartition struct {
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2249,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2262,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -2260,13 +2381,14 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vanswered_by\x18\x05 \x01(\tR\n" +
 	"answeredBy\x12:\n" +
 	"\vexplanation\x18\x06 \x01(\v2\x18.coordsvc.v1.ExplanationR\vexplanationB\t\n" +
-	"\aoutcome\"\xac\x01\n" +
+	"\aoutcome\"\xc2\x01\n" +
 	"\vExplanation\x12\x18\n" +
 	"\afinding\x18\x01 \x01(\tR\afinding\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\tR\acommand\x127\n" +
-	"\tpartition\x18\x05 \x01(\v2\x19.coordsvc.v1.KeyPartitionR\tpartition\"N\n" +
+	"\tpartition\x18\x05 \x01(\v2\x19.coordsvc.v1.KeyPartitionR\tpartition\x12\x14\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\"N\n" +
 	"\vCoordinator\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -2326,12 +2448,22 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x15ListPartitionsRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"n\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xa4\x01\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
 	"partitions\x12\x19\n" +
-	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\"\x88\x02\n" +
+	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\x124\n" +
+	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\"\xb3\x02\n" +
+	"\rRunningBroker\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
+	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
+	"\n" +
+	"worst_fate\x18\x03 \x01(\x0e2\x11.coordsvc.v1.FateR\tworstFate\x12$\n" +
+	"\x0egroups_at_risk\x18\x04 \x01(\rR\fgroupsAtRisk\x129\n" +
+	"\x19transactional_ids_at_risk\x18\x05 \x01(\rR\x16transactionalIdsAtRisk\x125\n" +
+	"\vnot_counted\x18\x06 \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
+	"notCounted\"\x88\x02\n" +
 	"\x0fListKeysRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x19\n" +
 	"\bnode_ids\x18\x02 \x03(\x05R\anodeIds\x123\n" +
@@ -2342,11 +2474,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\tpage_size\x18\x05 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x06 \x01(\tR\tpageToken\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\x86\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xa5\x01\n" +
 	"\x10ListKeysResponse\x12/\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1b.coordsvc.v1.CoordinatedKeyR\x04keys\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x19\n" +
-	"\bnot_seen\x18\x03 \x03(\tR\anotSeen\"\x83\x01\n" +
+	"\bnot_seen\x18\x03 \x03(\tR\anotSeen\x12\x1d\n" +
+	"\n" +
+	"total_size\x18\x04 \x01(\rR\ttotalSize\"\x83\x01\n" +
 	"\x0eCoordinatedKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
@@ -2428,7 +2562,7 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 }
 
 var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
@@ -2453,68 +2587,73 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*BrokerConnections)(nil),        // 20: coordsvc.v1.BrokerConnections
 	(*ListPartitionsRequest)(nil),    // 21: coordsvc.v1.ListPartitionsRequest
 	(*ListPartitionsResponse)(nil),   // 22: coordsvc.v1.ListPartitionsResponse
-	(*ListKeysRequest)(nil),          // 23: coordsvc.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),         // 24: coordsvc.v1.ListKeysResponse
-	(*CoordinatedKey)(nil),           // 25: coordsvc.v1.CoordinatedKey
-	(*OkToStopRequest)(nil),          // 26: coordsvc.v1.OkToStopRequest
-	(*OkToStopResponse)(nil),         // 27: coordsvc.v1.OkToStopResponse
-	(*KeyPartition)(nil),             // 28: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 29: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 30: google.protobuf.Timestamp
+	(*RunningBroker)(nil),            // 23: coordsvc.v1.RunningBroker
+	(*ListKeysRequest)(nil),          // 24: coordsvc.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),         // 25: coordsvc.v1.ListKeysResponse
+	(*CoordinatedKey)(nil),           // 26: coordsvc.v1.CoordinatedKey
+	(*OkToStopRequest)(nil),          // 27: coordsvc.v1.OkToStopRequest
+	(*OkToStopResponse)(nil),         // 28: coordsvc.v1.OkToStopResponse
+	(*KeyPartition)(nil),             // 29: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 30: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 31: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	29, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	30, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
 	8,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	29, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	30, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
 	8,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
 	10, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
 	11, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
 	9,  // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	28, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	29, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
 	14, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
 	19, // 11: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
 	20, // 12: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
 	1,  // 13: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
 	18, // 14: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
 	18, // 15: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	29, // 16: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	30, // 17: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	30, // 16: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	31, // 17: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
 	17, // 18: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	30, // 19: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	31, // 19: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
 	19, // 20: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	30, // 21: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	31, // 21: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
 	0,  // 22: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	29, // 23: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	28, // 24: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	0,  // 25: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	29, // 26: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	25, // 27: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	29, // 28: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	3,  // 29: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	28, // 30: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	0,  // 31: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	2,  // 32: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	4,  // 33: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	6,  // 34: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	12, // 35: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	21, // 36: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	26, // 37: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	23, // 38: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	15, // 39: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	5,  // 40: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	7,  // 41: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	13, // 42: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	22, // 43: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	27, // 44: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	24, // 45: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	16, // 46: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	40, // [40:47] is the sub-list for method output_type
-	33, // [33:40] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	30, // 23: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	29, // 24: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	23, // 25: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	3,  // 26: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	2,  // 27: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 28: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 29: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	30, // 30: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	26, // 31: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	30, // 32: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	3,  // 33: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	29, // 34: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	0,  // 35: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	2,  // 36: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	4,  // 37: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	6,  // 38: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	12, // 39: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	21, // 40: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	27, // 41: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	24, // 42: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	15, // 43: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	5,  // 44: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	7,  // 45: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	13, // 46: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	22, // 47: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	28, // 48: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	25, // 49: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	16, // 50: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	44, // [44:51] is the sub-list for method output_type
+	37, // [37:44] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -2527,14 +2666,14 @@ func file_coordsvc_v1_coordinators_proto_init() {
 		(*CoordinatorResult_Error)(nil),
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[24].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -80,6 +80,7 @@ func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKey
 		}
 	}
 	slices.SortFunc(all.Keys, func(a, b *coordsvcv1.CoordinatedKey) int { return cmp.Compare(a.GetKey(), b.GetKey()) })
+	all.TotalSize = uint32(len(all.GetKeys()))
 	return all, nil
 }
 

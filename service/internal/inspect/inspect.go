@@ -3,6 +3,7 @@
 //
 //	view.go    partitions, and the settings and permissions that matter for them
 //	keys.go    groups and transactional ids of one broker
+//	count.go   the number of keys in each partition
 //	shared.go  concurrent calls share one list of keys
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as

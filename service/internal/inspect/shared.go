@@ -27,9 +27,9 @@ type keyList struct {
 // gets a list that was requested before the call began.
 type lists struct {
 	mu      sync.Mutex
-	pending map[listID]*sharedList // not requested yet, so every call may join
-	latest  map[listID]*sharedList // requested last: calls that began before that may join
-	running map[listID]bool
+	pending map[listID]*sharedList   // not requested yet, so every call may join
+	latest  map[listID]*sharedList   // requested last: calls that began before that may join
+	running map[listID]chan struct{} // a message ends the linger
 }
 
 type sharedList struct {
@@ -48,10 +48,20 @@ const (
 	keepFor = 5 * time.Second
 )
 
+type noLingerKey struct{}
+
+// WithoutLinger returns a context whose calls do not wait for others to share a request.
+func WithoutLinger(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noLingerKey{}, true)
+}
+
 // get returns a list that was requested after a call began, with read if there is none yet.
 // All calls that get it share the result and must not change it.
 func (l *lists) get(ctx context.Context, id listID, began time.Time, read func() (*keyList, error)) (*keyList, error) {
 	shared := l.join(id, began, read)
+	if ctx.Value(noLingerKey{}) != nil {
+		l.endLinger(id, shared)
+	}
 	select {
 	case <-shared.done:
 		return shared.list, shared.err
@@ -70,21 +80,32 @@ func (l *lists) join(id listID, began time.Time, read func() (*keyList, error)) 
 		return shared
 	}
 	if l.pending == nil {
-		l.pending, l.latest, l.running = map[listID]*sharedList{}, map[listID]*sharedList{}, map[listID]bool{}
+		l.pending, l.latest, l.running = map[listID]*sharedList{}, map[listID]*sharedList{}, map[listID]chan struct{}{}
 	}
 	shared := &sharedList{done: make(chan struct{})}
 	l.pending[id] = shared
-	if !l.running[id] {
-		l.running[id] = true
-		go l.run(id, read)
+	if l.running[id] == nil {
+		l.running[id] = make(chan struct{}, 1)
+		go l.run(id, l.running[id], read)
 	}
 	return shared
 }
 
+func (l *lists) endLinger(id listID, shared *sharedList) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.pending[id] == shared && len(l.running[id]) == 0 {
+		l.running[id] <- struct{}{}
+	}
+}
+
 // run requests the list until no call waits for it.
-func (l *lists) run(id listID, read func() (*keyList, error)) {
+func (l *lists) run(id listID, now <-chan struct{}, read func() (*keyList, error)) {
 	for {
-		<-time.After(linger)
+		select {
+		case <-time.After(linger):
+		case <-now:
+		}
 		shared := l.next(id)
 		if shared == nil {
 			return

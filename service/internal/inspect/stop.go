@@ -32,7 +32,8 @@ const (
 
 // A StopReport says what happens if some brokers stop together.
 type StopReport struct {
-	Verdict Verdict
+	Stopping []int32
+	Verdict  Verdict
 	// Partitions are those that the brokers lead or follow.
 	Partitions []StoppedPartition
 	// Lagging are the brokers with a replica that is not in sync, and Loading those that
@@ -77,14 +78,53 @@ func (i *Inspector) OkToStop(ctx context.Context, nodes []int32) (*StopReport, e
 	if !slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State != Missing }) {
 		return nil, ErrNoTopic
 	}
-	r := &StopReport{NotSeen: view.NotSeen, Undecided: slices.Clone(view.NotSeen)}
+	r := newStopReport(view, nodes)
+	i.finish(ctx, view, r, i.Count(ctx, view, r.leadersOfChanged))
+	return r, nil
+}
+
+// StopEach returns for each of view.Brokers what happens if it stops alone. The view must have all
+// key types, and counts the keys of all leaders.
+func (i *Inspector) StopEach(ctx context.Context, view *View, counts map[kafkawire.KeyType]*Count) []*StopReport {
+	reports := make([]*StopReport, len(view.Brokers))
+	var wait sync.WaitGroup
+	for n, node := range view.Brokers {
+		reports[n] = newStopReport(view, []int32{node})
+		wait.Go(func() { i.finish(ctx, view, reports[n], counts) })
+	}
+	wait.Wait()
+	if len(reports) == 1 { // no broker would remain
+		reports[0].Verdict = NotSafe
+	}
+	return reports
+}
+
+// finish adds the numbers of keys, the brokers that are loading, and the verdict.
+func (i *Inspector) finish(ctx context.Context, view *View, r *StopReport, counts map[kafkawire.KeyType]*Count) {
+	for t := range view.Topics {
+		r.NotSeen = append(r.NotSeen, counts[view.Topics[t].KeyType].NotSeen...)
+	}
+	for n := range r.Partitions {
+		p := &r.Partitions[n]
+		if p.Fate == partitions.Stays {
+			continue
+		}
+		count := counts[p.Topic.KeyType]
+		p.Keys = count.Keys[p.Partition.Index]
+		if slices.Contains(count.loading, p.Partition.Leader) {
+			r.Loading = append(r.Loading, p.Partition.Leader)
+		}
+	}
+	i.findLoading(ctx, view.began, r, counts[kafkawire.KeyTypeGroup].complete)
+	r.decide()
+}
+
+func newStopReport(view *View, nodes []int32) *StopReport {
+	r := &StopReport{Stopping: nodes, NotSeen: slices.Clone(view.NotSeen), Undecided: slices.Clone(view.NotSeen)}
 	for t := range view.Topics {
 		r.add(&view.Topics[t], nodes)
 	}
-	loaded := i.countStopped(ctx, view, r)
-	i.findLoading(ctx, view.began, r, loaded)
-	r.decide()
-	return r, nil
+	return r
 }
 
 func (view *View) checkBrokers(nodes []int32) error {
@@ -120,45 +160,6 @@ func (r *StopReport) add(topic *Topic, nodes []int32) {
 	slices.Sort(r.Lagging)
 	r.Lagging = slices.Compact(r.Lagging)
 	r.NotSeen = append(r.NotSeen, topic.Leaderless(func(p *partitions.Partition) bool { return p.Hosts(nodes) })...)
-}
-
-// countStopped counts the keys in the partitions for which something changes. It returns
-// the brokers that have listed all their groups, so they are not loading any.
-func (i *Inspector) countStopped(ctx context.Context, view *View, r *StopReport) (loaded []int32) {
-	var wait sync.WaitGroup
-	var mu sync.Mutex
-	for t := range view.Topics {
-		topic := &view.Topics[t]
-		leaders := r.leadersOfChanged(topic)
-		if !Listable(topic.KeyType) || len(leaders) == 0 {
-			continue
-		}
-		wait.Go(func() {
-			all := i.Keys(ctx, view, topic, leaders)
-			keys, notSeen := topic.Count(all)
-			if why := i.HiddenKeys(ctx, view, topic); why != "" {
-				notSeen = append(notSeen, why)
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			r.NotSeen = append(r.NotSeen, notSeen...)
-			for n := range all {
-				switch {
-				case all[n].Incomplete == stillLoading:
-					r.Loading = append(r.Loading, all[n].Node)
-				case all[n].Incomplete == "" && topic.KeyType == kafkawire.KeyTypeGroup:
-					loaded = append(loaded, all[n].Node)
-				}
-			}
-			for n := range r.Partitions {
-				if p := &r.Partitions[n]; p.Topic == topic && p.Fate != partitions.Stays {
-					p.Keys = keys[p.Partition.Index]
-				}
-			}
-		})
-	}
-	wait.Wait()
-	return loaded
 }
 
 func (r *StopReport) leadersOfChanged(topic *Topic) []int32 {

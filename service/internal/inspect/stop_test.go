@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"runtime/metrics"
@@ -67,7 +68,8 @@ func TestOkToStop(t *testing.T) {
 				s.serves(stub)
 			}
 			c.change(s)
-			r, err := s.inspector(t).OkToStop(t.Context(), c.nodes)
+			i := s.inspector(t)
+			r, err := i.OkToStop(t.Context(), c.nodes)
 			require.NoError(t, err)
 			var fates []partitions.Fate
 			for _, p := range r.Partitions {
@@ -76,6 +78,15 @@ func TestOkToStop(t *testing.T) {
 			require.Equal(t, c.fates, fates)
 			require.Equal(t, c.verdict, r.Verdict, "not seen: %q, lagging: %v, loading: %v", r.NotSeen, r.Lagging, r.Loading)
 			require.Equal(t, c.verdict == Unknown, len(r.Undecided) > 0)
+			if len(c.nodes) > 1 {
+				return
+			}
+			view, err := i.View(t.Context(), kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare)
+			require.NoError(t, err)
+			counting, cancel := context.WithTimeout(t.Context(), 2*time.Second) // Count waits while a broker is loading
+			defer cancel()
+			each := i.StopEach(t.Context(), view, i.Count(counting, view, (*Topic).Leaders))
+			require.Equal(t, c.verdict, each[c.nodes[0]-1].Verdict, "StopEach")
 		})
 	}
 }

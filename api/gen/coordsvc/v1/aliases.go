@@ -162,6 +162,10 @@ type (
 )
 
 type (
+	RunningBroker = client.RunningBroker
+)
+
+type (
 	ListKeysRequest = client.ListKeysRequest
 )
 

@@ -108,15 +108,19 @@ openapiOptions:
     - message: coordsvc.v1.Explanation
       option:
         jsonSchema:
-          required: [finding, message, advice, command]
+          required: [finding, message, advice, command, cause]
     - message: coordsvc.v1.ListPartitionsResponse
       option:
         jsonSchema:
-          required: [partitions, notSeen]
+          required: [partitions, notSeen, brokers]
+    - message: coordsvc.v1.RunningBroker
+      option:
+        jsonSchema:
+          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted]
     - message: coordsvc.v1.ListKeysResponse
       option:
         jsonSchema:
-          required: [keys, nextPageToken, notSeen]
+          required: [keys, nextPageToken, notSeen, totalSize]
     - message: coordsvc.v1.CoordinatedKey
       option:
         jsonSchema:
