@@ -1,0 +1,115 @@
+// Package democluster plays a Kafka cluster in this process, for coordsvc demo and for the tests
+// of the console. It has internal topics, groups and transactional ids, but stores no records.
+// It answers only the requests that coordsvc sends.
+package democluster
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A Cluster is a running cluster. Its Layout never changes.
+type Cluster struct {
+	layout  Layout
+	running []kafkawire.MetadataBroker
+	addrs   []string
+	topics  []kafkawire.MetadataTopic // by key type
+
+	stop context.CancelFunc
+	work sync.WaitGroup
+}
+
+// Start starts the brokers that are not down. The caller must call Close.
+func Start(layout Layout) (*Cluster, error) {
+	if layout.Listen == nil {
+		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	c := &Cluster{layout: layout, topics: layout.topics(), stop: stop}
+	listeners := map[int32]net.Listener{}
+	for node := int32(1); node <= layout.Brokers; node++ {
+		if slices.Contains(layout.Down, node) {
+			continue
+		}
+		listener, err := layout.Listen(node)
+		if err != nil {
+			stop()
+			return nil, err
+		}
+		context.AfterFunc(ctx, func() { listener.Close() })
+		listeners[node] = listener
+		host, digits, _ := net.SplitHostPort(listener.Addr().String())
+		port, _ := strconv.Atoi(digits)
+		c.addrs = append(c.addrs, listener.Addr().String())
+		c.running = append(c.running, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
+	}
+	for node, listener := range listeners {
+		c.work.Go(func() { c.accept(ctx, node, listener) })
+	}
+	return c, nil
+}
+
+// Addrs returns the addresses of the running brokers.
+func (c *Cluster) Addrs() []string { return c.addrs }
+
+// Close closes all listeners and connections, and waits for that.
+func (c *Cluster) Close() {
+	c.stop()
+	c.work.Wait()
+}
+
+func (c *Cluster) accept(ctx context.Context, node int32, listener net.Listener) {
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		c.work.Go(func() {
+			defer conn.Close()
+			defer context.AfterFunc(ctx, func() { conn.Close() })()
+			for c.exchange(node, conn) == nil {
+			}
+		})
+	}
+}
+
+// maxRequestBytes is Kafka's default for socket.request.max.bytes.
+const maxRequestBytes = 100 << 20
+
+// exchange answers one request.
+func (c *Cluster) exchange(node int32, conn net.Conn) error {
+	var size uint32
+	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
+		return err
+	}
+	if size > maxRequestBytes {
+		return errUnsupported
+	}
+	frame := make([]byte, size)
+	if _, err := io.ReadFull(conn, frame); err != nil {
+		return err
+	}
+	key, header, body, err := kafkawire.DecodeRequestHeader(frame)
+	if err != nil {
+		return err
+	}
+	resp, err := c.respond(node, key, header.Version, body)
+	if err != nil {
+		return err
+	}
+	if c.layout.Alter != nil {
+		c.layout.Alter(node, resp)
+	}
+	if frame, err = kafkawire.AppendResponse(nil, header.CorrelationID, header.Version, resp); err != nil {
+		return err
+	}
+	_, err = conn.Write(frame)
+	return err
+}

@@ -1,0 +1,94 @@
+package democluster
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"unicode/utf16"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A Layout describes a cluster. Each internal topic has 50 partitions with up to three replicas,
+// and a commit needs two of them.
+type Layout struct {
+	// Brokers is the number of brokers. Their node ids count from 1.
+	Brokers                  int32
+	Groups, TransactionalIDs []string
+	// Down are the brokers that do not run.
+	Down []int32
+	// Lagging has the replicas that are not in sync, by partition of __consumer_offsets.
+	Lagging map[int32][]int32
+	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
+	Listen func(node int32) (net.Listener, error)
+	// Alter can change or delay each response. It may be nil.
+	Alter func(node int32, resp kafkawire.Response)
+}
+
+const (
+	partitionCount = 50
+	replicaCount   = 3
+	minInSync      = "2"
+)
+
+func rackOf(node int32) string { return string('a' + (node-1)%replicaCount) }
+
+func (l *Layout) topics() []kafkawire.MetadataTopic {
+	return []kafkawire.MetadataTopic{
+		l.topic("__consumer_offsets", l.Lagging), l.topic("__transaction_state", nil), l.topic("__share_group_state", nil),
+	}
+}
+
+func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
+	topic := kafkawire.MetadataTopic{Name: name, Internal: true}
+	for index := range int32(partitionCount) {
+		topic.Partitions = append(topic.Partitions, l.partition(index, lagging[index]))
+	}
+	return topic
+}
+
+func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataPartition {
+	p := kafkawire.MetadataPartition{Partition: index}
+	for i := range min(replicaCount, l.Brokers) {
+		p.Replicas = append(p.Replicas, (index+i)%l.Brokers+1)
+	}
+	if index/l.Brokers%2 == 1 { // so that several brokers take over from one
+		slices.Reverse(p.Replicas[1:])
+	}
+	for _, node := range p.Replicas {
+		if slices.Contains(l.Down, node) {
+			p.OfflineReplicas = append(p.OfflineReplicas, node)
+		} else if !slices.Contains(lagging, node) {
+			p.ISR = append(p.ISR, node)
+		}
+	}
+	if len(p.ISR) == 0 {
+		p.Leader, p.ISR, p.ErrorCode = kafkawire.NoNode, p.OfflineReplicas, kafkawire.ErrLeaderNotAvailable
+	} else {
+		p.Leader = p.ISR[0]
+	}
+	return p
+}
+
+// partitionOf returns the partition in which Kafka stores a key.
+func partitionOf(key string) int32 {
+	var hash int32
+	for _, unit := range utf16.Encode([]rune(key)) {
+		hash = 31*hash + int32(unit)
+	}
+	return max(hash, -hash, 0) % partitionCount
+}
+
+// Names returns n different names for groups or transactional ids.
+func Names(n int) []string {
+	teams := []string{"billing", "carts", "catalog", "fraud", "ledger", "media", "orders", "payments", "returns", "search", "shipping"}
+	jobs := []string{"daily", "enricher", "export", "indexer", "loader", "mailer", "monitor", "relay", "rollup", "scorer", "sync", "worker"}
+	names := make([]string, n)
+	for i := range names {
+		names[i] = teams[i%len(teams)] + "-" + jobs[i%len(jobs)]
+		if round := i / (len(teams) * len(jobs)); round > 0 {
+			names[i] += "-" + strconv.Itoa(round+1)
+		}
+	}
+	return names
+}

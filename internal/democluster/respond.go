@@ -1,0 +1,139 @@
+package democluster
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// errUnsupported closes the connection, as Kafka does after a request that it cannot read.
+var errUnsupported = errors.New("the demo cluster does not support this request")
+
+func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version, body []byte) (kafkawire.Response, error) {
+	switch key {
+	case kafkawire.APIKeyAPIVersions:
+		return apiVersions(), nil
+	case kafkawire.APIKeyMetadata:
+		return decoded(body, v, new(kafkawire.MetadataRequest), c.metadata)
+	case kafkawire.APIKeyFindCoordinator:
+		resp, err := decoded(body, v, new(kafkawire.FindCoordinatorRequest), c.findCoordinator)
+		if err == nil && v < kafkawire.FirstBatched {
+			resp.Coordinators[0].Key = ""
+		}
+		return resp, err
+	case kafkawire.APIKeyDescribeACLs:
+		return &kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled}, nil
+	case kafkawire.APIKeyDescribeConfigs:
+		return decoded(body, v, new(kafkawire.DescribeConfigsRequest), describeConfigs)
+	case kafkawire.APIKeyListGroups:
+		return c.listGroups(node), nil
+	case kafkawire.APIKeyListTransactions:
+		return c.listTransactions(node), nil
+	case kafkawire.APIKeyOffsetFetch:
+		return decoded(body, v, new(kafkawire.OffsetFetchRequest), func(req *kafkawire.OffsetFetchRequest) kafkawire.Response {
+			return &kafkawire.OffsetFetchResponse{GroupID: req.GroupID}
+		})
+	case kafkawire.APIKeyDescribeTransactions:
+		return decoded(body, v, new(kafkawire.DescribeTransactionsRequest), describeTransactions)
+	default:
+		return nil, errUnsupported
+	}
+}
+
+// decoded reads body into req, and returns the response to it.
+func decoded[Request kafkawire.Request, Response any](body []byte, v kafkawire.Version, req Request, respond func(Request) Response) (resp Response, err error) {
+	if err := req.Decode(body, v); err != nil {
+		return resp, err
+	}
+	return respond(req), nil
+}
+
+func apiVersions() kafkawire.Response {
+	resp := new(kafkawire.APIVersionsResponse)
+	for _, key := range []kafkawire.APIKey{
+		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListGroups, kafkawire.APIKeyAPIVersions,
+		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,
+	} {
+		versions := kafkawire.Supported(key)
+		resp.APIs = append(resp.APIs, kafkawire.APIVersionRange{Key: key, Min: versions.Min, Max: versions.Max})
+	}
+	return resp
+}
+
+func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
+	resp := &kafkawire.MetadataResponse{
+		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID, ClusterOperations: kafkawire.ACLOperationDescribe,
+	}
+	for _, topic := range c.topics {
+		if req.AllTopics || slices.Contains(req.Topics, topic.Name) {
+			resp.Topics = append(resp.Topics, topic)
+		}
+	}
+	return resp
+}
+
+// leader returns the coordinator of a key, or NoNode.
+func (c *Cluster) leader(t kafkawire.KeyType, key string) int32 {
+	if t < 0 || int(t) >= len(c.topics) {
+		return kafkawire.NoNode
+	}
+	if t == kafkawire.KeyTypeShare {
+		share, _ := kafkawire.ParseSharePartition(key) // coordsvc sends no invalid key
+		key = share.String()
+	}
+	return c.topics[t].Partitions[partitionOf(key)].Leader
+}
+
+func (c *Cluster) findCoordinator(req *kafkawire.FindCoordinatorRequest) *kafkawire.FindCoordinatorResponse {
+	resp := new(kafkawire.FindCoordinatorResponse)
+	for _, key := range req.Keys {
+		row := kafkawire.Coordinator{Key: key, NodeID: c.leader(req.KeyType, key), Port: -1, ErrorCode: kafkawire.ErrCoordinatorNotAvailable}
+		for _, broker := range c.running {
+			if broker.NodeID == row.NodeID {
+				row.Host, row.Port, row.ErrorCode = broker.Host, broker.Port, kafkawire.ErrNone
+			}
+		}
+		resp.Coordinators = append(resp.Coordinators, row)
+	}
+	return resp
+}
+
+func describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawire.Response {
+	resp := new(kafkawire.DescribeConfigsResponse)
+	for _, resource := range req.Resources {
+		resp.Resources = append(resp.Resources, kafkawire.DescribedConfigs{
+			Type: resource.Type, Name: resource.Name, Settings: []kafkawire.ConfigSetting{{Name: "min.insync.replicas", Value: minInSync}},
+		})
+	}
+	return resp
+}
+
+func (c *Cluster) listGroups(node int32) kafkawire.Response {
+	states := []string{"Stable", "Stable", "Stable", "Stable", "Empty"}
+	resp := new(kafkawire.ListGroupsResponse)
+	for i, id := range c.layout.Groups {
+		if c.leader(kafkawire.KeyTypeGroup, id) == node {
+			resp.Groups = append(resp.Groups, kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
+		}
+	}
+	return resp
+}
+
+func (c *Cluster) listTransactions(node int32) kafkawire.Response {
+	resp := new(kafkawire.ListTransactionsResponse)
+	for _, id := range c.layout.TransactionalIDs {
+		if c.leader(kafkawire.KeyTypeTransaction, id) == node {
+			resp.Transactions = append(resp.Transactions, kafkawire.ListedTransaction{ID: id, State: "CompleteCommit"})
+		}
+	}
+	return resp
+}
+
+func describeTransactions(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {
+	resp := new(kafkawire.DescribeTransactionsResponse)
+	for _, id := range req.TransactionalIDs {
+		resp.Transactions = append(resp.Transactions, kafkawire.DescribedTransaction{ID: id})
+	}
+	return resp
+}
