@@ -57,7 +57,7 @@ linters:
             - {pkg: google.golang.org/grpc, desc: "pool knows nothing of gRPC"}
             - {pkg: github.com/prometheus, desc: "pool counts; metrics are made in internal/telemetry"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry"}
-            - {pkg: github.com/twmb, desc: "franz-go is for tests, benchmarks and the demo's cluster"}
+            - {pkg: github.com/twmb, desc: "franz-go is for tests and benchmarks"}
         service:
           files: ["**/service/*.go", "!$test"]
           list-mode: lax
@@ -66,7 +66,7 @@ linters:
             - {pkg: github.com/prometheus, desc: "metrics are made in internal/telemetry, of what service.Observer is told"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry, of what service.Tracer is told"}
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
-            - {pkg: github.com/twmb, desc: "franz-go is for tests, benchmarks and the demo's cluster"}
+            - {pkg: github.com/twmb, desc: "franz-go is for tests and benchmarks"}
         finder:
           files: ["**/service/*.go", "!**/service/coordinator_service.go", "!**/service/statuses.go", "!**/service/reasons.go", "!**/service/list_partitions.go", "!**/service/list_keys.go", "!**/service/ok_to_stop.go", "!**/service/clusters.go", "!**/service/explained_lookup.go", "!$test"]
           deny:
@@ -77,7 +77,13 @@ linters:
           deny:
             - {pkg: github.com/coordsvc/coordsvc/pool, desc: "the server knows the service, not what stands behind it"}
             - {pkg: github.com/coordsvc/coordsvc/kafkawire, desc: "the server knows the service, not what stands behind it"}
-            - {pkg: github.com/twmb, desc: "franz-go is for tests, benchmarks and the demo's cluster"}
+            - {pkg: github.com/twmb, desc: "franz-go is for tests and benchmarks"}
+        console:
+          files: ["**/internal/console/*.go", "!$test"]
+          deny:
+            - {pkg: github.com/coordsvc/coordsvc/service, desc: "the console is a caller of the API"}
+            - {pkg: github.com/coordsvc/coordsvc/pool, desc: "the console is a caller of the API"}
+            - {pkg: github.com/coordsvc/coordsvc/kafkawire, desc: "the console is a caller of the API"}
         aws:
           files: ["**/*.go", "!**/internal/mskiam/*.go"]
           deny:

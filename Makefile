@@ -46,6 +46,10 @@ bench-rest: ## Compare what a call costs by REST and by gRPC (twice at the most)
 test-docs-page: ## Make a lookup from /docs in headless Chromium (CHROMIUM=chromium)
 	COORDSVC_TEST_CHROMIUM=$${CHROMIUM:-chromium} go test -count=1 -v -run '^TestDocsPage$$' ./test
 
+.PHONY: test-console
+test-console: ## Click through the console in headless Chromium (CHROMIUM=chromium); PICTURES=DIR saves every screen
+	go test -C test/browser -count=1 -v . $(if $(PICTURES),-pictures $(abspath $(PICTURES)))
+
 .PHONY: test-rest
 test-rest: build ## Have schemathesis (Python) search the REST API for answers that /openapi.json does not allow
 	bash tools/schemathesis/run
@@ -144,7 +148,7 @@ check-generated: generate ## Fail if anything generated is not as committed
 
 .PHONY: lint
 lint: $(TOOLS)/.built ## Lint Go and the .proto, and refuse a contract that breaks callers
-	for module in . bench deploy/helm/test deploy/helm/servertest tools/release; do \
+	for module in . bench deploy/helm/test deploy/helm/servertest test/browser tools/release; do \
 		(cd $$module && $(CURDIR)/$(LINT) run ./...) || exit 1; done
 	$(BUF) lint
 	$(BUF) breaking --against api/released.binpb

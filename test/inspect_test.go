@@ -36,6 +36,9 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 		require.Equal(t, 1, code, text)
 		require.Contains(t, text, "the cluster has no internal topic yet")
 	}
+	console := serve(t, cluster.Bootstrap())
+	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")
+	o.awaitPage(t, console, "brokers", "The cluster has no groups yet.")
 
 	// Kafka creates topics one after the other, so an internal topic would exist before this one.
 	o.createTopic("by-hand", 1)
@@ -109,7 +112,12 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	for _, p := range report.GetPartitions() {
 		require.Equal(t, coordsvcv1.Fate_NO_COORDINATOR, p.GetFate(), p)
 	}
+	console := serve(t, cluster.Bootstrap())
+	o.awaitPage(t, console, "brokers", "Stop broker 2: Not safe")
+	o.awaitPage(t, console, "ok-to-stop?nodeIds=2", "only broker 2 is in sync")
 	require.NoError(t, cluster.Broker(2).Stop())
+	o.awaitPage(t, console, "brokers", "Broker 2 is down.")
+	o.awaitPage(t, console, "explain?key="+group, "Start broker 2")
 	require.Equal(t, "Start broker 2.", o.awaitFinding(group, "NO_LEADER").GetAdvice())
 	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", o.explainAll(group)[0].GetError().GetReason())
 }

@@ -347,6 +347,11 @@ func TestDemo(t *testing.T) {
 	status, page := get(t, docs[1])
 	require.Equal(t, http.StatusOK, status)
 	require.Contains(t, page, "<html")
+	console := regexp.MustCompile(`http://\S+/console`).FindString(printed)
+	_, page = get(t, console+"/brokers")
+	require.Contains(t, page, "of 120 groups")
+	_, page = get(t, console+"/explain?key=orders")
+	require.Contains(t, page, "__consumer_offsets-31")
 	require.Equal(t, exitOK, b.end(t))
 	require.Empty(t, b.err.String())
 }

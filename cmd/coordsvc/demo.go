@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
@@ -44,12 +44,14 @@ func (c *demoCmd) Run(inv *invocation) error {
 		return err
 	}
 	moved := demoSettings(loaded)
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(3))
+	cluster, err := democluster.Start(democluster.Layout{
+		Brokers: 3, Groups: append(democluster.Names(115), demoKeys...), TransactionalIDs: democluster.Names(30),
+	})
 	if err != nil {
 		return failf(exitFailed, "the built-in cluster does not start: %s", err)
 	}
 	defer cluster.Close()
-	loaded.Kafka.Brokers = cluster.ListenAddrs()
+	loaded.Kafka.Brokers = cluster.Addrs()
 
 	logger, err := newLogger(inv.err, loaded.Log)
 	if err != nil {
@@ -141,6 +143,9 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 	fmt.Fprint(out, "\nTry, in another terminal:\n\n")
 	for _, line := range demoLines(ownCommand(inv.program), grpcurlCommand(), open, loaded) {
 		fmt.Fprintln(out, "  "+line)
+	}
+	if loaded.HTTP.Console {
+		fmt.Fprintf(out, "\nOpen the console in a browser: http://%s/console\n", dialable(open.HTTPAddr()))
 	}
 	if loaded.HTTP.Docs {
 		fmt.Fprintf(out, "\nRead and try the API in a browser: http://%s/docs\n", dialable(open.HTTPAddr()))

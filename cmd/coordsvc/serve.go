@@ -167,6 +167,8 @@ func serverConfig(settings *config.Settings) server.Config {
 	}
 	cfg.Reflection = settings.GRPC.Reflection
 	cfg.Docs = settings.HTTP.Docs
+	cfg.Console = settings.HTTP.Console
+	cfg.DefaultTimeout = settings.Lookup.DefaultTimeout
 	cfg.HTTPIdleTimeout = settings.HTTP.IdleTimeout
 	cfg.DrainDelay = settings.Shutdown.DrainDelay
 	cfg.DrainTimeout = settings.Shutdown.DrainTimeout

@@ -207,6 +207,10 @@ http:
   # Address of the REST port, as host:port.
   #address: ":8080"
 
+  # Serve the console for operators (/console) on the REST port. It has the same authentication,
+  # policy and limits as the API.
+  #console: true
+
   # Serve the API description (/openapi3.json and /openapi.json) and a page to read and try it
   # (/docs) on the REST port. They need no credentials and contain nothing about your installation.
   #docs: true

@@ -44,7 +44,7 @@ func TestDefaults(t *testing.T) {
 			MaxTimeout:     30 * time.Second,
 		},
 		GRPC:     GRPC{Listener: Listener{Address: ":9090"}, Reflection: true},
-		HTTP:     HTTP{Listener: Listener{Address: ":8080"}, Docs: true, IdleTimeout: 65 * time.Minute},
+		HTTP:     HTTP{Listener: Listener{Address: ":8080"}, Console: true, Docs: true, IdleTimeout: 65 * time.Minute},
 		Admin:    Admin{Listener: Listener{Address: ":8081"}},
 		TLS:      TLS{ClientAuth: "off"},
 		Auth:     Auth{OIDC: OIDC{ClockSkew: time.Minute}},

@@ -110,6 +110,7 @@ type GRPC struct {
 type HTTP struct {
 	Listener
 
+	Console     bool
 	Docs        bool
 	IdleTimeout time.Duration
 }

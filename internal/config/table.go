@@ -424,6 +424,12 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.HTTP.Address },
 	},
 	{
+		Path:    "http.console",
+		Default: "true",
+		Doc:     "Serve the console for operators (/console) on the REST port. It has the same authentication, policy and limits as the API.",
+		field:   func(s *Settings) any { return &s.HTTP.Console },
+	},
+	{
 		Path:    "http.docs",
 		Default: "true",
 		Doc: "Serve the API description (/openapi3.json and /openapi.json) and a page to read and try it (/docs) on the REST port. " +

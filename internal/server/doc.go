@@ -16,6 +16,8 @@
 //     grpcRequest (receive.go) for gRPC, restCall (restrequest.go) for REST.
 //   - policy (authstep.go) checks whether the caller may make this request.
 //
+// The pages of the console call inProcess, too (console.go).
+//
 // # Adding an RPC
 //
 //  1. api/proto/coordsvc/v1: describe the RPC in coordinators.proto and its REST path in

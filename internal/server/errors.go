@@ -125,13 +125,17 @@ func httpStatusOf(s *status.Status) int {
 
 // writeStatus writes s as a JSON google.rpc.Status.
 func writeStatus(w http.ResponseWriter, s *status.Status) {
+	setErrorHeaders(w, s)
+	writeJSON(w, httpStatusOf(s), statusJSON(s))
+}
+
+func setErrorHeaders(w http.ResponseWriter, s *status.Status) {
 	if delay, ok := retryDelay(s); ok { // in whole seconds, rounded up, at least 1
 		w.Header().Set("Retry-After", strconv.FormatFloat(math.Max(1, math.Ceil(delay.Seconds())), 'f', 0, 64))
 	}
 	if s.Code() == codes.Unauthenticated {
 		w.Header().Set("WWW-Authenticate", challenge(s))
 	}
-	writeJSON(w, httpStatusOf(s), statusJSON(s))
 }
 
 // statusJSON omits the details if the program does not know the type of one of them.

@@ -3,14 +3,13 @@ package server
 import (
 	"context"
 
-	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// inProcess is the service that the REST gateway calls. It runs the interceptors and
+// inProcess is the service that the REST gateway and the console call. It runs the interceptors and
 // then the real service, so a REST call passes the same steps as a gRPC call.
 type inProcess struct {
 	coordsvcv1.UnsafeCoordinatorServiceServer // a missing method must not compile
@@ -20,41 +19,40 @@ type inProcess struct {
 }
 
 func (p *inProcess) FindCoordinators(ctx context.Context, request *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
-	return intercept(ctx, p, p.service.FindCoordinators, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName, p.service.FindCoordinators, request)
 }
 
 func (p *inProcess) GetCoordinator(ctx context.Context, request *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
-	return intercept(ctx, p, p.service.GetCoordinator, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName, p.service.GetCoordinator, request)
 }
 
 func (p *inProcess) ListBrokers(ctx context.Context, request *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
-	return intercept(ctx, p, p.service.ListBrokers, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListBrokers_FullMethodName, p.service.ListBrokers, request)
 }
 
 func (p *inProcess) ListPartitions(ctx context.Context, request *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
-	return intercept(ctx, p, p.service.ListPartitions, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListPartitions_FullMethodName, p.service.ListPartitions, request)
 }
 
 func (p *inProcess) OkToStop(ctx context.Context, request *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
-	return intercept(ctx, p, p.service.OkToStop, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_OkToStop_FullMethodName, p.service.OkToStop, request)
 }
 
 func (p *inProcess) ListKeys(ctx context.Context, request *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
-	return intercept(ctx, p, p.service.ListKeys, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListKeys_FullMethodName, p.service.ListKeys, request)
 }
 
 func (p *inProcess) ListClusters(ctx context.Context, request *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
-	return intercept(ctx, p, p.service.ListClusters, request)
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListClusters_FullMethodName, p.service.ListClusters, request)
 }
 
 // intercept runs the interceptors around method. So far request has only the values
 // from the path. The admission step reads the rest into it.
-func intercept[Request, Response any](ctx context.Context, p *inProcess, method func(context.Context, *Request) (*Response, error), request *Request) (*Response, error) {
-	name, _ := runtime.RPCMethod(ctx)
+func intercept[Request, Response any](ctx context.Context, p *inProcess, name string, method func(context.Context, *Request) (*Response, error), request *Request) (*Response, error) {
 	call := restCallOf(ctx)
-	call.intercepted = true
 	call.request = any(request).(proto.Message)
-	ctx = context.WithValue(ctx, callRecordKey{}, &callRecord{unread: call})
+	call.record = &callRecord{unread: call}
+	ctx = context.WithValue(ctx, callRecordKey{}, call.record)
 	info := &grpc.UnaryServerInfo{Server: p.service, FullMethod: name}
 	response, err := p.interceptors(ctx, request, info, func(ctx context.Context, request any) (any, error) {
 		return method(ctx, request.(*Request))

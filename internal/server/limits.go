@@ -171,14 +171,15 @@ func admission(l *limiter) step {
 				}
 				return handler(ctx, req)
 			}
-			permit, err := l.admit()
+			var permit *permit
+			var err error
+			if call := restCallOf(ctx); call != nil {
+				permit, err = call.admit(l)
+			} else if permit, err = l.admit(); err == nil {
+				defer permit.release()
+			}
 			if err != nil {
 				return nil, l.count(err)
-			}
-			if call := restCallOf(ctx); call != nil {
-				call.permit = permit // released after the response is written, which takes as much memory
-			} else {
-				defer permit.release()
 			}
 			if unread := recordOf(ctx).unread; unread != nil {
 				if err := unread.read(ctx, l, &permit.memory); err != nil {

@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/console"
 	"github.com/coordsvc/coordsvc/internal/shorten"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
@@ -41,6 +42,7 @@ import (
 //  6. The service answers, and the gateway writes the response.
 type restHandler struct {
 	gateway          *runtime.ServeMux
+	console          http.Handler // nil: turned off
 	maxConnectionAge time.Duration
 	maxBody          int64
 	docs             bool
@@ -77,6 +79,9 @@ func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logge
 			return nil, fmt.Errorf("registering the documentation: %w", err)
 		}
 	}
+	if cfg.Console {
+		h.console = newConsole(cfg, service, logger)
+	}
 	return h, nil
 }
 
@@ -111,6 +116,10 @@ func (h *restHandler) route(w http.ResponseWriter, r *http.Request) {
 	ctx := r.Context()
 	if isGRPC(restCallOf(ctx).r) {
 		h.answerGRPC(w, r)
+		return
+	}
+	if h.console != nil && console.Serves(r) {
+		h.serveConsole(w, r)
 		return
 	}
 	if err := checkHead(r); err != nil {
@@ -336,10 +345,10 @@ func (h *restHandler) writeError(ctx context.Context, _ *runtime.ServeMux, _ run
 			}
 		}
 	}
-	if h.metrics != nil && (!call.intercepted || call.unreadable) {
+	if h.metrics != nil && (call.record == nil || call.unreadable) {
 		h.metrics.Refused(httpStatusOf(s))
 	}
-	if !call.intercepted { // without path and query, which may have keys
+	if call.record == nil { // without path and query, which may have keys
 		h.logger.Info("request refused", "status", httpStatusOf(s), "reason", reasonOf(s.Err()), "protocol", telemetry.REST,
 			"request_id", call.requestID, "peer", r.RemoteAddr)
 	}

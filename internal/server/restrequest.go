@@ -28,10 +28,11 @@ type restCall struct {
 	path    map[string]string // values from the path, by field
 	request proto.Message     // read fills it
 
-	intercepted bool    // the interceptors have run, so the call is logged and counted
-	unreadable  bool    // query or body were refused
-	bodyRead    bool    // to its end
-	permit      *permit // nil if the call was not admitted
+	page       bool        // of the console, which makes its calls one after the other and fills their requests itself
+	record     *callRecord // of the latest call; nil unless the interceptors have run, which log and count it
+	unreadable bool        // query or body were refused
+	bodyRead   bool        // to its end
+	permit     *permit     // nil if the call was not admitted
 }
 
 type restCallKey struct{}
@@ -42,8 +43,20 @@ func restCallOf(ctx context.Context) *restCall {
 	return c
 }
 
+// admit returns the permit of the request. All calls of a page share it. ServeHTTP releases it
+// after it has written the response, which takes as much memory as the call.
+func (c *restCall) admit(l *limiter) (_ *permit, err error) {
+	if c.permit == nil {
+		c.permit, err = l.admit()
+	}
+	return c.permit, err
+}
+
 // read implements unreadRequest. It reads the query of a GET and the body of a POST.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
+	if c.page {
+		return c.reservePage(l, memory)
+	}
 	err := c.readFields(l, memory)
 	c.unreadable = err != nil
 	return err
@@ -57,6 +70,9 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 	if c.r.Method == http.MethodPost {
 		if c.r.URL.RawQuery != "" {
 			return refuse(codes.InvalidArgument, "INVALID_QUERY", "a POST has no query; send all fields in the body, cluster too, such as %s", bodyExample)
+		}
+		if err := checkContentType(c.r.Header); err != nil {
+			return err
 		}
 		body, err := c.readBody(l, memory)
 		if err != nil {
@@ -119,9 +135,6 @@ func unescapeQuery(raw string) (string, error) {
 // The read deadline stays if we refuse a body. net/http waits for the rest of a short
 // body before it sends the response, and must not wait longer.
 func (c *restCall) readBody(l *limiter, memory *reservation) ([]byte, error) {
-	if err := checkContentType(c.r.Header); err != nil {
-		return nil, err
-	}
 	limit, length := int64(l.maxMessageBytes), c.r.ContentLength
 	if length > limit {
 		return nil, l.tooLarge(length)

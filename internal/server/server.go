@@ -75,6 +75,10 @@ type Config struct {
 	// documentation of the API on the REST port without authentication.
 	Reflection, Docs bool
 
+	// Console serves the pages for operators on the REST port. They wait DefaultTimeout for Kafka.
+	Console        bool
+	DefaultTimeout time.Duration
+
 	// Metrics, Tracing and Settings may be nil. /configz shows Settings, so it must not
 	// contain secrets. Pprof serves Go's profiles on the admin port.
 	Metrics  *telemetry.Metrics
@@ -118,6 +122,8 @@ func DefaultConfig() Config {
 		ReloadInterval:   reload.Interval,
 		Reflection:       true,
 		Docs:             true,
+		Console:          true,
+		DefaultTimeout:   5 * time.Second,
 		DrainDelay:       5 * time.Second,
 		DrainTimeout:     35 * time.Second, // a call of MaxTimeout can end
 		bodyTimeout:      readBodyTimeout,

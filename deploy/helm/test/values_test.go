@@ -172,6 +172,7 @@ func TestZeros(t *testing.T) {
 		loaded := settingsOf(t, objects, d)
 		require.False(t, loaded.Kafka.DiscoverBrokers)
 		require.False(t, loaded.GRPC.Reflection)
+		require.False(t, loaded.HTTP.Console)
 		require.False(t, loaded.HTTP.Docs)
 		require.Zero(t, loaded.Kafka.MaxAPIVersions)
 		require.Zero(t, loaded.Tracing.SampleRatio)

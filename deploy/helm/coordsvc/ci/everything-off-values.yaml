@@ -7,6 +7,7 @@ config:
   grpc:
     reflection: false
   http:
+    console: false
     docs: false
   tracing:
     sample-ratio: 0

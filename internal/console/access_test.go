@@ -1,0 +1,135 @@
+package console_test
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/oidctest"
+	"github.com/coordsvc/coordsvc/internal/server"
+)
+
+func (c client) anonymous() client { return c.with("Accept", "text/html") }
+
+func (c client) withCookies(r reply) client {
+	var pairs []string
+	for _, cookie := range r.cookies {
+		require.Less(c.t, len(cookie.String()), 4096)
+		pairs = append(pairs, cookie.Name+"="+cookie.Value)
+	}
+	return c.with("Cookie", strings.Join(pairs, "; "))
+}
+
+func TestSignIn(t *testing.T) {
+	c := onCall(t).anonymous()
+	page := c.get("brokers?cluster=staging")
+	page.says(t, http.StatusUnauthorized, "Sign in")
+	require.NotContains(t, page.html, "prod-eu", "the names of the clusters")
+	require.Equal(t, `Bearer realm="coordsvc"`, page.header.Get("WWW-Authenticate"))
+
+	for _, token := range []string{"wrong-token", "", "oncall:" + consoletest.OnCall} {
+		page = c.post("sign-in", url.Values{"token": {token}, "next": page.all(`name="next" value="([^"]*)`)})
+		page.says(t, http.StatusUnauthorized, "does not accept this token")
+		require.Empty(t, page.cookies)
+	}
+	form := url.Values{"token": {" bearer " + consoletest.OnCall + "\n"}, "next": page.all(`name="next" value="([^"]*)`)}
+	accepted := c.post("sign-in", form)
+	require.Equal(t, "brokers?cluster=staging", accepted.header.Get("Location"))
+	require.Equal(t, []string{"coordsvc-token-0=" + consoletest.OnCall + "; HttpOnly; SameSite=Lax"}, accepted.header.Values("Set-Cookie"))
+	require.True(t, c.with("X-Forwarded-Proto", "https").post("sign-in", form).cookies[0].Secure)
+
+	session := c.withCookies(accepted)
+	session.get("brokers").says(t, http.StatusOK, "token:oncall Sign out")
+	require.Equal(t, http.StatusUnauthorized, session.get("/v1/clusters").status, "the API ignores cookies")
+	require.Negative(t, session.post("sign-out", nil).cookies[0].MaxAge)
+
+	c.with("Sec-Fetch-Site", "cross-site").post("sign-in", form).says(t, http.StatusForbidden, "another site")
+	for _, next := range []string{"//other.example", "https://other.example/keys", "../docs", `\\other.example`} {
+		form.Set("next", next)
+		require.Equal(t, "lookup", c.post("sign-in", form).header.Get("Location"))
+	}
+}
+
+func TestJWTs(t *testing.T) {
+	issuer := oidctest.Start(t)
+	c := onCall(t, func(cfg *server.Config) {
+		cfg.Auth.OIDC = auth.OIDC{Issuer: issuer.URL, Audiences: []string{"coordsvc"}}
+	}).anonymous()
+	token := func(life time.Duration) string {
+		return issuer.Sign(t, map[string]any{
+			"iss": issuer.URL, "aud": "coordsvc", "sub": "oncall", "exp": time.Now().Add(life).Unix(), "groups": strings.Repeat("g", 11_000),
+		}, nil)
+	}
+	c.withCookies(c.post("sign-in", url.Values{"token": {token(time.Hour)}})).get("brokers").says(t, http.StatusOK, "jwt:oncall")
+	c.with("Cookie", "coordsvc-token-0="+token(-time.Hour)).get("brokers").says(t, http.StatusUnauthorized, "Your token has expired", "Sign in")
+}
+
+func TestPolicy(t *testing.T) {
+	c := onCall(t).as(consoletest.Billing)
+	for _, path := range []string{"keys?cluster=prod-eu&partitions=43", "ok-to-stop?cluster=prod-eu&nodeIds=2"} {
+		page := c.get(path)
+		page.says(t, http.StatusOK, "Not seen:", "the policy of coordsvc", "billing-daily")
+		require.NotContains(t, page.html, "carts-")
+	}
+	path := "lookup?cluster=staging&keys=billing-daily&" + url.Values{"keys": consoletest.Hostile[:5]}.Encode()
+	page := c.get(path)
+	page.says(t, http.StatusForbidden, "token:billing is not allowed to look up 5 of 6 groups in staging", "Use another token")
+
+	page.html = inlineTag.ReplaceAllString(page.html, "")
+	rule := consoletest.File(t, page.all(`>(rules:[^<]*)`)[0])
+	c = onCall(t, func(cfg *server.Config) { cfg.Auth.PolicyFile = rule }).as(consoletest.Billing)
+	c.get(path).says(t, http.StatusForbidden, "1 of 6 groups", "billing-daily Not allowed") // the rule allows exactly the other five
+}
+
+func TestLimits(t *testing.T) {
+	c := onCall(t, func(cfg *server.Config) { cfg.MaxKeys, cfg.MaxMessageBytes = 2, 1000 })
+	c.get("lookup?cluster=staging"+keys("a b c")).says(t, http.StatusBadRequest, "Remove 1 line")
+	large := url.Values{"keys": {strings.Repeat("k", 2000)}}
+	c.post("lookup?cluster=staging", large).says(t, http.StatusRequestEntityTooLarge, "limits.max-message-bytes")
+	c.anonymous().post("lookup", large).says(t, http.StatusUnauthorized, "Sign in")
+	c.get("lookup?keys="+strings.Repeat("k", 200<<10)).says(t, http.StatusRequestHeaderFieldsTooLarge, "The link is too long")
+}
+
+func TestSlowPageHoldsOnePermit(t *testing.T) {
+	c := onCall(t, func(cfg *server.Config) { cfg.MaxCallsInFlight = 1 })
+	c.site.Slow.Lock()
+	answer := sync.OnceFunc(c.site.Slow.Unlock)
+	defer answer()
+	slow := c.send(http.MethodGet, "lookup?cluster=staging&keys=orders&timeout=20s", "")
+	defer slow.Body.Close()
+	c.get("brokers").says(t, http.StatusTooManyRequests, "coordsvc is overloaded")
+	answer()
+	page, err := io.ReadAll(slow.Body)
+	require.NoError(t, err)
+	reply{html: string(page)}.says(t, http.StatusOK, "Waiting for staging, up to 20 seconds", "Broker 2 coordinates orders")
+	require.Equal(t, http.StatusOK, c.get("brokers").status)
+}
+
+func TestRoutes(t *testing.T) {
+	c := onCall(t)
+	require.Equal(t, "console", c.anonymous().get("/").header.Get("Location"))
+	require.Equal(t, http.StatusNotFound, c.get("/").status, "not a browser")
+	require.Equal(t, http.StatusMethodNotAllowed, c.do(http.MethodDelete, "keys", "").status)
+	page := c.get("/console")
+	require.Equal(t, "no-store", page.header.Get("Cache-Control"))
+	require.Contains(t, page.header.Get("Content-Security-Policy"), "default-src 'none'; script-src 'self'; style-src 'self';")
+	assets := page.all(`"([^"]+\?v=\w+)"`)
+	require.Len(t, assets, 3)
+	for _, asset := range assets {
+		require.Contains(t, c.anonymous().get("/"+asset).header.Get("Cache-Control"), "immutable")
+		require.Equal(t, "no-store", c.anonymous().get("/"+asset+"0").header.Get("Cache-Control"))
+	}
+
+	off := onCall(t, func(cfg *server.Config) { cfg.Console = false }).anonymous()
+	for _, path := range []string{"/", "/console", "brokers", "console.css"} {
+		require.Equal(t, http.StatusNotFound, off.get(path).status, path)
+	}
+}

@@ -1,0 +1,46 @@
+package console
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/hex"
+	"html/template"
+	"net/http"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+//go:embed assets templates
+var files embed.FS
+
+// templates parses them on first use, because the commands for the terminal do not need them.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords,
+	}).ParseFS(files, "templates/*.html"))
+})
+
+// assetTypes has the content type of each file in assets.
+var assetTypes = map[string]string{
+	"console.css": "text/css; charset=utf-8",
+	"console.js":  "text/javascript; charset=utf-8",
+	"icon.svg":    "image/svg+xml",
+}
+
+func isAsset(name string) bool { return assetTypes[name] != "" }
+
+func assetVersion(name string) string {
+	content, _ := files.ReadFile("assets/" + name)
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:6])
+}
+
+// serveAsset needs no credentials, because the page that asks for them needs the files.
+func serveAsset(w http.ResponseWriter, r *http.Request, name string) {
+	if r.URL.Query().Get("v") == assetVersion(name) { // during an update, the page can come from another release
+		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	}
+	w.Header().Set("Content-Type", assetTypes[name])
+	http.ServeFileFS(w, r, files, "assets/"+name)
+}

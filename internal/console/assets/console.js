@@ -1,0 +1,54 @@
+// Every page works without this script. It copies, counts keys, submits with Ctrl+Enter, and
+// shows the age of the answer.
+"use strict";
+
+// A slow page sends its title before it knows the answer.
+document.title = document.getElementById("answer").dataset.title;
+
+/**
+ * Copies the text of an element. Without TLS, browsers have no clipboard for scripts, so this
+ * shows and selects the text.
+ * @param {HTMLElement} text
+ */
+async function copy(text) {
+  const status = document.getElementById("copied");
+  try {
+    await navigator.clipboard.writeText(text.textContent);
+    status.textContent = "Copied";
+  } catch {
+    text.closest("details")?.setAttribute("open", "");
+    getSelection().selectAllChildren(text);
+    status.textContent = "Selected: press Ctrl+C to copy";
+  }
+  setTimeout(() => status.replaceChildren(), 3000);
+}
+
+for (const control of document.querySelectorAll(".command button, .copies summary")) {
+  control.hidden = false;
+  control.addEventListener("click", (event) => {
+    if (!control.parentElement.open) {
+      event.preventDefault();
+      copy(control.parentElement.querySelector("pre"));
+    }
+  });
+}
+
+document.getElementById("keys")?.addEventListener("input", (event) => {
+  const keys = new Set(event.target.value.split("\n").filter((line) => line.trim()));
+  document.getElementById("count")?.replaceChildren(String(keys.size));
+});
+
+document.getElementById("question")?.addEventListener("keydown", (event) => {
+  if (event.key === "Enter" && (event.ctrlKey || event.metaKey || event.target.rows === 1)) {
+    event.preventDefault();
+    event.currentTarget.requestSubmit();
+  }
+});
+
+// The age counts from the load of the page, because the clock of the server may differ.
+const loaded = Date.now();
+setInterval(() => {
+  const minutes = Math.floor((Date.now() - loaded) / 60000);
+  const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} hours`;
+  document.getElementById("age")?.replaceChildren(minutes > 0 ? `, ${age} ago` : "");
+}, 5000);

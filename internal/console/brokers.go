@@ -1,0 +1,253 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// brokersScreen shows the state and the load of each broker, and whether it may stop.
+type brokersScreen struct {
+	req  coordsvcv1.ListPartitionsRequest
+	sort string
+}
+
+type brokerTable struct {
+	Rows   []*brokerRow
+	Shares [2]evenShare // as listedKinds
+
+	page *page
+	sort string
+}
+
+type brokerRow struct {
+	Node                   int32
+	Address, Rack, Release string
+	State, Verdict         mark
+	VerdictURL             string
+	Loads                  [2]load // as listedKinds
+
+	known   *coordsvcv1.Broker        // nil if coordsvc has no address
+	running *coordsvcv1.RunningBroker // nil if Kafka does not list the broker
+}
+
+// A load is the number of keys of one kind that a broker coordinates. Positions are in percent of the column.
+type load struct {
+	Count  link
+	Noun   string
+	Pieces []piece
+	Share  *evenShare
+
+	keys int
+}
+
+type piece struct{ X, Width float64 }
+
+type evenShare struct {
+	Keys int
+	X    float64
+}
+
+var (
+	stateUp           = mark{up, "Up"}
+	stateUnresponsive = mark{warn, "Unresponsive"}
+	stateUnreachable  = mark{bad, "Unreachable"}
+	stateDown         = mark{bad, "Down"}
+
+	severity = map[tone]int{warn: 1, bad: 2}
+)
+
+// brokerOrders has the values of the parameter sort.
+var brokerOrders = map[string]struct {
+	direction string // for aria-sort
+	compare   func(a, b *brokerRow) int
+}{
+	"state":        {"descending", func(a, b *brokerRow) int { return severity[b.State.Tone] - severity[a.State.Tone] }},
+	"broker":       {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Node, b.Node) }},
+	"rack":         {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Rack, b.Rack) }},
+	"release":      {"ascending", func(a, b *brokerRow) int { return cmp.Compare(a.Release, b.Release) }},
+	"groups":       {"descending", func(a, b *brokerRow) int { return b.Loads[0].keys - a.Loads[0].keys }},
+	"transactions": {"descending", func(a, b *brokerRow) int { return b.Loads[1].keys - a.Loads[1].keys }},
+	"verdict":      {"descending", func(a, b *brokerRow) int { return severity[b.Verdict.Tone] - severity[a.Verdict.Tone] }},
+}
+
+func (s *brokersScreen) read(p *page) error {
+	s.sort = strings.ToLower(cmp.Or(p.params.Get("sort"), "broker"))
+	if _, ok := brokerOrders[s.sort]; !ok {
+		return &refusalError{"There is no such column", "The table sorts by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
+	}
+	err := p.fill(&s.req, "sort")
+	s.req.KeyType = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED // verdicts need all types
+	return err
+}
+
+func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
+	resp, err := p.api.ListPartitions(ctx, &s.req)
+	if err != nil {
+		return nil, err
+	}
+	known, err := p.listBrokers() // the call may have found a silent broker
+	if err != nil {
+		return nil, err
+	}
+	table := &brokerTable{Rows: brokerRows(p, known, resp), page: p, sort: s.sort}
+	for column := range listedKinds {
+		table.addLoads(column, resp)
+	}
+	a := &answer{
+		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
+		Notices: append(table.problems(resp.GetPartitions()), p.notSeen(resp.GetNotSeen())...),
+	}
+	slices.SortStableFunc(table.Rows, brokerOrders[s.sort].compare)
+	return a, nil
+}
+
+func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) []copyText {
+	return p.copies("brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp)
+}
+
+// brokerRows includes the brokers that are down. Kafka names them only as replicas.
+func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1.ListPartitionsResponse) (rows []*brokerRow) {
+	byNode := map[int32]*brokerRow{}
+	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
+		byNode[node] = &brokerRow{Node: node}
+	}
+	for _, b := range resp.GetBrokers() {
+		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}
+	}
+	for _, b := range known.GetBrokers() {
+		if row := byNode[b.GetNodeId()]; row != nil {
+			row.known, row.Address, row.Rack, row.Release = b, address(b), b.GetRack(), strings.Replace(b.GetRelease(), " or later", "+", 1)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		row := byNode[node]
+		row.State, row.Verdict = row.state(), shortVerdict(row.running)
+		if row.running != nil {
+			row.VerdictURL = p.Link("ok-to-stop", "nodeIds", node)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func (r *brokerRow) state() mark {
+	switch state := r.known.GetState(); {
+	case r.running == nil:
+		return stateDown
+	case state == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
+		return stateUnreachable
+	case state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT:
+		return stateUnresponsive
+	default:
+		return stateUp
+	}
+}
+
+func shortVerdict(b *coordsvcv1.RunningBroker) mark {
+	switch b.GetVerdict() {
+	case coordsvcv1.OkToStopResponse_SAFE:
+		return mark{fine, "Safe"}
+	case coordsvcv1.OkToStopResponse_WAIT:
+		return mark{warn, "Safe, but wait"}
+	case coordsvcv1.OkToStopResponse_UNKNOWN:
+		return mark{warn, "Check"}
+	case coordsvcv1.OkToStopResponse_NOT_SAFE:
+		m := mark{bad, "Not safe"}
+		if b.GetWorstFate() == coordsvcv1.Fate_COMMITS_FAIL {
+			m.Tone = warn
+		}
+		if n := int(b.GetGroupsAtRisk()); n > 0 {
+			m.Text += ": " + groups.count(n)
+		} else if n := int(b.GetTransactionalIdsAtRisk()); n > 0 {
+			m.Text += ": " + english.Count(n, "id")
+		}
+		return m
+	default:
+		return mark{Text: "Already down"}
+	}
+}
+
+func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsResponse) {
+	kind, share := listedKinds[column], &t.Shares[column]
+	all := partitions(resp.GetPartitions()).of(kind)
+	highest := 1
+	for _, row := range t.Rows {
+		highest = max(highest, all.ledBy(row.Node).keys())
+	}
+	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
+	share.Keys = int(math.Round(float64(all.keys()) / float64(max(1, len(resp.GetBrokers())))))
+	share.X = percent(share.Keys)
+	for _, row := range t.Rows {
+		l := load{Noun: kind.Noun, Share: share}
+		for _, part := range all.ledBy(row.Node) {
+			if keys := int(part.GetKeys()); keys > 0 {
+				l.Pieces = append(l.Pieces, piece{percent(l.keys), percent(keys)})
+				l.keys += keys
+			}
+		}
+		l.Count.Text = atLeast(l.keys, slices.Contains(row.running.GetNotCounted(), kind.Type))
+		if l.keys > 0 {
+			l.Count.URL = t.page.Link("keys", "keyType", kind.Type, "nodeIds", row.Node)
+		}
+		row.Loads[column] = l
+	}
+}
+
+func (t *brokerTable) headline() string {
+	n := 0
+	for _, row := range t.Rows {
+		if row.State == stateUp {
+			n++
+		}
+	}
+	switch {
+	case n < len(t.Rows):
+		return fmt.Sprintf("%d of %s %s up", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"))
+	case n == 1:
+		return "The only broker is up"
+	default:
+		return fmt.Sprintf("All %d brokers are up", n)
+	}
+}
+
+func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string {
+	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.Shares[0].Keys
+	switch {
+	case total == 0 && len(resp.GetNotSeen()) > 0:
+		return "coordsvc sees no groups, but it cannot see everything."
+	case total == 0:
+		return "The cluster has no groups yet."
+	}
+	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
+	keys := top.Loads[0].keys
+	if share > 0 && keys >= 2*share {
+		return fmt.Sprintf("Broker %d coordinates %s, %.1f times an even share.", top.Node, groups.count(keys), float64(keys)/float64(share))
+	}
+	text := fmt.Sprintf("Broker %d coordinates %s of %s.", top.Node, english.Number(keys), groups.count(total))
+	if share == 0 || share == total {
+		return text
+	}
+	return text + " An even share is " + english.Number(share) + "."
+}
+
+type columnHead struct {
+	link
+	Column, Direction string // Direction is empty unless the table is sorted by this column
+}
+
+// Head returns the head of a column, which sorts by it.
+func (t *brokerTable) Head(column, label string) columnHead {
+	head := columnHead{link: link{label, t.page.Link("brokers", "sort", column)}, Column: column}
+	if column == t.sort {
+		head.Direction = brokerOrders[column].direction
+	}
+	return head
+}

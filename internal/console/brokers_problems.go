@@ -1,0 +1,85 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// problems returns one line for each current problem of a cluster, worst first.
+func (t *brokerTable) problems(all partitions) (list []notice) {
+	if lost := all.where(leaderless); lost != nil {
+		list = append(list, notice{
+			Tone: bad, Lead: "The keys in " + english.Count(len(lost), "partition") + " have no coordinator.",
+			Text: lost.names() + english.Form(len(lost), " has", " have") + " no leader.",
+		})
+	}
+	for _, row := range t.Rows {
+		if row.State != stateUp {
+			list = append(list, t.brokerProblem(row, all))
+		}
+	}
+	failing := all.where(func(p *partition) bool { return !leaderless(p) && len(p.GetInSync()) < needed(p) })
+	if failing != nil {
+		list = append(list, t.failingCommits(failing))
+	}
+	catchingUp := func(p *partition) []int32 { return without(lagging(p), p.GetOffline()) }
+	behind := all.where(func(p *partition) bool {
+		return !leaderless(p) && len(catchingUp(p)) > 0 && !slices.Contains(failing, p)
+	})
+	if behind != nil {
+		list = append(list, notice{Tone: warn, Lead: brokersAre(behind.collect(catchingUp), "out of sync"), Text: "This affects " + behind.names() + "."})
+	}
+	slices.SortStableFunc(list, func(a, b notice) int { return severity[b.Tone] - severity[a.Tone] })
+	return list
+}
+
+func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
+	n := notice{Tone: row.State.Tone, More: "Check the process of the broker and its log."}
+	if e := row.known.GetLastError(); e != nil {
+		n.More += " The last error was at " + clock(e.GetTime().AsTime()) + ": " + e.GetMessage() + "."
+	}
+	since := clock(row.known.GetStateSince().AsTime())
+	switch row.State {
+	case stateUnresponsive:
+		n.Lead, n.Text = fmt.Sprintf("Broker %d is unresponsive.", row.Node), "It accepts connections, but has been silent or failing since "+since+"."
+	case stateUnreachable:
+		n.Lead, n.Text = fmt.Sprintf("Broker %d is unreachable.", row.Node), "Kafka lists it as running, but coordsvc has had no connection since "+since+"."
+	default:
+		n.Lead = fmt.Sprintf("Broker %d is down.", row.Node)
+		if row.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
+			n.Text = "coordsvc noticed this at " + since + ". "
+		}
+		if nodes := t.neededWithout(row.Node, all); nodes != nil {
+			n.Text += "Until it is back, do not stop broker " + english.Or(nodes) + "."
+		}
+		n.More += " If it runs, it has lost its controller, or lacks the listener that coordsvc uses."
+	}
+	return n
+}
+
+// neededWithout returns the brokers that share a partition with a broker that is down, and must not stop.
+func (t *brokerTable) neededWithout(down int32, all partitions) (nodes []int32) {
+	partners := all.where(func(p *partition) bool { return slices.Contains(p.GetReplicas(), down) }).collect((*partition).GetInSync)
+	for _, row := range t.Rows {
+		if row.running.GetVerdict() == coordsvcv1.OkToStopResponse_NOT_SAFE && slices.Contains(partners, row.Node) {
+			nodes = append(nodes, row.Node)
+		}
+	}
+	return nodes
+}
+
+func (t *brokerTable) failingCommits(failing partitions) notice {
+	why := " have too few in-sync replicas. "
+	if p := failing[0]; len(failing) == 1 {
+		why = fmt.Sprintf(" has %s and needs %d. ", english.Count(len(p.GetInSync()), "in-sync replica"), needed(p))
+	}
+	n := notice{Tone: warn, Lead: failing.contents() + " cannot commit.", Text: failing.names() + why + brokersAre(failing.collect(lagging), "out of sync")}
+	if url := cmp.Or(t.page.keysLink(groups, failing), t.page.keysLink(transactions, failing)); url != "" {
+		n.Link = &link{"List them", url}
+	}
+	return n
+}

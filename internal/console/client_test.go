@@ -1,0 +1,104 @@
+package console_test
+
+import (
+	"html"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/server"
+)
+
+// A client sends the same headers with every request, and does not follow redirects.
+type client struct {
+	t      *testing.T
+	site   *consoletest.Site
+	header http.Header
+}
+
+func onCall(t *testing.T, changes ...func(*server.Config)) client {
+	return client{t: t, site: consoletest.Start(t, changes...)}.as(consoletest.OnCall)
+}
+
+func (c client) as(token string) client { return c.with("Authorization", "Bearer "+token) }
+
+// with replaces all headers.
+func (c client) with(name, value string) client {
+	c.header = http.Header{name: {value}}
+	return c
+}
+
+type reply struct {
+	status  int
+	header  http.Header
+	cookies []*http.Cookie
+	html    string
+}
+
+func (c client) send(method, path, body string) *http.Response {
+	c.t.Helper()
+	if !strings.HasPrefix(path, "/") {
+		path = "/console/" + path
+	}
+	req, err := http.NewRequestWithContext(c.t.Context(), method, c.site.URL+path, strings.NewReader(body))
+	require.NoError(c.t, err)
+	req.Header = c.header.Clone()
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	resp, err := http.DefaultTransport.RoundTrip(req)
+	require.NoError(c.t, err)
+	return resp
+}
+
+func (c client) do(method, path, body string) reply {
+	c.t.Helper()
+	resp := c.send(method, path, body)
+	defer resp.Body.Close()
+	page, err := io.ReadAll(resp.Body)
+	require.NoError(c.t, err)
+	require.NotContains(c.t, string(page), "Internal error", path)
+	return reply{resp.StatusCode, resp.Header, resp.Cookies(), string(page)}
+}
+
+func (c client) get(path string) reply { return c.do(http.MethodGet, path, "") }
+
+func (c client) post(path string, form url.Values) reply {
+	return c.do(http.MethodPost, path, form.Encode())
+}
+
+var (
+	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
+	anyTag    = regexp.MustCompile(`<[^>]*>`)
+)
+
+// text returns the words of the page, with one blank between them.
+func (r reply) text() string {
+	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(inlineTag.ReplaceAllString(r.html, ""), " "))), " ")
+}
+
+// all returns the first group of each match in the HTML.
+func (r reply) all(pattern string) (found []string) {
+	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(r.html, -1) {
+		found = append(found, html.UnescapeString(m[1]))
+	}
+	return found
+}
+
+// says checks the status, and that the page has the texts in this order.
+func (r reply) says(t *testing.T, status int, texts ...string) {
+	t.Helper()
+	rest := r.text()
+	for _, text := range texts {
+		_, after, ok := strings.Cut(rest, text)
+		require.True(t, ok, "%q is not in: %.300s … %s", text, rest, rest[max(0, len(rest)-1200):])
+		rest = after
+	}
+	if !strings.Contains(r.html, `class="waiting"`) { // on a busy machine, any answer can be slow
+		require.Equal(t, status, r.status)
+	}
+}

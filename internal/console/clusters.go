@@ -1,0 +1,121 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+var errChooseCluster = status.Error(codes.InvalidArgument, "choose a cluster")
+
+// chooseCluster takes the first cluster only for a link without a question. A runbook that names
+// broker 2 but no cluster must not get the verdict of the wrong one.
+func (p *page) chooseCluster() error {
+	wanted := p.params.Get("cluster")
+	i := slices.IndexFunc(p.clusters, func(c *coordsvcv1.Cluster) bool { return strings.EqualFold(c.GetName(), wanted) })
+	if wanted == "" && (len(p.clusters) == 1 || len(p.params) == 0) {
+		i = 0
+	}
+	if i < 0 {
+		return errChooseCluster
+	}
+	p.Cluster = p.clusters[i]
+	if wanted == "" {
+		maps.Copy(p.params, p.query())
+	}
+	return nil
+}
+
+func (p *page) whichCluster() *answer {
+	a := &answer{
+		Tone: warn, Headline: say("Which cluster do you mean?"), Cause: "The link names no cluster, and this instance serves several.",
+		LinksLabel: "Continue in",
+	}
+	if wanted := p.params.Get("cluster"); wanted != "" {
+		a.Headline, a.Cause = sayWith("There is no cluster ", wanted, ""), ""
+	}
+	for _, c := range p.Clusters() {
+		a.Links = append(a.Links, c.link)
+	}
+	return a
+}
+
+// A clusterLink leads to the same question in a cluster.
+type clusterLink struct {
+	link
+	Current, Reachable bool
+}
+
+// Clusters returns the entries of the cluster menu.
+func (p *page) Clusters() []clusterLink {
+	screen, params := "lookup", url.Values{}
+	if p.Tab != "" {
+		screen = p.Screen
+		if len(p.Self()) <= maxLinkBytes {
+			maps.Copy(params, p.params)
+			params.Del("pageToken")
+		}
+	}
+	var links []clusterLink
+	for _, c := range p.clusters {
+		params.Set("cluster", c.GetName())
+		links = append(links, clusterLink{link{cmp.Or(c.GetName(), unnamed), p.link(screen, params)}, c == p.Cluster, c.GetReachable()})
+	}
+	return links
+}
+
+// otherClusters returns the same question in the other reachable clusters.
+func (p *page) otherClusters(before string) (links []link) {
+	for _, c := range p.Clusters() {
+		if !c.Current && c.Reachable {
+			links = append(links, link{before + c.Text, c.URL})
+		}
+	}
+	return links
+}
+
+const unnamed = "(default)"
+
+// Name returns the name of the cluster. It is "" for the only cluster, if that has none.
+func (p *page) Name() string {
+	if p.Cluster != nil && len(p.clusters) > 1 {
+		return cmp.Or(p.Cluster.GetName(), unnamed)
+	}
+	return p.Cluster.GetName()
+}
+
+// In returns " in prod-eu", or "".
+func (p *page) In() string {
+	if p.Name() == "" {
+		return ""
+	}
+	return " in " + p.Name()
+}
+
+// broker returns what coordsvc knows about a broker, or nil.
+func (p *page) broker(node int32) *coordsvcv1.Broker {
+	for _, b := range p.brokers.GetBrokers() {
+		if b.GetNodeId() == node {
+			return b
+		}
+	}
+	return nil
+}
+
+// nodes returns the node ids of the known brokers and of more, sorted.
+func (p *page) nodes(more ...int32) []int32 {
+	nodes := slices.Clone(more)
+	for _, b := range p.brokers.GetBrokers() {
+		if b.GetNodeId() >= 0 {
+			nodes = append(nodes, b.GetNodeId())
+		}
+	}
+	return distinct(nodes)
+}

@@ -1,0 +1,153 @@
+// Package consoletest serves the console with clusters in every state, all in this process.
+package consoletest
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// The tokens of token:oncall, who may see all keys, and of token:billing, who may see those that
+// start with billing-.
+const (
+	OnCall  = "oncall-0123456789abcdef0123456789abcdef"
+	Billing = "billing-0123456789abcdef0123456789abcdef"
+)
+
+// Hostile has names that must not change a page.
+var Hostile = []string{"<script>alert(37)</script>", "orders ", "\u202e1t-redro", "שלום-1", `it's "x" & $y;`, strings.Repeat("tenant-7f3a-", 2700)}
+
+// A Site is a running service.
+type Site struct {
+	// URL is that of the REST port.
+	URL string
+	// Slow makes the lookups in the cluster "staging" wait while it is locked.
+	Slow sync.Mutex
+}
+
+type scene struct {
+	name   string
+	layout democluster.Layout
+}
+
+func (s *Site) scenes() []scene {
+	groups, ids := democluster.Names(2386), democluster.Names(540)
+	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}}
+	return []scene{
+		{"prod-eu", democluster.Layout{Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging}},
+		{"prod-us", democluster.Layout{Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit}},
+		{"staging", democluster.Layout{Brokers: 3, Groups: append(democluster.Names(20), Hostile...), Alter: s.delay}},
+		{"outage", democluster.Layout{Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit}},
+		{"healing", democluster.Layout{Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}}},
+		{"empty", democluster.Layout{Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)}},
+		{"hidden", democluster.Layout{Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)}},
+		{"gone", democluster.Layout{Brokers: 3, Down: []int32{1, 2, 3}}},
+	}
+}
+
+func (s *Site) delay(_ int32, resp kafkawire.Response) {
+	if _, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
+		s.Slow.Lock()
+		defer s.Slow.Unlock()
+	}
+}
+
+func denyAudit(_ int32, resp kafkawire.Response) {
+	if found, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
+		for i, c := range found.Coordinators {
+			if strings.HasPrefix(c.Key, "audit") {
+				found.Coordinators[i] = kafkawire.Coordinator{Key: c.Key, NodeID: kafkawire.NoNode, ErrorCode: kafkawire.ErrGroupAuthorizationFailed}
+			}
+		}
+	}
+}
+
+func failTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
+	return func(_ int32, resp kafkawire.Response) {
+		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+			for i := range m.Topics {
+				m.Topics[i] = kafkawire.MetadataTopic{Name: m.Topics[i].Name, ErrorCode: code}
+			}
+		}
+	}
+}
+
+// Start serves the console until the end of the test.
+func Start(t *testing.T, changes ...func(*server.Config)) *Site {
+	t.Helper()
+	site, cfg := new(Site), server.DefaultConfig()
+	clusters := service.NewClusters(cfg.MaxCallsInFlight)
+	for _, scene := range site.scenes() {
+		clusters.Add(scene.name, scene.start(t))
+		cfg.Auth.Clusters = append(cfg.Auth.Clusters, scene.name)
+	}
+	cfg.Clusters, cfg.DrainDelay, cfg.DefaultTimeout = clusters, 0, cfg.MaxTimeout
+	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
+	cfg.Auth.TokenFile = File(t, "oncall:"+OnCall+"\nbilling:"+Billing+"\n")
+	cfg.Auth.PolicyFile = File(t, `rules: [{callers: ["token:oncall"], prefixes: [""]}, {callers: ["token:billing"], prefixes: [billing-]}]`)
+	for _, change := range changes {
+		change(&cfg)
+	}
+	running, err := server.New(cfg, clusters, clusters.AnyReady, nil)
+	require.NoError(t, err)
+	require.NoError(t, running.Listen())
+	stopped := make(chan error, 1)
+	go func() { stopped <- running.Run(t.Context()) }()
+	t.Cleanup(func() { require.NoError(t, <-stopped) })
+	site.URL = "http://" + running.HTTPAddr().String()
+	return site
+}
+
+// File returns the path of a new file with this content.
+func File(t *testing.T, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+// start returns when coordsvc has tried the cluster and knows its brokers.
+func (s scene) start(t *testing.T) *service.CoordinatorService {
+	t.Helper()
+	network := kafkatest.NewNetwork()
+	addr := func(node int32) string {
+		return fmt.Sprintf("kafka-%d.%s.example:9093", node, strings.TrimPrefix(s.name, "prod-"))
+	}
+	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", addr(node)) }
+	brokers, err := democluster.Start(s.layout)
+	require.NoError(t, err)
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{addr(1), addr(3)}, DiscoverBrokers: true, Dial: network.DialContext})
+	require.NoError(t, err)
+	cluster.Start()
+	finder := service.NewFinder(cluster, service.FinderConfig{})
+	t.Cleanup(func() {
+		ctx := context.WithoutCancel(t.Context())
+		require.NoError(t, finder.Close(ctx))
+		require.NoError(t, cluster.Close(ctx))
+		brokers.Close()
+	})
+	require.Eventually(t, func() bool {
+		for _, b := range cluster.Brokers() {
+			if b.LastError == nil && b.NodeID < 0 {
+				return false
+			}
+		}
+		return true
+	}, time.Minute, time.Millisecond)
+	return service.NewCoordinatorService(finder, cluster, service.Limits{})
+}

@@ -1,0 +1,209 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// explainScreen shows whether the coordinator of one key serves it, and if not, why.
+type explainScreen struct{ keyForm }
+
+type explainedKey struct {
+	Whole     *name // set if the headline has cut the key
+	Partition string
+	Replicas  []replica
+	Facts     []fact
+}
+
+type replica struct {
+	Rank, Role, Host string
+	Node             int32
+	State, Sync      mark
+}
+
+type fact struct {
+	Label string
+	Value link // the URL may be empty
+}
+
+func (s *explainScreen) read(p *page) error { return s.readKeys(p, "key", 1) }
+
+func (s *explainScreen) answer(ctx context.Context, p *page) (*answer, error) {
+	if len(s.Keys) == 0 {
+		return p.invite("Why does a key have no coordinator?", "Enter one key. The answer shows its partition, the replicas, and what helps.")
+	}
+	return s.lookUp(ctx, p, func(results []*result) *answer { return s.show(ctx, p, results[0]) }), nil
+}
+
+func (s *explainScreen) show(ctx context.Context, p *page, r *result) *answer {
+	e := r.GetExplanation()
+	a := &answer{Tone: good, Headline: keyHeadline(r), Cause: outlook(e.GetPartition()), Explained: &explainedKey{Facts: s.facts(ctx, p, r)}}
+	if e.GetFinding() != serving {
+		a.Tone, a.Cause, a.Fix = findings[findingIndex(e.GetFinding())].state.Tone, e.GetCause(), s.fix(p, r)
+	}
+	if a.Headline.Name.Bytes > 0 {
+		a.Explained.Whole = wholeName(r.GetKey())
+		a.Explained.Whole.Bytes = len(r.GetKey())
+	}
+	if part := e.GetPartition(); part != nil {
+		a.Explained.Partition = partitions{part}.names()
+		for i := range part.GetReplicas() {
+			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(p, e, i))
+		}
+	} else if r.GetAnsweredBy() != "" {
+		a.Notices = []notice{{Tone: warn, Lead: "Not seen:", Text: "the partition of this key and its replicas.", Link: &link{"See why", p.Link("brokers")}}}
+	}
+	return a
+}
+
+func keyHeadline(r *result) headline {
+	f := findings[findingIndex(r.GetExplanation().GetFinding())]
+	if f.name == serving {
+		f.before = fmt.Sprintf("Broker %d coordinates ", r.GetCoordinator().GetNodeId())
+	}
+	return sayWith(f.before, r.GetKey(), f.one)
+}
+
+// outlook says what may happen next to a key that works.
+func outlook(part *partition) string {
+	if len(part.GetReplicas()) == 0 {
+		return ""
+	}
+	switch preferred := part.GetReplicas()[0]; {
+	case part.GetFate() == coordsvcv1.Fate_NO_COORDINATOR:
+		return "If it stops, no other broker can take over."
+	case part.GetFate() == coordsvcv1.Fate_COMMITS_FAIL:
+		return fmt.Sprintf("If it stops, broker %d takes over, but commits fail.", part.GetNextLeader())
+	case preferred != part.GetLeader() && slices.Contains(part.GetInSync(), preferred):
+		return fmt.Sprintf("Kafka will move it back to broker %d, the preferred leader, usually within 5 minutes.", preferred)
+	default:
+		return fmt.Sprintf("If it stops, broker %d takes over.", part.GetNextLeader())
+	}
+}
+
+func (s *explainScreen) fix(p *page, r *result) *fix {
+	box := adviceBox(r.GetExplanation().GetAdvice())
+	switch r.GetExplanation().GetFinding() {
+	case notAllowed:
+		box.Title = "Allow coordsvc to see it"
+		box.Text, box.Command = p.grantFor(s.Kind, []*result{r})
+	case noLeader:
+		box.Text = "The clients then recover on their own. This command waits until the coordinator is back and stable:"
+		box.Command = p.command("watch", s.Keys, s.Kind.flags("--until-stable", "30s")...)
+		box.LastResort = s.uncleanElection(p, r.GetExplanation().GetPartition())
+	}
+	return box
+}
+
+// uncleanElection returns nil if no replica runs that Kafka could elect.
+func (s *explainScreen) uncleanElection(p *page, part *partition) *fix {
+	down := part.GetOffline()
+	if len(down) == 0 || len(down) == len(part.GetReplicas()) {
+		return nil
+	}
+	loss := "committed offsets, so consumers may read records again or skip them"
+	if s.Kind == transactions {
+		loss = "the state of transactions, so they may hang or end wrongly"
+	}
+	return &fix{
+		Title: "If " + english.Brokers(distinct(down)) + " cannot be started",
+		Text:  "This can lose " + loss + ". As a last resort, an unclean election makes a replica the leader that is out of sync (Kafka 2.4 and later):",
+		Command: p.kafkaTool("kafka-leader-election.sh",
+			"--election-type", "unclean", "--topic", part.GetTopic(), "--partition", decimal(part.GetPartition())),
+	}
+}
+
+var ranks = []string{"Preferred leader", "Second choice", "Third choice", "Fourth choice", "Fifth choice", "Later choice"}
+
+func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
+	part := e.GetPartition()
+	node := part.GetReplicas()[i]
+	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: mark{fine, "Up"}, Sync: mark{fine, "In sync"}}
+	switch {
+	case part.Leader != nil && node == part.GetLeader():
+		r.Role = "Coordinator"
+		if e.GetFinding() == unreachable {
+			r.State = mark{bad, "No response"}
+		}
+	case part.NextLeader != nil && node == part.GetNextLeader():
+		r.Role = "Next"
+	}
+	down := slices.Contains(part.GetOffline(), node)
+	if down {
+		r.State = mark{bad, "Down"}
+		if e.GetFinding() == "LISTENER_MISSING" {
+			r.State.Text = "Down, or lacks the listener"
+		}
+	}
+	if !slices.Contains(part.GetInSync(), node) {
+		r.Sync = mark{warn, "Out of sync: cannot lead"}
+		if down { // from Kafka 4.1 on, it may still be complete
+			r.Sync.Text = "Out of sync"
+		}
+	}
+	return r
+}
+
+func (s *explainScreen) facts(ctx context.Context, p *page, r *result) (facts []fact) {
+	add := func(label, text string) { facts = append(facts, fact{label, link{Text: text}}) }
+	e := r.GetExplanation()
+	part := e.GetPartition()
+	if c := r.GetCoordinator(); c != nil {
+		add("Address", address(c))
+		add("In client logs", "node "+decimal(math.MaxInt32-c.GetNodeId()))
+	} else if e.GetFinding() == noLeader {
+		add("Leader", "none")
+	}
+	switch {
+	case part == nil:
+	case part.MinInSync == nil:
+		add("In sync", fmt.Sprintf("%d, minimum not known", len(part.GetInSync())))
+	case e.GetFinding() == commitsFail:
+		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), part.GetMinInSync()))
+	default:
+		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), needed(part)))
+	}
+	switch {
+	case part == nil || s.Kind == shares:
+	case e.GetFinding() == noLeader:
+		add("Other "+s.Kind.Noun+"s in this partition", "Also stopped. Kafka cannot list them now.")
+	case e.GetFinding() == serving || e.GetFinding() == commitsFail:
+		facts = append(facts, s.listedFacts(ctx, p, part.GetPartition())...)
+	}
+	add("Finding", e.GetFinding())
+	return facts
+}
+
+// listTimeout is short, because the finding does not depend on the list.
+const listTimeout = 500 * time.Millisecond
+
+// listedFacts returns the state of the key, which reveals a typo, and the number of keys in its partition.
+func (s *explainScreen) listedFacts(ctx context.Context, p *page, index int32) []fact {
+	list, err := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{
+		Cluster: p.Cluster.GetName(), KeyType: s.Kind.Type, Partitions: []int32{index}, PageSize: largestPage, Timeout: durationpb.New(listTimeout),
+	})
+	incomplete := err != nil || len(list.GetNotSeen()) > 0
+	state := "Does not exist"
+	if incomplete || list.GetNextPageToken() != "" {
+		state = "not known"
+	}
+	for _, key := range list.GetKeys() {
+		if key.GetKey() == s.Keys[0] {
+			state = cmp.Or(key.GetState(), "Exists")
+		}
+	}
+	noun := english.Capitalized(s.Kind.Noun)
+	return []fact{
+		{noun, link{Text: state}},
+		{noun + "s in this partition", link{atLeast(int(list.GetTotalSize()), incomplete), p.Link("keys", "keyType", s.Kind.Type, "partitions", index)}},
+	}
+}

@@ -1,0 +1,171 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// failureHeadlines has the headlines of errors, by their cause, their reason or their gRPC code.
+var failureHeadlines = map[string]string{
+	auth.CauseNoCredentials:      "Sign in",
+	auth.CauseExpiredToken:       "Your token has expired",
+	auth.CauseCertificateRefused: "coordsvc does not accept your certificate",
+	auth.CauseSubjectNotAllowed:  "coordsvc does not accept your certificate",
+	auth.CauseIssuerUnreachable:  "coordsvc cannot check your token now",
+
+	"OVERLOADED":           "coordsvc is overloaded",
+	"REQUEST_TOO_LARGE":    "The list is too large",
+	"HEADERS_TOO_LARGE":    "The link is too long",
+	"UNSUPPORTED_KEY_TYPE": "The brokers do not support this key type",
+	"DEADLINE_EXCEEDED":    "Kafka did not answer in time",
+
+	codes.Unauthenticated.String():  "coordsvc does not accept this token",
+	codes.PermissionDenied.String(): "This request is not allowed",
+	codes.InvalidArgument.String():  "The question has a mistake",
+	codes.NotFound.String():         "There is no such page",
+}
+
+// A refusalError is a mistake in a question for which a screen has its own headline.
+type refusalError struct{ headline, advice string }
+
+func (e *refusalError) Error() string { return e.headline }
+
+// GRPCStatus is for status.Convert.
+func (e *refusalError) GRPCStatus() *status.Status {
+	return status.New(codes.InvalidArgument, e.advice)
+}
+
+// failure returns the answer for any error.
+func (p *page) failure(err error) *answer {
+	s, info := status.Convert(err), detail[errdetails.ErrorInfo](err)
+	cause := info.GetMetadata()["cause"]
+	a := &answer{
+		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
+		Headline: say(cmp.Or(failureHeadlines[cause], failureHeadlines[info.GetReason()], failureHeadlines[s.Code().String()], "coordsvc has no answer")),
+	}
+	var refusal *refusalError
+	switch {
+	case errors.Is(err, errChooseCluster):
+		a = p.whichCluster()
+	case errors.As(err, &refusal):
+		a.Tone, a.Headline = warn, say(refusal.headline)
+	case cause == auth.CauseNoCredentials && p.Tokens:
+		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the API of coordsvc.", true
+	case cause == auth.CauseMalformed:
+		a.Tone, a.Cause, a.SignIn = locked, "This text is not a token. Paste only the token, without its name.", true
+	case s.Code() == codes.Unauthenticated:
+		a.Tone, a.SignIn = locked, p.Tokens
+	case s.Code() == codes.InvalidArgument, s.Code() == codes.NotFound:
+		a.Tone = warn
+	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
+		a.status = s
+		return p.addAddresses(a)
+	}
+	a.status = s
+	return a
+}
+
+// detail returns a detail of the status of err, or nil.
+func detail[T any](err error) *T {
+	for _, d := range status.Convert(err).Details() {
+		if found, ok := d.(*T); ok {
+			return found
+		}
+	}
+	return nil
+}
+
+func violations(err error) []*errdetails.BadRequest_FieldViolation {
+	return detail[errdetails.BadRequest](err).GetFieldViolations()
+}
+
+func topicMissing(err error) bool {
+	return detail[errdetails.ErrorInfo](err).GetReason() == "INTERNAL_TOPIC_MISSING"
+}
+
+// withHeadline gives a headline to a mistake in a field of the request. It returns other errors as they are.
+func withHeadline(err error, headline string) error {
+	if list := violations(err); len(list) > 0 && list[0].GetField() != "timeout" {
+		return &refusalError{headline, list[0].GetDescription()}
+	}
+	return err
+}
+
+// A refusedKey is a key for which coordsvc refused a lookup.
+type refusedKey struct {
+	Name *name
+	Why  string
+}
+
+// lookupFailure returns the answer for a failed lookup, with the keys that are to blame.
+func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
+	a := p.failure(err)
+	var blamed []string
+	for _, v := range violations(err) {
+		var i int
+		if _, err := fmt.Sscanf(v.GetField(), "keys[%d]", &i); err == nil {
+			blamed = append(blamed, keys[i])
+			a.Refused = append(a.Refused, refusedKey{shortName(keys[i]), sentence(v.GetDescription())})
+		}
+	}
+	counts := detail[errdetails.ErrorInfo](err).GetMetadata()
+	n, _ := strconv.Atoi(cmp.Or(counts["denied"], counts["violations"]))
+	switch {
+	case blamed == nil:
+		return a
+	case a.status.Code() == codes.InvalidArgument:
+		a.Headline = say(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
+		a.Cause = "coordsvc sent nothing to Kafka."
+	default:
+		p.requestAccess(a, kind, keys, blamed, n)
+	}
+	if n > len(blamed) {
+		a.Cause += fmt.Sprintf(" The list has the first %d.", len(blamed))
+	}
+	return a
+}
+
+// requestAccess completes the answer if the policy denies n of the keys. The API has named the first ones.
+func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n int) {
+	what := fmt.Sprintf("%d of %s", n, kind.count(len(keys)))
+	if n == len(keys) {
+		what = english.Form(n, "this "+kind.Noun, "these "+kind.Noun+"s")
+	}
+	if n > len(named) {
+		named = keys
+	}
+	a.Tone, a.Headline = locked, sayWith("", p.Caller, " is not allowed to look up "+what+p.In())
+	a.Cause, a.SignIn = "No rule in the coordsvc policy allows it.", p.Tokens
+	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, named)}
+	for i := range a.Refused {
+		a.Refused[i].Why = "Not allowed"
+	}
+	a.LinksLabel = "You can still"
+	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
+}
+
+// policyRule returns a policy file that allows the keys. YAML knows all escapes that Go writes.
+func (p *page) policyRule(kind *keyKind, keys []string) string {
+	if len(keys) > maxNamedKeys {
+		keys = []string{commonPrefix(keys)}
+	}
+	var prefixes []string
+	for _, key := range keys {
+		prefixes = append(prefixes, strconv.Quote(key))
+	}
+	rule := fmt.Sprintf("rules:\n  - callers: [%q]\n", p.Caller)
+	if p.Name() != "" {
+		rule += fmt.Sprintf("    clusters: [%q]\n", p.Cluster.GetName())
+	}
+	return rule + fmt.Sprintf("    key-types: [%s]\n    prefixes: [%s]", kind.Type, strings.Join(prefixes, ", "))
+}

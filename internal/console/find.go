@@ -1,0 +1,139 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// findScreen shows the coordinators of many keys, with failures first.
+type findScreen struct{ keyForm }
+
+type result = coordsvcv1.CoordinatorResult
+
+type foundKeys struct {
+	Kind     *keyKind
+	Chart    *chart
+	Sections []foundSection
+}
+
+// A foundSection has the keys with the same cause. Problem is nil for the keys that work.
+type foundSection struct {
+	Problem *notice
+	Reason  string
+	State   mark
+	Rows    []foundRow
+}
+
+type foundRow struct {
+	Key                      keyLink
+	Anchor                   string // of the first row of a broker
+	Node, Address, Partition string // empty if not known
+}
+
+func (s *findScreen) read(p *page) error { return s.readKeys(p, "keys", min(maxRows, p.MaxKeys)) }
+
+func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
+	if len(s.Keys) == 0 {
+		return p.invite("Which broker coordinates a key?", "Enter group ids, transactional ids or share partitions. If a key has no coordinator, the answer says why.")
+	}
+	return s.lookUp(ctx, p, func(results []*result) *answer {
+		found := &foundKeys{Kind: s.Kind, Chart: newChart(p, results)}
+		anchored := map[string]bool{}
+		for _, same := range byCause(results) {
+			found.Sections = append(found.Sections, s.section(p, same, anchored))
+		}
+		return &answer{Headline: s.headline(results), Found: found}
+	}, "--read-only"), nil
+}
+
+func (s *findScreen) headline(results []*result) headline {
+	if len(results) == 1 {
+		return keyHeadline(results[0])
+	}
+	var failed, troubled int
+	for _, r := range results {
+		if r.GetError() != nil {
+			failed++
+		} else if r.GetExplanation().GetFinding() != serving {
+			troubled++
+		}
+	}
+	all := s.Kind.count(len(results))
+	switch {
+	case failed > 0:
+		return say(fmt.Sprintf("%d of %s %s no known coordinator", failed, all, english.Form(failed, "has", "have")))
+	case troubled > 0:
+		return say(fmt.Sprintf("All %s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+	default:
+		return say("All " + all + " have a coordinator")
+	}
+}
+
+// byCause groups the results, failures first. Each group is sorted by broker, then as in the input.
+func byCause(results []*result) (sections [][]*result) {
+	compare := func(a, b *result) int {
+		x, y := a.GetExplanation(), b.GetExplanation()
+		order := cmp.Or(cmp.Compare(findingIndex(x.GetFinding()), findingIndex(y.GetFinding())), cmp.Compare(x.GetCause(), y.GetCause()))
+		if x.GetFinding() == notAllowed { // this advice names the key
+			return order
+		}
+		return cmp.Or(order, cmp.Compare(x.GetAdvice(), y.GetAdvice()))
+	}
+	sorted := slices.SortedStableFunc(slices.Values(results), func(a, b *result) int {
+		return cmp.Or(compare(a, b), cmp.Compare(a.GetCoordinator().GetNodeId(), b.GetCoordinator().GetNodeId()))
+	})
+	for i, r := range sorted {
+		if i == 0 || compare(sorted[i-1], r) != 0 {
+			sections = append(sections, nil)
+		}
+		sections[len(sections)-1] = append(sections[len(sections)-1], r)
+	}
+	return sections
+}
+
+func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) foundSection {
+	e := same[0].GetExplanation()
+	f := findings[findingIndex(e.GetFinding())]
+	section := foundSection{Reason: cmp.Or(same[0].GetError().GetReason(), e.GetFinding()), State: f.state}
+	for _, r := range same {
+		row, anchor := foundRow{Key: keyLink{p, s.Kind, r.GetKey()}}, failedAnchor
+		if c := r.GetCoordinator(); c != nil {
+			row.Node, row.Address, anchor = decimal(c.GetNodeId()), address(c), brokerAnchor(c.GetNodeId())
+		}
+		if part := r.GetExplanation().GetPartition(); part != nil {
+			row.Partition = decimal(part.GetPartition())
+		}
+		if !anchored[anchor] {
+			row.Anchor, anchored[anchor] = anchor, true
+		}
+		section.Rows = append(section.Rows, row)
+	}
+	if f.name == serving {
+		return section
+	}
+	section.Problem = &notice{
+		Tone: f.state.Tone, Lead: f.before + s.Kind.count(len(same)) + english.Form(len(same), f.one, f.many) + ".",
+		Text: e.GetCause() + " " + e.GetAdvice(),
+	}
+	if f.name == notAllowed {
+		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)
+	}
+	return section
+}
+
+// grantFor returns the advice and the command for results with the finding NOT_ALLOWED.
+func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
+	if first := results[0]; kind.aclOption == "" || first.GetAnsweredBy() == "" { // the permission is for the cluster or the topic
+		return first.GetExplanation().GetAdvice(), first.GetExplanation().GetCommand()
+	}
+	var keys []string
+	for _, r := range results {
+		keys = append(keys, r.GetKey())
+	}
+	return p.grantKeys(kind, keys)
+}

@@ -1,0 +1,66 @@
+package console
+
+import (
+	"maps"
+	"slices"
+)
+
+// A chart shows the number of keys per broker, as pieces of one bar or as columns.
+type chart struct {
+	Columns bool
+	Bars    []chartBar
+	Note    string
+}
+
+type chartBar struct {
+	Node   string // empty for the failed keys
+	Anchor string
+	Keys   int
+	// Width is that of a piece, which the stylesheet shrinks in proportion. Height is that of a column.
+	Width, Height int
+}
+
+const (
+	maxPieces    = 12
+	chartWidth   = 4000
+	columnHeight = 44
+
+	failedAnchor = "failed"
+)
+
+func brokerAnchor(node int32) string { return "broker-" + decimal(node) }
+
+// newChart returns nil for a single key.
+func newChart(p *page, results []*result) *chart {
+	if len(results) == 1 {
+		return nil
+	}
+	perBroker, failed := map[int32]int{}, 0
+	var all partitions
+	for _, r := range results {
+		if c := r.GetCoordinator(); c != nil {
+			perBroker[c.GetNodeId()]++
+		} else {
+			failed++
+		}
+		all = append(all, r.GetExplanation().GetPartition())
+	}
+	c, nodes := new(chart), slices.Sorted(maps.Keys(perBroker))
+	if len(nodes) > maxPieces {
+		down := all.collect((*partition).GetOffline)
+		c.Columns, c.Note, nodes = true, "Keys per broker. "+brokersAre(down, "down"), p.nodes(append(nodes, down...)...)
+	}
+	if failed > 0 {
+		c.Bars = append(c.Bars, chartBar{Anchor: failedAnchor, Keys: failed})
+	}
+	highest := failed
+	for _, node := range nodes {
+		c.Bars = append(c.Bars, chartBar{Node: decimal(node), Anchor: brokerAnchor(node), Keys: perBroker[node]})
+		highest = max(highest, perBroker[node])
+	}
+	for i := range c.Bars {
+		bar := &c.Bars[i]
+		bar.Width, bar.Height = chartWidth*bar.Keys/len(results), max(1, columnHeight*bar.Keys/highest)
+	}
+	return c
+}

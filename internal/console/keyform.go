@@ -1,0 +1,118 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// maxRows is the number of keys on one page.
+const maxRows = 500
+
+// A keyForm is the question of Find and of Explain.
+type keyForm struct {
+	Text         string
+	Keys         []string
+	Count, Limit int
+	Kind         *keyKind
+	Kinds        []*keyKind
+
+	req coordsvcv1.FindCoordinatorsRequest
+}
+
+// readKeys reads the keys from the parameter field. A form has one key per line. A URL has one per
+// parameter, so that it can name any key.
+func (f *keyForm) readKeys(p *page, field string, limit int) error {
+	given := slices.Concat(p.params["keys"], p.params["key"])
+	f.Text, f.Limit, f.Kinds = strings.Join(given, "\n"), limit, allKinds
+	keys := slices.Values(given)
+	if p.r.Method == http.MethodPost {
+		keys = lines(f.Text)
+	}
+	seen, extra := map[string]bool{}, 0
+	for key := range keys {
+		switch {
+		case seen[key]:
+		case len(f.Keys) == limit:
+			extra++
+		default:
+			seen[key], f.Keys = true, append(f.Keys, key)
+		}
+	}
+	p.params.Del("key")
+	p.params.Del("keys")
+	err := p.fill(&f.req)
+	f.Kind, p.Form = kindOf(f.req.GetKeyType()), f
+	f.Text = strings.ToValidUTF8(f.Text, "\ufffd")
+	if f.Count = len(f.Keys) + extra; extra > 0 {
+		return &refusalError{"Remove " + english.Count(extra, "line"),
+			fmt.Sprintf("This page takes %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
+	}
+	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys
+	p.Summary = f.summary()
+	return err
+}
+
+// lines returns the lines that are not blank. It keeps the blanks around a key, because Kafka does.
+func lines(text string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), func(r rune) bool { return r == '\n' || r == '\r' }) {
+			if strings.TrimSpace(line) != "" && !yield(line) {
+				return
+			}
+		}
+	}
+}
+
+func (f *keyForm) summary() string {
+	var names []string
+	for _, key := range f.Keys[:min(len(f.Keys), maxNamedKeys)] {
+		names = append(names, shortName(key).String())
+	}
+	if len(names) <= 1 {
+		return strings.Join(names, "")
+	}
+	return f.Kind.count(len(f.Keys)) + ": " + strings.Join(names, ", ")
+}
+
+// maxCommandBytes is a little less than Linux accepts in one argument.
+const maxCommandBytes = 100 << 10
+
+// lookUp explains the keys. show makes the answer from the results.
+func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.CoordinatorResult) *answer, flags ...string) *answer {
+	resp, err := p.api.FindCoordinators(ctx, &f.req)
+	if err != nil {
+		return p.lookupFailure(err, f.Kind, f.Keys)
+	}
+	a := show(resp.GetResults())
+	a.Notices = append(a.Notices, f.oddKeys()...)
+	if len(f.Text) <= maxCommandBytes {
+		body, _ := p.api.JSON(&f.req) // the lookup has checked the keys
+		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
+		a.Copies = p.copies(p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp)
+	}
+	return a
+}
+
+// oddKeys warns of keys that are probably not what the user meant. Kafka has a coordinator for every text.
+func (f *keyForm) oddKeys() (notices []notice) {
+	for _, odd := range []struct {
+		is           func(key string) bool
+		what, advice string
+	}{
+		{func(key string) bool { return strings.ContainsFunc(key, invisible) || strings.TrimSpace(key) != key },
+			"an invisible character, or a blank at one end.", "The page shows these in boxes. For Kafka, they are part of the key."},
+		{func(key string) bool { return strings.Contains(key, ",") }, "a comma.", "If you mean several keys, put each on its own line."},
+	} {
+		if n := len(f.Keys) - len(slices.DeleteFunc(slices.Clone(f.Keys), odd.is)); n > 0 {
+			notices = append(notices, notice{Tone: warn, Lead: english.Count(n, "key") + english.Form(n, " has ", " have ") + odd.what, Text: odd.advice})
+		}
+	}
+	return notices
+}

@@ -1,0 +1,174 @@
+package console
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// A page is one request of a browser. The templates use its exported fields and methods.
+type page struct {
+	Config
+
+	Screen, Tab string
+	// Base leads from the URL of the page to /console/. All links are relative, because a proxy may
+	// add a path prefix.
+	Base    string
+	Caller  string
+	Cluster *coordsvcv1.Cluster // nil if the caller or the cluster is not known
+	// Form is the data of the screen's form, or nil. Summary replaces the form on phones. It is empty
+	// if the user has not asked anything yet.
+	Form    any
+	Summary string
+	// Long reports that the question came in a form and is too long for a link.
+	Long bool
+
+	api      API
+	w        http.ResponseWriter
+	r        *http.Request // its context has the caller's credentials
+	params   url.Values
+	timeout  time.Duration
+	clusters []*coordsvcv1.Cluster
+	brokers  *coordsvcv1.ListBrokersResponse // as the page began
+}
+
+func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
+	p := &page{Config: h.cfg, api: h.api, w: w, Base: "console/", timeout: h.cfg.DefaultTimeout}
+	p.r = r.WithContext(h.api.WithAuthorization(r.Context(), authorization(r)))
+	if depth := strings.Count(r.URL.EscapedPath(), "/"); depth > 1 {
+		p.Base = strings.Repeat("../", depth-2)
+	}
+	p.Screen = cmp.Or(strings.ToLower(strings.Trim(strings.TrimPrefix(r.URL.Path, root), "/")), "lookup")
+	p.Tab = screens[p.Screen].tab
+	return p
+}
+
+func (p *page) serve() {
+	if p.Screen == "sign-in" || p.Screen == "sign-out" { // from the browser's history
+		p.redirect(p.Base + "lookup")
+		return
+	}
+	s, err := p.open()
+	if err != nil {
+		p.fail(err)
+		return
+	}
+	if p.r.Method == http.MethodPost {
+		if link := p.Self(); len(link) <= maxLinkBytes {
+			p.redirect(link)
+			return
+		}
+		p.Long = true
+	}
+	if a, topSent := p.askPatiently(s); topSent {
+		p.render("answer", a)
+	} else {
+		p.write(a)
+	}
+}
+
+// open returns the screen with its question.
+func (p *page) open() (screen, error) {
+	ctx := p.r.Context()
+	all, err := p.api.ListClusters(ctx, &coordsvcv1.ListClustersRequest{})
+	p.Caller, p.clusters = p.api.Caller(ctx), all.GetClusters()
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(p.readParams(), p.chooseCluster()); err != nil {
+		return nil, err
+	}
+	entry, ok := screens[p.Screen]
+	if !ok {
+		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
+	}
+	if p.brokers, err = p.listBrokers(); err != nil {
+		return nil, err
+	}
+	s := entry.new()
+	return s, s.read(p)
+}
+
+func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
+	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()})
+}
+
+// slowAfter is how long the top of a page waits for the answer.
+const slowAfter = 300 * time.Millisecond
+
+// askPatiently returns the answer. If that is slow, it sends the top of the page meanwhile, with the
+// HTTP status 200.
+func (p *page) askPatiently(s screen) (a *answer, topSent bool) {
+	if p.unreachable() { // the cluster may be back, but the operator should not wait long to hear that it is not
+		return p.ask(s, slowAfter), false
+	}
+	sent := make(chan struct{})
+	timer := time.AfterFunc(slowAfter, func() {
+		defer close(sent)
+		p.w.Header().Set("X-Accel-Buffering", "no") // for nginx
+		p.render("top", nil)
+		_ = http.NewResponseController(p.w).Flush()
+	})
+	defer func() {
+		if topSent = !timer.Stop(); topSent {
+			<-sent
+		}
+	}()
+	return p.ask(s, p.timeout), false
+}
+
+func (p *page) ask(s screen, timeout time.Duration) *answer {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(p.r.Context(), timeout)
+	defer cancel()
+	a, err := s.answer(ctx, p)
+	if err != nil {
+		a = p.failure(err)
+	}
+	if !a.invitation {
+		a.Checked, a.Millis = began.UTC(), max(1, int(time.Since(began).Milliseconds()))
+	}
+	return a
+}
+
+func (p *page) fail(err error) { p.write(p.failure(err)) }
+
+func (p *page) write(a *answer) {
+	if a.status != nil {
+		p.api.WriteErrorHeader(p.w, a.status)
+	}
+	p.render("top", a)
+	p.render("answer", a)
+}
+
+// render writes one half of the page. a is nil while the page waits for it.
+func (p *page) render(half string, a *answer) {
+	data := struct {
+		Page   *page
+		Answer *answer
+	}{p, a}
+	out := bufio.NewWriterSize(p.w, 32<<10)
+	if err := templates().ExecuteTemplate(out, half, data); err != nil {
+		p.Logger.Error("cannot write a page of the console", "error", err)
+		_, _ = out.WriteString("<p>Internal error: this page is incomplete. The coordsvc log has the cause.</p>")
+	}
+	_ = out.Flush() // an error means that the browser has gone
+}
+
+// redirect keeps the link relative, unlike http.Redirect.
+func (p *page) redirect(link string) {
+	p.w.Header().Set("Location", link)
+	p.w.WriteHeader(http.StatusSeeOther)
+}
+
+// Timeout returns how long the page waits for Kafka, in words.
+func (p *page) Timeout() string { return inWords(p.timeout) }

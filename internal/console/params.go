@@ -1,0 +1,97 @@
+package console
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+)
+
+// maxLinkBytes is the size of a URL that proxies and chat programs accept.
+const maxLinkBytes = 4 << 10
+
+// readParams reads the query, and the form of a POST.
+func (p *page) readParams() (err error) {
+	text := p.r.URL.RawQuery
+	if p.r.Method == http.MethodPost {
+		body, err := p.api.ReadBody(p.r.Context())
+		if err != nil {
+			p.params = p.r.URL.Query()
+			return err
+		}
+		text += "&" + string(body)
+	}
+	if p.params, err = url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")); err != nil {
+		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
+	}
+	for _, name := range []string{"nodeIds", "partitions"} { // people write 1,4
+		if p.params.Has(name) {
+			p.params[name] = strings.Fields(strings.ReplaceAll(strings.Join(p.params[name], " "), ",", " "))
+			if len(p.params[name]) > maxNumbers {
+				delete(p.params, name)
+				return status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)
+			}
+		}
+	}
+	return nil
+}
+
+// maxNumbers limits the brokers and the partitions in a question.
+const maxNumbers = 1000
+
+type request interface {
+	proto.Message
+	GetTimeout() *durationpb.Duration
+}
+
+// fill fills req from the parameters as REST does, except from those that the screen reads itself.
+func (p *page) fill(req request, except ...string) error {
+	params := maps.Clone(p.params)
+	for _, name := range except {
+		params.Del(name)
+	}
+	if err := p.api.ReadQuery(params.Encode(), req); err != nil {
+		return err
+	}
+	if timeout := req.GetTimeout().AsDuration(); timeout > 0 {
+		p.timeout = min(timeout, p.MaxTimeout)
+	}
+	return nil
+}
+
+// Self returns the link to this page.
+func (p *page) Self() string { return p.link(p.Screen, p.params) }
+
+// Link returns the link to a screen in this cluster. pairs are as for query.
+func (p *page) Link(screen string, pairs ...any) string { return p.link(screen, p.query(pairs...)) }
+
+func (p *page) link(screen string, params url.Values) string {
+	return p.Base + withQuery(screen, params)
+}
+
+func withQuery(path string, params url.Values) string {
+	return strings.TrimSuffix(path+"?"+params.Encode(), "?")
+}
+
+// query returns the cluster and further parameters. Each pair is a name, and a value or a list of numbers.
+func (p *page) query(pairs ...any) url.Values {
+	params := url.Values{}
+	if cluster := p.Cluster.GetName(); cluster != "" {
+		params.Set("cluster", cluster)
+	}
+	for pair := range slices.Chunk(pairs, 2) {
+		if numbers, ok := pair[1].([]int32); ok {
+			params[pair[0].(string)] = decimals(numbers)
+		} else {
+			params.Set(pair[0].(string), fmt.Sprint(pair[1]))
+		}
+	}
+	return params
+}

@@ -1,0 +1,110 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+type partition = coordsvcv1.KeyPartition
+
+// partitions is a list in the order of the API: by key type, then by number.
+type partitions []*partition
+
+func (list partitions) where(keep func(*partition) bool) (kept partitions) {
+	for _, p := range list {
+		if keep(p) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+func (list partitions) of(kind *keyKind) partitions {
+	return list.where(func(p *partition) bool { return p.GetKeyType() == kind.Type })
+}
+
+func (list partitions) ledBy(nodes ...int32) partitions {
+	return list.where(func(p *partition) bool { return p.Leader != nil && slices.Contains(nodes, p.GetLeader()) })
+}
+
+func (list partitions) withFate(fates ...coordsvcv1.Fate) partitions {
+	return list.where(func(p *partition) bool { return slices.Contains(fates, p.GetFate()) })
+}
+
+func (list partitions) keys() (n int) {
+	for _, p := range list {
+		n += int(p.GetKeys())
+	}
+	return n
+}
+
+// collect returns the numbers that of returns for any partition, sorted.
+func (list partitions) collect(of func(*partition) []int32) (numbers []int32) {
+	for _, p := range list {
+		numbers = append(numbers, of(p)...)
+	}
+	return distinct(numbers)
+}
+
+func (list partitions) indexes() []int32 {
+	return list.collect(func(p *partition) []int32 { return []int32{p.GetPartition()} })
+}
+
+// contents returns "51 groups and 3 transactional ids". Without known keys it counts the partitions.
+func (list partitions) contents() string {
+	var counts []string
+	for _, kind := range listedKinds {
+		if n := list.of(kind).keys(); n > 0 {
+			counts = append(counts, kind.count(n))
+		}
+	}
+	if counts == nil {
+		return english.Count(len(list), "partition")
+	}
+	return english.And(counts)
+}
+
+const maxNamedPartitions = 3
+
+// names returns "__consumer_offsets-4, -9, -11 and 5 more".
+func (list partitions) names() string {
+	var names []string
+	for i, p := range list[:min(len(list), maxNamedPartitions)] {
+		topic := p.GetTopic()
+		if i > 0 && topic == list[i-1].GetTopic() {
+			topic = ""
+		} else if i > 1 { // too long for one line
+			break
+		}
+		names = append(names, topic+"-"+decimal(p.GetPartition()))
+	}
+	if more := len(list) - len(names); more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
+// keysLink returns the link to the keys of a kind in the partitions, or "" if there are none.
+func (p *page) keysLink(kind *keyKind, list partitions) string {
+	if list = list.of(kind); list.keys() == 0 {
+		return ""
+	}
+	return p.Link("keys", "keyType", kind.Type, "partitions", list.indexes())
+}
+
+func leaderless(p *partition) bool { return p.Leader == nil }
+
+func lagging(p *partition) []int32 { return without(p.GetReplicas(), p.GetInSync()) }
+
+// needed returns how many replicas must be in sync for a commit, or 0 if that is not known.
+func needed(p *partition) int { return min(int(p.GetMinInSync()), len(p.GetReplicas())) }
+
+func without(nodes, others []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n int32) bool { return slices.Contains(others, n) })
+}
+
+func distinct(numbers []int32) []int32 { return slices.Compact(slices.Sorted(slices.Values(numbers))) }

@@ -1,0 +1,167 @@
+package console_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", "&keys=") }
+
+func TestScreens(t *testing.T) {
+	c := onCall(t)
+	for path, want := range map[string][]string{
+		"/console": {"token:oncall", "0 of 500", "Find in prod-eu"},
+		"lookup?cluster=outage" + keys("orders checkout returns-export audit-trail billing-daily fraud-mailer orders"): {
+			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
+			"2 groups have no coordinator. Broker 2 has the only in-sync replica and is down. Start broker 2. COORDINATOR_NOT_AVAILABLE billing-daily none 43",
+			"not allowed to see 1 group", "--operation Describe --group audit-trail",
+			"1 group cannot commit. The partition has 1 in-sync replica and needs 2. Start broker 2.",
+			"checkout 1 kafka-1.outage.example:9093 18 Found orders 3"},
+		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
+		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers the first 5", "--group audit4 --group audit5 Copy"},
+
+		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
+		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only -- -a 'b;c'"},
+		"lookup?cluster=staging&keys=a,b":                             {"1 key has a comma"},
+		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
+
+		"explain?cluster=outage&key=billing-daily": {
+			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 cannot be started This can lose committed offsets",
+			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 Down In sync", "Up Out of sync: cannot lead"},
+		"explain?cluster=staging&key=billing-daily": {
+			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2 Group Stable"},
+		"explain?cluster=staging&key=":                                         {"Broker 1 coordinates (empty key)", "Group Does not exist"},
+		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Finding SERVING"},
+		"explain?cluster=hidden&key=orders":                                    {"Not seen: the partition of this key"},
+
+		"brokers?cluster=prod-eu&sort=Groups": {
+			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share is 795.",
+			"52 groups cannot commit. __consumer_offsets-43 has 1 in-sync replica and needs 2. Brokers 1 and 3 are out of sync.",
+			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
+		"brokers?cluster=prod-us": {"29 of 30 brokers are up", "Broker 14 is down. Until it is back, do not stop broker 12, 13, 15 or 16.", "Already down"},
+		"brokers?cluster=empty":   {"The cluster has no groups yet."},
+		"brokers?cluster=hidden":  {"cannot see everything", "not known not known Stop broker 1: Check"},
+
+		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
+			"NOT SAFE to stop broker 2 52 groups would lose their coordinator. 99 groups could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --wait 10m",
+			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
+			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
+		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
+		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Broker 2 is down and must start first.", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
+		"ok-to-stop?cluster=hidden&nodeIds=2":             {"UNKNOWN whether broker 2 may stop", "--operation Describe --topic __consumer_offsets --operation DescribeConfigs"},
+
+		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
+		"keys?cluster=outage&partitions=43":            {"coordsvc could not see any groups in partition 43", "Not seen:"},
+		"keys?cluster=staging&keyType=TRANSACTION":     {"No transactional ids in staging"},
+		"keys?cluster=empty":                           {"No groups yet"},
+	} {
+		t.Run(path, func(t *testing.T) { c.get(path).says(t, http.StatusOK, want...) })
+	}
+}
+
+func TestNoAnswer(t *testing.T) {
+	c := onCall(t)
+	for _, path := range []string{"lookup?", "lookup?keys=a", "explain?key=a", "brokers?", "ok-to-stop?nodeIds=2", "keys?"} {
+		c.get(path+"&cluster=gone").says(t, http.StatusServiceUnavailable,
+			"No broker in gone is responding", "kafka-1.gone.example:9093 No server listens", "Start the broker", "Other clusters are reachable: prod-eu")
+	}
+	for path, want := range map[string]string{
+		"ok-to-stop?nodeIds=2":                    "Which cluster do you mean?",
+		"brokers?cluster=prod":                    "There is no cluster prod Continue in prod-eu",
+		"brokers?cluster=staging&sort=x":          "There is no such column",
+		"ok-to-stop?cluster=staging&nodeId=2":     "did you mean nodeIds?",
+		"ok-to-stop?cluster=staging&nodeIds=x":    "must be a number",
+		"ok-to-stop?cluster=outage&nodeIds=2":     "Broker 2 is already down",
+		"keys?cluster=staging&partitions=50":      "it has partitions 0 to 49",
+		"keys?cluster=staging&keyType=SHARE":      "Kafka cannot list share partitions",
+		"lookup?cluster=staging&keys=100%":        "write a percent sign as %25",
+		"lookup?cluster=staging&keys=%ff":         "1 key is not valid",
+		"lookup?cluster=staging&keys=a&keyType=x": "GROUP, TRANSACTION or SHARE",
+
+		"explain?cluster=staging&key=" + strings.Repeat("k", 32<<10): "32,768 bytes",
+	} {
+		c.get(path).says(t, http.StatusBadRequest, want)
+	}
+	missing := c.get("a/b")
+	missing.says(t, http.StatusNotFound, "There is no such page")
+	require.Contains(t, missing.html, `href="../console.css`)
+}
+
+func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
+	c := onCall(t)
+	seen := map[string]bool{}
+	for _, cluster := range []string{"prod-eu", "prod-us", "outage", "healing", "empty"} {
+		table := c.get("brokers?cluster=" + cluster)
+		verdicts := table.all(`Stop broker .*</svg><span>([^:<]+)`)
+		for i, link := range table.all(`href="(ok-to-stop[^"]+)`) {
+			require.Contains(t, c.get(link).html, `">`+strings.ToUpper(verdicts[i])+"</span> to stop", link)
+			seen[verdicts[i]] = true
+		}
+	}
+	require.Len(t, seen, 3)
+}
+
+func TestPagesHaveEveryKeyOnce(t *testing.T) {
+	c := onCall(t)
+	var names []string
+	for next := []string{"keys?cluster=prod-eu"}; next != nil; {
+		page := c.get(next[0])
+		rows := page.all(`class="key">.*?<bdi>(.*?)<`)
+		require.Len(t, rows, min(500, 2386-len(names)))
+		names, next = append(names, rows...), page.all(`href="([^"]+)">Next page`)
+	}
+	require.Equal(t, slices.Sorted(slices.Values(democluster.Names(2386))), slices.Sorted(slices.Values(names)))
+}
+
+func TestLists(t *testing.T) {
+	c := onCall(t)
+	find := func(lines ...string) reply {
+		return c.post("lookup?cluster=staging", url.Values{"keys": {strings.Join(lines, "\r\n")}})
+	}
+	require.Equal(t, "lookup?cluster=staging&keys=b&keys=a+", find("\ufeffb", "", " ", "a ", "b").header.Get("Location"))
+	find(append(democluster.Names(500), "billing-daily")...).says(t, http.StatusOK, "All 500 groups have a coordinator", "This list is too long for a link")
+	find(democluster.Names(503)...).says(t, http.StatusBadRequest, "503 of 500", strings.Join(democluster.Names(503), " "), "Remove 3 lines")
+}
+
+func TestHostileNames(t *testing.T) {
+	c := onCall(t)
+	for _, page := range []reply{c.get("keys?cluster=staging"), c.get("lookup?cluster=staging&" + url.Values{"keys": consoletest.Hostile}.Encode())} {
+		require.Equal(t, 1, strings.Count(page.html, "<script"))
+		for _, shown := range []string{"<script>alert(37)</script>", "ordersblank", "U+202E1t-redro", "tenant-7f3a-…tenant-7f3a- 32,400 bytes"} {
+			require.Contains(t, page.text(), shown)
+		}
+		for _, key := range consoletest.Hostile {
+			require.Contains(t, page.all(`href="(explain[^"]+)`), fmt.Sprintf("explain?cluster=staging&key=%s&keyType=GROUP", url.QueryEscape(key)))
+		}
+	}
+	c.get("explain?cluster=staging&key=%E2%80%AEa").says(t, http.StatusOK, "[U+202E]a", "1 key has an invisible character")
+	long := strings.Repeat("k", 32_767)
+	c.get("explain?cluster=staging&key="+long).says(t, http.StatusOK, "The whole key 32,767 bytes "+long)
+}
+
+func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip("the copied commands need curl")
+	}
+	c := onCall(t)
+	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
+	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2"} {
+		page := c.get(path + "&cluster=staging")
+		require.NotContains(t, page.html, consoletest.OnCall)
+		texts := page.all(`</summary><pre[^>]*>([^<]*)`)
+		out, err := exec.Command("bash", "-c", "TOKEN="+consoletest.OnCall+"; "+texts[1]).Output()
+		require.NoError(t, err)
+		require.JSONEq(t, anyBroker.Replace(texts[2]), anyBroker.Replace(string(out)))
+	}
+}

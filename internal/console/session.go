@@ -1,0 +1,112 @@
+package console
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/spelling"
+)
+
+// A session is the caller's own token in cookies. So every instance accepts it, and it ends when
+// the token does. A browser keeps 4 KB per cookie, and a JWT can have 16 KB.
+const (
+	cookieBytes = 3800
+	maxCookies  = 5
+
+	// maxNextBytes limits the link that a sign-in returns to, and maxSignInBytes the whole form.
+	maxNextBytes   = 40 << 10
+	maxSignInBytes = 128 << 10
+)
+
+func cookieName(part int) string { return "coordsvc-token-" + strconv.Itoa(part) }
+
+func sessionToken(r *http.Request) string {
+	var token string
+	for part := range maxCookies {
+		if cookie, err := r.Cookie(cookieName(part)); err == nil {
+			token += cookie.Value
+		}
+	}
+	return token
+}
+
+// authorization prefers the session to the header, which a proxy may set for its own purposes.
+func authorization(r *http.Request) []string {
+	if token := sessionToken(r); token != "" {
+		return []string{"Bearer " + token}
+	}
+	return r.Header.Values("Authorization")
+}
+
+// SignedIn reports whether the browser has a valid session.
+func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" }
+
+// setSession replaces the token. The cookies have no Path, so the browser takes the directory of
+// this request: /console, with the prefix of a proxy.
+func (p *page) setSession(token string) {
+	for part := range maxCookies {
+		cookie := &http.Cookie{
+			Name: cookieName(part), Value: token[:min(len(token), cookieBytes)],
+			HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: p.encrypted(), // with Strict, a link in a runbook arrives signed out
+		}
+		token = token[len(cookie.Value):]
+		if cookie.Value == "" {
+			if _, err := p.r.Cookie(cookie.Name); err != nil {
+				continue
+			}
+			cookie.MaxAge = -1
+		}
+		http.SetCookie(p.w, cookie)
+	}
+}
+
+// encrypted reports whether the browser uses TLS, to this port or to a proxy.
+func (p *page) encrypted() bool {
+	return p.r.TLS != nil || strings.HasPrefix(p.r.Header.Get("X-Forwarded-Proto"), "https") || strings.HasPrefix(p.r.Header.Get("Origin"), "https:")
+}
+
+func (p *page) signIn() {
+	p.r.Body = http.MaxBytesReader(p.w, p.r.Body, maxSignInBytes)
+	if err := p.r.ParseForm(); err != nil {
+		p.fail(status.Error(codes.Unauthenticated, "the form is too long or damaged; paste only the token"))
+		return
+	}
+	token := spelling.Plain(strings.TrimSpace(p.r.PostForm.Get("token")))
+	if scheme, rest, ok := strings.Cut(token, " "); ok && strings.EqualFold(scheme, "Bearer") {
+		token = strings.TrimSpace(rest)
+	}
+	ctx := p.api.WithAuthorization(p.r.Context(), []string{"Bearer " + token})
+	if _, err := p.api.ListClusters(ctx, &coordsvcv1.ListClustersRequest{}); err != nil {
+		p.fail(err)
+		return
+	}
+	if p.Tokens {
+		p.setSession(token)
+	}
+	p.redirect(p.Base + p.Next())
+}
+
+func (p *page) signOut() {
+	p.setSession("")
+	p.redirect(p.Base + "lookup")
+}
+
+// Next returns where a sign-in leads. It is always a screen of the console.
+func (p *page) Next() string {
+	screen, query := p.Screen, p.r.URL.RawQuery
+	if screen == "sign-in" {
+		screen, query, _ = strings.Cut(p.r.PostForm.Get("next"), "?")
+	}
+	if _, ok := screens[screen]; !ok {
+		return "lookup"
+	}
+	if query == "" || len(query) > maxNextBytes {
+		return screen
+	}
+	return screen + "?" + query
+}

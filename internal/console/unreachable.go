@@ -1,0 +1,95 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/shell"
+)
+
+var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
+
+// unreachable reports whether the cluster was known to fail when the page began.
+func (p *page) unreachable() bool {
+	return allDown(p.brokers) || !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil
+}
+
+func allDown(list *coordsvcv1.ListBrokersResponse) bool {
+	return !slices.ContainsFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetState() != coordsvcv1.BrokerState_BROKER_STATE_DOWN })
+}
+
+// invite returns the answer next to an empty form.
+func (p *page) invite(headline, text string) (*answer, error) {
+	if p.unreachable() {
+		return nil, errUnreachable
+	}
+	return &answer{
+		Headline: say(headline), Cause: text, invitation: true,
+		LinksLabel: "You can also", Links: []link{{"see which brokers may stop", p.Link("brokers")}, {"list all groups", p.Link("keys")}},
+	}, nil
+}
+
+// An addressList says what is wrong with each address of a cluster.
+type addressList struct {
+	Rows []addressRow
+	Try  fix
+}
+
+type addressRow struct {
+	Address, Check, Tried string
+	Error                 mark
+}
+
+// addAddresses completes the answer for a call that got no response from Kafka.
+func (p *page) addAddresses(a *answer) *answer {
+	now, err := p.listBrokers()
+	if err != nil {
+		now = p.brokers
+	}
+	if allDown(now) || !p.Cluster.GetReachable() {
+		a.status, a.Headline = status.Convert(errUnreachable), say("No broker"+p.In()+" is responding")
+		a.Cause = "None has responded since coordsvc started."
+		if last := p.Cluster.GetLastResponse(); last != nil {
+			a.Cause = "The last response came at " + clock(last.AsTime()) + "."
+		}
+		a.Cause += " coordsvc keeps trying to connect."
+	}
+	a.Addresses = new(addressList)
+	var addrs []string
+	for _, b := range now.GetBrokers() {
+		a.Addresses.Rows = append(a.Addresses.Rows, newAddressRow(b))
+		addrs = append(addrs, address(b))
+	}
+	a.Addresses.Try = fix{
+		Title:   "Try it from your machine",
+		Text:    "Add --command-config if the brokers need TLS or a login. If it works, the problem is between coordsvc and Kafka.",
+		Command: shell.Line("coordsvc", "brokers", "--kafka-brokers", strings.Join(addrs[:min(len(addrs), maxNamedBrokers)], ",")),
+	}
+	a.Copies = p.brokerCopies(now)
+	a.LinksLabel, a.Links = "Other clusters are reachable:", p.otherClusters("")
+	return a
+}
+
+// whatToCheck has advice by reason, for errors without advice of their own.
+var whatToCheck = map[string]string{
+	"TLS_FAILED":                 "Compare kafka.tls.* with the listener.",
+	"SASL_AUTHENTICATION_FAILED": "Compare kafka.sasl.* with the users of the listener.",
+	"NOT_A_KAFKA_BROKER":         "Check the port, and whether the listener needs TLS.",
+}
+
+func newAddressRow(b *coordsvcv1.Broker) addressRow {
+	row := addressRow{Address: address(b), Error: mark{warn, "No error yet"}, Check: "Check the load of the broker, firewalls and network policies."}
+	if e := b.GetLastError(); e != nil && !b.GetReachable() {
+		what, advice, _ := strings.Cut(strings.TrimPrefix(e.GetMessage(), row.Address+": "), "; ")
+		row.Error = mark{bad, sentence(what)}
+		row.Check = cmp.Or(sentence(advice), whatToCheck[e.GetReason()], row.Check)
+		row.Tried = inWords(time.Since(e.GetTime().AsTime())) + " ago"
+	}
+	return row
+}

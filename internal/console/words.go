@@ -1,0 +1,123 @@
+package console
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// A keyKind has the words for one type of keys.
+type keyKind struct {
+	Type       coordsvcv1.KeyType
+	Noun, Hint string
+	aclOption  string // of kafka-acls.sh; empty if ACLs do not name such keys
+}
+
+var (
+	groups       = &keyKind{coordsvcv1.KeyType_GROUP, "group", "Consumer, share or streams", "--group"}
+	transactions = &keyKind{coordsvcv1.KeyType_TRANSACTION, "transactional id", "", "--transactional-id"}
+	shares       = &keyKind{coordsvcv1.KeyType_SHARE, "share partition", "", ""}
+
+	allKinds    = []*keyKind{groups, transactions, shares}
+	listedKinds = allKinds[:2] // Kafka does not list share partitions
+)
+
+func kindOf(t coordsvcv1.KeyType) *keyKind {
+	return allKinds[max(0, slices.IndexFunc(allKinds, func(k *keyKind) bool { return k.Type == t }))]
+}
+
+func (k *keyKind) count(n int) string { return english.Count(n, k.Noun) }
+
+// sentence turns a message of the API into a sentence. It keeps the case of a name at its start.
+func sentence(message string) string {
+	first, _, _ := strings.Cut(message, " ")
+	if first != "coordsvc" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
+		message = english.Capitalized(message)
+	}
+	if message == "" || strings.ContainsAny(message[len(message)-1:], ".?") {
+		return message
+	}
+	return message + "."
+}
+
+// adviceBox returns a box with the first sentence of the advice as its title.
+func adviceBox(advice string) *fix {
+	title, text, _ := strings.Cut(advice, ". ")
+	return &fix{Title: strings.TrimSuffix(title, "."), Text: text}
+}
+
+// maxNamedBrokers is the number of brokers above which a sentence counts them.
+const maxNamedBrokers = 4
+
+func nameBrokers(nodes []int32) string {
+	if len(nodes) > maxNamedBrokers {
+		return english.Count(len(nodes), "broker")
+	}
+	return english.Brokers(nodes)
+}
+
+// brokersAre returns "Broker 2 is down." or "Brokers 1 and 3 are down.", or "" without brokers.
+func brokersAre(nodes []int32, state string) string {
+	if len(nodes) == 0 {
+		return ""
+	}
+	return sentence(english.Brokers(nodes) + english.Form(len(nodes), " is ", " are ") + state)
+}
+
+func inWords(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return fmt.Sprintf("%d ms", d.Milliseconds())
+	case d < 2*time.Minute:
+		return english.Count(int(d.Round(time.Second).Seconds()), "second")
+	default:
+		return english.Count(int(d.Minutes()), "minute")
+	}
+}
+
+// clock returns a time, with its date if it is not recent.
+func clock(t time.Time) string {
+	if time.Since(t) > 12*time.Hour {
+		return t.UTC().Format("15:04:05 UTC on 2 January")
+	}
+	return t.UTC().Format("15:04:05 UTC")
+}
+
+// address returns the host:port of a broker or coordinator, or "" for nil.
+func address(b interface {
+	GetHost() string
+	GetPort() int32
+}) string {
+	if b.GetHost() == "" {
+		return ""
+	}
+	return net.JoinHostPort(b.GetHost(), decimal(b.GetPort()))
+}
+
+func decimal(n int32) string { return strconv.Itoa(int(n)) }
+
+func decimals(numbers []int32) []string {
+	texts := make([]string, len(numbers))
+	for i, n := range numbers {
+		texts[i] = decimal(n)
+	}
+	return texts
+}
+
+// atLeast returns a number that may be too low.
+func atLeast(n int, incomplete bool) string {
+	switch {
+	case !incomplete:
+		return english.Number(n)
+	case n == 0:
+		return "not known"
+	default:
+		return "≥ " + english.Number(n)
+	}
+}

@@ -1,0 +1,94 @@
+package server
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+
+	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/internal/console"
+	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+func newConsole(cfg Config, api *inProcess, logger *slog.Logger) http.Handler {
+	return console.New(consoleAPI{api}, console.Config{
+		Tokens: cfg.Auth.Bearer(), Certificates: cfg.TLS.ClientCAFile != "", Docs: cfg.Docs,
+		MaxKeys: cfg.MaxKeys, DefaultTimeout: cfg.DefaultTimeout, MaxTimeout: cfg.MaxTimeout, Logger: logger,
+	})
+}
+
+func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
+	call := restCallOf(r.Context())
+	call.page = true
+	long := isLong(call.r)
+	if long { // the console may refuse the body, see writeError
+		w.Header().Set("Connection", "close")
+		_ = http.NewResponseController(w).EnableFullDuplex()
+	}
+	h.console.ServeHTTP(w, call.r.WithContext(r.Context()))
+	if long && !call.bodyRead {
+		h.discardBody(call)
+	}
+}
+
+// reservePage reserves the memory for one call of a page.
+func (c *restCall) reservePage(l *limiter, memory *reservation) error {
+	if memory.taken == 0 { // the first call
+		if err := checkHead(c.r); err != nil {
+			return err
+		}
+		if err := memory.take(memoryPerByte * int64(len(c.r.RequestURI))); err != nil {
+			return err
+		}
+	}
+	_, keys := requestedKeys(c.request)
+	return l.keys(len(keys), memory)
+}
+
+// consoleAPI implements console.API with the interceptors and the rules of REST.
+type consoleAPI struct{ *inProcess }
+
+func (consoleAPI) WithAuthorization(ctx context.Context, authorization []string) context.Context {
+	call := restCallOf(ctx)
+	md := metadata.Pairs(requestIDHeader, call.requestID)
+	md.Set("authorization", authorization...)
+	for _, name := range telemetry.TraceHeaders() {
+		md.Set(name, call.r.Header.Values(name)...)
+	}
+	ctx = grpc.NewContextWithServerTransportStream(ctx, new(runtime.ServerTransportStream)) // the interceptors set trailers
+	return service.WithoutLinger(metadata.NewIncomingContext(ctx, md))
+}
+
+func (consoleAPI) Caller(ctx context.Context) string {
+	if caller := restCallOf(ctx).record.caller; caller != nil {
+		return caller.String()
+	}
+	return ""
+}
+
+func (consoleAPI) ReadBody(ctx context.Context) ([]byte, error) {
+	call := restCallOf(ctx)
+	body, err := call.readBody(call.permit.limits, &call.permit.memory)
+	return body, call.permit.limits.count(err)
+}
+
+func (consoleAPI) ReadQuery(query string, request proto.Message) error {
+	fields := newRequestFields(request, nil)
+	if err := readQuery(query, fields); err != nil {
+		return err
+	}
+	return fields.fill()
+}
+
+func (consoleAPI) JSON(m proto.Message) ([]byte, error) { return MarshalJSON(m) }
+
+func (consoleAPI) WriteErrorHeader(w http.ResponseWriter, s *status.Status) {
+	setErrorHeaders(w, s)
+	w.WriteHeader(httpStatusOf(s))
+}

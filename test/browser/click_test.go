@@ -1,0 +1,112 @@
+package browser
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+)
+
+func TestClickThroughEveryScreen(t *testing.T) {
+	for _, script := range []bool{true, false} {
+		t.Run(fmt.Sprint("script=", script), func(t *testing.T) {
+			b := newTab(t)
+			call(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !script})
+			b.open("/")
+			b.signIn(consoletest.OnCall)
+			require.Empty(t, eval[string](b, "document.cookie"))
+
+			b.follow(`nav [href*=brokers]`, "All 3 brokers are up")
+			b.follow(`.stops [href$="nodeIds=2"]`, "NOT SAFE to stop broker 2")
+			require.Equal(t, script, eval[bool](b, `document.querySelector(".command button").checkVisibility()`))
+			b.follow(`#question button`, "NOT SAFE to stop broker 2")
+			b.follow(`.checked a`, "NOT SAFE to stop broker 2")
+			b.do(click(`[value="3"]`))
+			b.follow(`#question button`, "NOT SAFE to stop brokers 2 and 3")
+			b.follow(`.answer .links a`, "2,386 groups in 50 partitions")
+			b.follow(`.answer .links a`, "2,386 groups in 50 partitions") // the next page
+			b.load(fill("#partitions", "43,"), click(`#question button`))
+			b.follow(`.key [href*="key=billing-daily&"]`, "billing-daily cannot commit")
+
+			b.do(click(".clusters summary"))
+			b.follow(`.clusters [href*=outage]`, "billing-daily has no coordinator")
+			b.do(click(".box summary"))
+			require.Contains(t, b.text(".box details"), "This can lose committed offsets")
+			b.follow(`nav [href*=lookup]`, "Which broker coordinates a key?")
+			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
+			b.follow(`#question button`, "1 of 2 groups has no known coordinator")
+			require.Equal(t, b.root+"/console/lookup?cluster=outage&keyType=GROUP&keys=orders&keys=billing-daily#answer", run(b, chromedp.Location()))
+			require.Zero(t, eval[int](b, "scrollY"), "the top bar stays visible")
+			if !script {
+				b.do(click(".copies summary"))
+				require.Equal(t, "coordsvc lookup orders billing-daily --cluster outage --read-only", b.text(".copies pre"))
+			}
+
+			b.do(click(".clusters summary"))
+			b.follow(`.clusters [href*=gone]`, "No broker in gone is responding")
+			b.follow(`.links [href*=staging]`, "All 2 groups have a coordinator")
+			b.follow(`header .account button`, "Sign in")
+		})
+	}
+}
+
+func signedIn(t *testing.T, path string) *tab {
+	b := newTab(t)
+	b.open(path)
+	b.signIn(consoletest.OnCall)
+	return b
+}
+
+func TestKeyboard(t *testing.T) {
+	b := signedIn(t, "/console")
+	for _, want := range []string{"Skip to the answer", "Cluster", "Find", "Brokers", "Keys", "Sign out", "API", "keys"} {
+		b.do(chromedp.KeyEvent(kb.Tab))
+		require.Contains(t, eval[string](b, "document.activeElement.id || document.activeElement.innerText"), want)
+		require.Equal(t, "solid", eval[string](b, "getComputedStyle(document.activeElement).outlineStyle"))
+	}
+	b.do(chromedp.KeyEvent("a\rb\r\ra"))
+	require.Equal(t, "2 of 500", b.text("#limit"))
+	b.load(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(kb.ModifierCtrl)))
+	run(b, chromedp.Poll[bool](`document.activeElement.id === "answer"`))
+
+	eval[bool](b, `!!(navigator.clipboard.writeText = async (text) => { window.clipped = text; })`)
+	b.do(chromedp.KeyEvent(kb.Tab + kb.Tab + kb.Enter))
+	require.Equal(t, "coordsvc lookup a b --cluster prod-eu --read-only", run(b, chromedp.Poll[string]("window.clipped")))
+	eval[bool](b, "delete Navigator.prototype.clipboard") // as without TLS
+	b.do(chromedp.KeyEvent(kb.Tab + kb.Enter))
+	require.Contains(t, run(b, chromedp.Poll[string]("String(getSelection())")), "Bearer $TOKEN")
+}
+
+func TestPhoneHidesTheQuestion(t *testing.T) {
+	b := signedIn(t, "/console/ok-to-stop?cluster=prod-us&nodeIds=2")
+	b.do(chromedp.EmulateViewport(390, 800), chromedp.WaitNotVisible(chromedp.CSS("#question")), click(".change summary"))
+	b.follow(".racks a", "NOT SAFE\nto stop 10 brokers")
+}
+
+func TestSlowAnswer(t *testing.T) {
+	b := signedIn(t, "/console")
+	b.site.Slow.Lock()
+	answer := sync.OnceFunc(b.site.Slow.Unlock)
+	defer answer()
+	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/explain?cluster=staging&key=orders"})
+	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
+	answer()
+	b.await(`document.title === "Broker 2 coordinates orders · staging" && !document.querySelector(".waiting").checkVisibility()`)
+}
+
+// await waits for a condition, also while a page is loading.
+func (b *tab) await(condition string) {
+	b.t.Helper()
+	require.Eventually(b.t, func() bool {
+		holds, _ := chromedp.Run(b.ctx, chromedp.Evaluate[bool](condition))
+		return holds
+	}, 20*time.Second, 10*time.Millisecond, condition)
+}

@@ -1,0 +1,105 @@
+package browser
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+var pictures = flag.String("pictures", "", "directory for a picture of every screen")
+
+// faults lists what a person could not read or use on a page.
+const faults = `(() => {
+  const all = (selector) => [...document.querySelectorAll(selector)].filter((e) => e.checkVisibility() && !e.matches(".skip"));
+  const light = (color) => color.match(/[\d.]+/g).slice(0, 3).map((v) => v / 255)
+    .reduce((sum, v, i) => sum + [0.2126, 0.7152, 0.0722][i] * (v <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4), 0.05);
+  const behind = (e, color = getComputedStyle(e).backgroundColor) => color.startsWith("rgba") ? behind(e.parentElement) : color;
+  const faint = (e, ratio = light(getComputedStyle(e).color) / light(behind(e))) => Math.max(ratio, 1 / ratio) < 4.5;
+  return Object.entries({
+    "scrolls sideways": all("html").filter((e) => e.scrollWidth > e.clientWidth),
+    "low contrast": all("body :not(svg, svg *)").filter((e) => e.textContent.trim() && faint(e)),
+    "no label": all("input, textarea").filter((e) => !e.labels.length),
+    "no text": all("a, button, summary, th, h1, h2").filter((e) => !e.textContent.trim()),
+    "read aloud": all("svg").filter((e) => !e.closest("[aria-hidden]")),
+    "too small to touch": all("a[href], button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
+  }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
+})()`
+
+// look checks the page at three widths, light and dark.
+func (b *tab) look(name string) {
+	for _, width := range []int64{390, 1000, 1280} {
+		for _, scheme := range []string{"dark", "light"} {
+			call(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
+			b.do(chromedp.EmulateViewport(width, 800))
+			view := fmt.Sprintf("%s-%d-%s", name, width, scheme)
+			assert.Empty(b.t, eval[[]string](b, faults), view)
+			if *pictures != "" {
+				b.do(chromedp.EmulateViewport(width, min(1600, eval[int64](b, "document.body.offsetHeight"))))
+				require.NoError(b.t, os.MkdirAll(*pictures, 0o700))
+				require.NoError(b.t, os.WriteFile(filepath.Join(*pictures, view+".png"), run(b, chromedp.CaptureScreenshot()), 0o600))
+			}
+		}
+	}
+}
+
+var views = map[string]string{
+	"start": "lookup",
+	"find": "lookup?cluster=outage&keys=" + strings.ReplaceAll("orders payments billing-daily billing-invoices billing-export billing-ledger "+
+		"checkout fraud-mailer invoices-archive audit-trail shipping-labels returns-export orders-projector", " ", "&keys="),
+	"find-empty":     "lookup?cluster=empty&keys=a&keys=b",
+	"find-invalid":   "lookup?cluster=staging&keyType=SHARE&keys=a&keys=b",
+	"explain":        "explain?cluster=staging&key=orders",
+	"explain-down":   "explain?cluster=outage&key=billing-daily",
+	"explain-denied": "explain?cluster=prod-us&key=audit-trail",
+	"explain-long":   "explain?cluster=staging&key=%E2%80%AE" + strings.Repeat("W", 32_000),
+	"brokers":        "brokers?cluster=prod-eu",
+	"brokers-30":     "brokers?cluster=prod-us",
+	"brokers-down":   "brokers?cluster=outage",
+	"brokers-empty":  "brokers?cluster=empty",
+	"brokers-hidden": "brokers?cluster=hidden",
+	"stop-not-safe":  "ok-to-stop?cluster=prod-eu&nodeIds=2",
+	"stop-safe":      "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
+	"stop-wait":      "ok-to-stop?cluster=healing&nodeIds=2",
+	"stop-unknown":   "ok-to-stop?cluster=hidden&nodeIds=2",
+	"stop-empty":     "ok-to-stop?cluster=empty&nodeIds=2",
+	"keys":           "keys?cluster=staging",
+	"keys-30":        "keys?cluster=prod-us&nodeIds=2",
+	"keys-empty":     "keys?cluster=empty",
+	"unreachable":    "lookup?cluster=gone",
+	"which-cluster":  "ok-to-stop?nodeIds=2",
+}
+
+func TestEveryScreenCanBeRead(t *testing.T) {
+	b := newTab(t)
+	b.open("/console/lookup?cluster=prod-eu&keys=orders&keys=billing-daily")
+	b.look("sign-in")
+	b.signIn(consoletest.Billing)
+	b.look("denied")
+	b.signIn(consoletest.OnCall)
+	for name, path := range views {
+		b.open("/console/" + path)
+		b.look(name)
+	}
+	b.find500()
+	require.Equal(t, 500, eval[int](b, `document.querySelectorAll(".key").length`))
+	require.Equal(t, 1, eval[int](b, "document.scripts.length"))
+	b.look("find-500")
+}
+
+func (b *tab) find500() {
+	keys := slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"), democluster.Names(500))
+	b.open("/console/lookup?cluster=prod-us")
+	b.load(fill("#keys", strings.Join(keys[:500], "\n")), click("#question button"))
+}

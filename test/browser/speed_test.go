@@ -1,0 +1,36 @@
+package browser
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// firstPaint waits for the first paint with content, and wholePage for the end of the load, too.
+// Both return milliseconds since the navigation began.
+const (
+	firstPaint = `new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName("first-contentful-paint")
+		.forEach((entry) => done(entry.startTime))).observe({type: "paint", buffered: true}))`
+	wholePage = firstPaint + `.then((paint) => Math.max(paint, performance.getEntriesByType("navigation")[0].loadEventStart))`
+)
+
+// TestSpeed prints the figures of docs/console.md. The machine may be busy, so it fails only if the
+// fastest load takes three times its target.
+func TestSpeed(t *testing.T) {
+	b := signedIn(t, "/console")
+	measure := func(name, metric string, target float64, load func()) {
+		var times []float64
+		for range 9 {
+			load()
+			times = append(times, eval[float64](b, metric))
+		}
+		slices.Sort(times)
+		t.Logf("%s: median %.0f ms, target %.0f ms", name, times[len(times)/2], target)
+		assert.Less(t, times[0], 3*target, name)
+	}
+	for _, name := range []string{"start", "find", "explain", "brokers", "brokers-30", "stop-not-safe", "keys-30"} {
+		measure("first paint of "+name, firstPaint, 100, func() { b.open("/console/" + views[name]) })
+	}
+	measure("500 keys", wholePage, 300, b.find500)
+}

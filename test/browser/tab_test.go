@@ -1,0 +1,108 @@
+package browser
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+)
+
+type action = chromedp.Action[chromedp.Void]
+
+// A tab is a browser that fails the test if a script throws or the content policy blocks something.
+type tab struct {
+	t    *testing.T
+	ctx  context.Context
+	site *consoletest.Site
+	root string
+}
+
+// newTab reaches the console through a proxy that adds a path prefix, as an Ingress may.
+func newTab(t *testing.T) *tab {
+	site := consoletest.Start(t)
+	target, err := url.Parse(site.URL)
+	require.NoError(t, err)
+	proxy := httptest.NewServer(http.StripPrefix("/kafka", httputil.NewSingleHostReverseProxy(target)))
+	t.Cleanup(proxy.Close)
+
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	t.Cleanup(cancel)
+	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true))...)
+	t.Cleanup(cancel)
+	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(func(event any) {
+		switch e := event.(type) {
+		case *runtime.EventExceptionThrown:
+			t.Errorf("the script threw: %+v", e.ExceptionDetails.Exception)
+		case *log.EventEntryAdded:
+			if e.Entry.Level == "error" && e.Entry.Source != "network" { // pages with a status such as 401
+				t.Errorf("the browser logged: %s", e.Entry.Text)
+			}
+		}
+	}))
+	t.Cleanup(cancel)
+	b := &tab{t: t, ctx: ctx, site: site, root: proxy.URL + "/kafka"}
+	b.do(chromedp.EmulateViewport(1280, 800))
+	return b
+}
+
+func (b *tab) do(steps ...action) {
+	b.t.Helper()
+	require.NoError(b.t, chromedp.Do(b.ctx, steps...))
+}
+
+func run[T any](b *tab, a chromedp.Action[T]) T {
+	b.t.Helper()
+	value, err := chromedp.Run(b.ctx, a)
+	require.NoError(b.t, err)
+	return value
+}
+
+func call[P, R any](b *tab, command cdp.Command[P, R], params P) R {
+	b.t.Helper()
+	value, err := chromedp.Call(b.ctx, command, params)
+	require.NoError(b.t, err)
+	return value
+}
+
+func eval[T any](b *tab, expression string) T {
+	b.t.Helper()
+	return run(b, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
+}
+
+// load runs steps that lead to another page, and waits for it.
+func (b *tab) load(steps ...action) {
+	b.t.Helper()
+	_, err := chromedp.RunResponse(b.ctx, steps...)
+	require.NoError(b.t, err)
+}
+
+func (b *tab) open(path string) { b.do(chromedp.Navigate(b.root + path)) }
+
+func click(selector string) action { return chromedp.Click(chromedp.CSS(selector)) }
+
+func fill(selector, text string) action { return chromedp.SetValue(chromedp.CSS(selector), text) }
+
+func (b *tab) signIn(token string) { b.load(fill("#token", token), click(".sign-in button")) }
+
+func (b *tab) text(selector string) string { return run(b, chromedp.Text(chromedp.CSS(selector))) }
+
+// follow clicks, and checks the headline of the next page.
+func (b *tab) follow(selector, headline string) {
+	b.t.Helper()
+	b.load(click(selector))
+	require.Equal(b.t, headline, b.text("h1"))
+}

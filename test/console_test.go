@@ -1,0 +1,36 @@
+package test
+
+import (
+	"html"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var htmlTag = regexp.MustCompile(`<[^>]*>`)
+
+// consoleText returns the words on a page of the console.
+func (p *process) consoleText(t *testing.T, page string) string {
+	t.Helper()
+	resp, err := http.Get("http://" + p.addresses["REST"] + "/console/" + page)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	require.NoError(t, err)
+	return strings.Join(strings.Fields(html.UnescapeString(htmlTag.ReplaceAllString(string(body), " "))), " ")
+}
+
+// awaitPage waits until the console shows a text. Each broker hears of a change at its own time.
+func (o operator) awaitPage(t *testing.T, p *process, page, want string) {
+	t.Helper()
+	var text string
+	o.await(func() bool {
+		text = p.consoleText(t, page)
+		return strings.Contains(text, want)
+	})
+	require.Contains(t, text, want)
+}
