@@ -152,7 +152,8 @@ func (b *byPartition) read(t kafkawire.KeyType, topic *topicView) {
 // themselves.
 func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, sampled []Result) (results []Result, missing []int) {
 	own := make(map[string]*Result, len(sampled))
-	shared := map[int32]*Result{} // by partition; nil: its results count for their own keys only
+	shared := make([]*Result, len(s.topic)) // by partition
+	var unshared []int32                    // partitions whose results count for their own keys only
 	var confirmed []int
 	moved, authorized := false, false
 	for i, at := range s.chosen {
@@ -161,7 +162,7 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 			own[r.Key] = r
 		}
 		if !r.final || r.Err != nil {
-			shared[partition] = nil
+			unshared = append(unshared, partition)
 			continue
 		}
 		if r.Coordinator.NodeID == s.leader(at) {
@@ -169,11 +170,12 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 		} else {
 			moved = true
 		}
-		if _, seen := shared[partition]; !r.forPartition {
-			authorized, shared[partition] = true, nil
-		} else if !seen {
-			shared[partition] = r
+		if shared[partition] = r; !r.forPartition {
+			authorized, unshared = true, append(unshared, partition)
 		}
+	}
+	for _, partition := range unshared {
+		shared[partition] = nil
 	}
 	switch {
 	case authorized:
@@ -186,9 +188,9 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 	}
 	results = make([]Result, len(keys))
 	for i, key := range keys {
-		r := own[key]
+		r := shared[s.partitions[i]]
 		if r == nil {
-			r = shared[s.partitions[i]]
+			r = own[key]
 		}
 		if r == nil {
 			missing = append(missing, i)

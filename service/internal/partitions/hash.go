@@ -52,7 +52,8 @@ func Of(t kafkawire.KeyType, key string, count int32) int32 {
 func javaHash(s string) int32 {
 	var hash int32
 	for _, r := range s {
-		if high, low := utf16.EncodeRune(r); r > 0xffff {
+		if r > 0xffff {
+			high, low := utf16.EncodeRune(r)
 			hash = 31*hash + high
 			r = low
 		}
