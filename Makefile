@@ -106,7 +106,7 @@ bench-codec: ## Time the wire layer beside kmsg
 	go test -run '^$$' -bench . -benchmem ./kafkawire
 
 .PHONY: bench
-bench: ## Measure coordsvc beside kadm, kgo and the rest, and write docs/performance.md (Java, Maven; 14 min)
+bench: ## Measure coordsvc beside kadm, kgo and the rest, and write docs/performance.md (Java, Maven; 18 min)
 	cd bench && go run . -o ../docs/performance.md -readme ../README.md $(BENCHFLAGS)
 
 .PHONY: bench-scaling

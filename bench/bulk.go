@@ -38,11 +38,10 @@ func (b *bench) bulkBatched(c *cluster) error {
 	if err != nil {
 		return err
 	}
-	b.bulkKeyCost = r.of(k.ours, brokersCPU).median()
+	b.bulkKeyCost = r.of(k.svc, brokersCPU).median()
 	add := b.report.section("4", "Bulk, many keys a request ("+c.name+")")
 	add(b.judged(c, k.ours, b.load(4, 1000), compared("4 callers, 1,000 keys: keys/s", kadmService, r.of(k.ours, keysPerSecond), r.of(k.svc, keysPerSecond)).aims(atLeast(4),
-		"the brokers use most of the cores, and the same CPU time per key for both services. "+r.budget(k.ours, k.svc)+". "+r.free(k.svc)+
-			". Clients that ask Kafka directly reach "+number(r.of(k.direct, keysPerSecond).over(r.of(k.svc, keysPerSecond)).median())+" times",
+		"a call still sends a tenth of its keys, and the callers need as long to decode either response. "+r.budget(k.ours, k.svc),
 		fewerPartitions+", or separate cores for the brokers")))
 	add(compared("4 callers, 1,000 keys: keys/s", "direct kadm", r.of(k.ours, keysPerSecond), r.of(k.direct, keysPerSecond)))
 	add(compared("4 callers, 1,000 keys: service CPU, µs a key", kadmService, r.of(k.ours, serverCPU), r.of(k.svc, serverCPU)))

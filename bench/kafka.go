@@ -21,14 +21,16 @@ type setup struct {
 	// partitions is how many __consumer_offsets has: for each key Kafka puts together what
 	// it knows of all of them.
 	partitions int
+	authorizer bool // checks ACLs, and allows everything
 }
 
 const usualPartitions = 50 // offsets.topic.num.partitions where nobody sets it
 
 var (
-	batchedKafka       = setup{"4.4.0", true, usualPartitions}
-	fewPartitionsKafka = setup{"4.4.0", true, 5}
-	perKeyKafka        = setup{"2.4.1", false, usualPartitions}
+	batchedKafka       = setup{release: "4.4.0", batched: true, partitions: usualPartitions}
+	fewPartitionsKafka = setup{release: "4.4.0", batched: true, partitions: 5}
+	aclKafka           = setup{release: "4.4.0", batched: true, partitions: usualPartitions, authorizer: true}
+	perKeyKafka        = setup{release: "2.4.1", batched: false, partitions: usualPartitions}
 )
 
 // fewerPartitions is what would change the figures that Kafka's work for a key limits.
@@ -43,10 +45,12 @@ var jvmOfKafka = []string{
 
 // realCluster starts Apache Kafka.
 func realCluster(ctx context.Context, s setup) (*cluster, error) {
-	k, err := kafkatest.Launch(ctx, kafkatest.Options{
-		Version: s.release, Brokers: brokersOfRows, JVMArgs: jvmOfKafka,
-		Properties: map[string]string{"offsets.topic.num.partitions": strconv.Itoa(s.partitions)},
-	})
+	properties := map[string]string{"offsets.topic.num.partitions": strconv.Itoa(s.partitions)}
+	if s.authorizer {
+		properties["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+		properties["super.users"] = "User:ANONYMOUS"
+	}
+	k, err := kafkatest.Launch(ctx, kafkatest.Options{Version: s.release, Brokers: brokersOfRows, JVMArgs: jvmOfKafka, Properties: properties})
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +60,9 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 	}
 	if s.partitions != usualPartitions {
 		c.name += fmt.Sprintf(", %d partitions of __consumer_offsets", s.partitions)
+	}
+	if s.authorizer {
+		c.name += " with an authorizer"
 	}
 	err = func() error {
 		if err := k.Warm(ctx); err != nil {

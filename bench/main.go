@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -29,6 +28,7 @@ func main() {
 	readme := flag.String("readme", "", "file to quote the report in")
 	rows := flag.String("rows", "", "comma-separated numbers of the rows to measure; all if empty")
 	flag.StringVar(&b.scaling, "scaling", "", "measure several instances instead, and write the table into this file")
+	flag.StringVar(&b.baseline, "baseline", beforePartitions, "commit that part 8 compares with")
 	flag.IntVar(&b.rounds, "rounds", 5, "how often each contender is measured")
 	flag.DurationVar(&b.duration, "duration", time.Second, "of one measurement")
 	flag.StringVar(&b.report.note, "note", "", "sentence about this run, for the report")
@@ -76,6 +76,7 @@ type bench struct {
 	duration time.Duration
 	warm     time.Duration
 	program  string // the coordsvc binary
+	baseline string // the commit that part 8 compares with
 	scaling  string // file to write the table of several instances into
 	report   *report
 	// bulkKeyCost is the brokers' CPU time for a key that shares a request with hundreds, in microseconds; 0 if it was not measured.
@@ -97,10 +98,8 @@ func (b *bench) run(ctx context.Context) error {
 	}
 	defer os.RemoveAll(dir)
 	b.program = filepath.Join(dir, "coordsvc")
-	build := exec.Command("go", "build", "-C", "..", "-trimpath", "-o", b.program, "./cmd/coordsvc")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build coordsvc: %w\n%s", err, out)
+	if err := build("..", b.program); err != nil {
+		return err
 	}
 	if b.scaling != "" || b.smoke {
 		table, err := b.replicas(ctx)
@@ -123,6 +122,7 @@ func (b *bench) run(ctx context.Context) error {
 		{"45", b.onStub},
 		{"6", b.scale},
 		{"7", b.memory},
+		{"8", func() error { return b.onACLs(ctx) }},
 	} {
 		wanted := false
 		for _, r := range part.row {

@@ -152,7 +152,7 @@ var columns = []string{"", "coordsvc", "compared with", "theirs", "ratio", "targ
 // groups are the titles of the numbered parts of the report.
 var groups = map[string]string{
 	"1": "Encoding and decoding", "2": "One caller", "3": "Many callers", "4": "Many keys per call",
-	"5": "REST and gRPC", "6": "Scale", "7": "Memory",
+	"5": "REST and gRPC", "6": "Scale", "7": "Memory", "8": "Clusters with ACLs",
 }
 
 // table returns all measurements.
@@ -258,7 +258,7 @@ The kadm service is the same API, built on the Kafka client kadm. ` + "`make ben
 ## How to read the tables
 
 %s
-- A figure is the median of %d rounds of %v, with the lowest and the highest in brackets. Parts 6 and 7 have at most three rounds, and those of part 6 are half as long.
+- A figure is the median of %d rounds of %v, with the lowest and the highest in brackets. Parts 6 and 7 have at most three rounds, and those of part 6 are half as long. Part 8 has three times as many.
 - The compared programs take turns in each round. A ratio is coordsvc's figure divided by the other one. It is the median of the ratios of all rounds, so it can differ from the ratio of the two medians.
 - Each server is a process of its own. The callers and the brokers share the cores with it.
 - Every result was compared with the brokers' own responses to single lookups.
@@ -274,6 +274,7 @@ The kadm service is the same API, built on the Kafka client kadm. ` + "`make ben
 | no-op gRPC, then direct kgo | each caller makes both calls, one after the other |
 | raw connection | prepared bytes on one connection, with 500 keys per request or one: a client without overhead |
 | raw, a connection a broker | the same, with one connection to each broker |
+| commit ` + beforePartitions + ` | coordsvc without [lookups by partition](adr/0010-lookups-by-partition.md) |
 | stub brokers | brokers that need almost no CPU time, so that Java is not the limit |
 
 `

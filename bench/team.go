@@ -46,21 +46,21 @@ func (t *team) add(x *contender, stop func(), err error) *contender {
 
 // coordsvc is the binary, asked over gRPC; flags are added to its own.
 func (t *team) coordsvc(name string, connections int, flags ...string) *contender {
-	return t.coordsvcWith(nil, name, connections, flags...)
+	return t.coordsvcWith(t.b.program, nil, name, connections, flags...)
 }
 
 // oneThread is coordsvc that runs Go code on one thread at a time.
 func (t *team) oneThread(connections int) *contender {
-	return t.coordsvcWith([]string{"GOMAXPROCS=1"}, "coordsvc, GOMAXPROCS=1", connections, logQuiet...)
+	return t.coordsvcWith(t.b.program, []string{"GOMAXPROCS=1"}, "coordsvc, GOMAXPROCS=1", connections, logQuiet...)
 }
 
-func (t *team) coordsvcWith(env []string, name string, connections int, flags ...string) *contender {
+func (t *team) coordsvcWith(program string, env []string, name string, connections int, flags ...string) *contender {
 	x := &contender{name: name}
 	if t.err != nil {
 		return nil
 	}
 	var err error
-	if x.server, err = startCoordsvc(t.b.program, t.c.bootstrap, env, flags...); err != nil {
+	if x.server, err = startCoordsvc(program, t.c.bootstrap, env, flags...); err != nil {
 		return t.add(x, nil, err)
 	}
 	t.ours = x.server
