@@ -30,11 +30,15 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
-	counts := s.inspector.Count(ctx, view, (*inspect.Topic).Leaders)
+	var judged []int32 // a verdict needs all types
+	if len(types) == len(allKeyTypes) {
+		judged = view.Brokers
+	}
+	survey := s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, judged)
 	resp := &coordsvcv1.ListPartitionsResponse{NotSeen: view.NotSeen}
 	for i := range view.Topics {
 		topic := &view.Topics[i]
-		count := counts[topic.KeyType]
+		count := survey.Counts[topic.KeyType]
 		resp.NotSeen = slices.Concat(resp.NotSeen, count.NotSeen, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
@@ -42,25 +46,26 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 			resp.Partitions = append(resp.Partitions, partitionToProto(topic, p, next, fate, count.Keys[p.Index]))
 		}
 	}
-	if len(types) == len(allKeyTypes) {
-		for _, report := range s.inspector.StopEach(ctx, view, counts) {
-			resp.Brokers = append(resp.Brokers, runningBrokerToProto(report, counts))
+	if judged != nil {
+		for _, report := range inspect.StopEach(view, survey) {
+			resp.Brokers = append(resp.Brokers, runningBrokerToProto(report, survey))
 		}
 	}
 	return resp, nil
 }
 
-func runningBrokerToProto(r *inspect.StopReport, counts map[kafkawire.KeyType]*inspect.Count) *coordsvcv1.RunningBroker {
+func runningBrokerToProto(r *inspect.StopReport, survey *inspect.Survey) *coordsvcv1.RunningBroker {
 	lost, failing := sum(r, partitions.NoCoordinator), sum(r, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
 		NodeId: r.Stopping[0], Verdict: coordsvcv1.OkToStopResponse_Verdict(r.Verdict), WorstFate: coordsvcv1.Fate_STAYS,
+		NoResponse:   survey.Silent[r.Stopping[0]],
 		GroupsAtRisk: uint32(lost.groups + failing.groups), TransactionalIdsAtRisk: uint32(lost.transactions + failing.transactions),
 	}
 	for i := range r.Partitions {
 		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))
 	}
 	for _, t := range allKeyTypes {
-		if slices.Contains(counts[t].Incomplete, m.GetNodeId()) {
+		if slices.Contains(survey.Counts[t].Incomplete, m.GetNodeId()) {
 			m.NotCounted = append(m.NotCounted, keyTypeToProto(t))
 		}
 	}

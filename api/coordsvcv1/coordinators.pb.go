@@ -227,7 +227,8 @@ const (
 	OkToStopResponse_WAIT OkToStopResponse_Verdict = 2
 	// A partition would have no coordinator, or could not commit.
 	OkToStopResponse_NOT_SAFE OkToStopResponse_Verdict = 3
-	// coordsvc could not see a fact that decides: see `not_seen`.
+	// coordsvc could not see a fact that decides, or a broker that matters did not
+	// respond: see `not_seen`.
 	OkToStopResponse_UNKNOWN OkToStopResponse_Verdict = 4
 )
 
@@ -1712,7 +1713,9 @@ type RunningBroker struct {
 	TransactionalIdsAtRisk uint32 `protobuf:"varint,5,opt,name=transactional_ids_at_risk,json=transactionalIdsAtRisk,proto3" json:"transactional_ids_at_risk,omitempty"`
 	// The types of keys that coordsvc could not count on this broker, so `keys` may be too low
 	// in the partitions that it leads. `not_seen` says why.
-	NotCounted    []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
+	NotCounted []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
+	// Why the broker did not respond during this call. Empty if it did.
+	NoResponse    string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1787,6 +1790,13 @@ func (x *RunningBroker) GetNotCounted() []KeyType {
 		return x.NotCounted
 	}
 	return nil
+}
+
+func (x *RunningBroker) GetNoResponse() string {
+	if x != nil {
+		return x.NoResponse
+	}
+	return ""
 }
 
 // ListKeysRequest selects keys.
@@ -2454,7 +2464,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
 	"partitions\x12\x19\n" +
 	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\x124\n" +
-	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\"\xb3\x02\n" +
+	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\"\xd4\x02\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -2463,7 +2473,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x0egroups_at_risk\x18\x04 \x01(\rR\fgroupsAtRisk\x129\n" +
 	"\x19transactional_ids_at_risk\x18\x05 \x01(\rR\x16transactionalIdsAtRisk\x125\n" +
 	"\vnot_counted\x18\x06 \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
-	"notCounted\"\x88\x02\n" +
+	"notCounted\x12\x1f\n" +
+	"\vno_response\x18\a \x01(\tR\n" +
+	"noResponse\"\x88\x02\n" +
 	"\x0fListKeysRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x19\n" +
 	"\bnode_ids\x18\x02 \x03(\x05R\anodeIds\x123\n" +

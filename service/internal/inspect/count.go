@@ -15,12 +15,12 @@ type Count struct {
 	Incomplete []int32
 	NotSeen    []string
 
-	complete, loading []int32
+	loading []int32
 }
 
-// Count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
+// count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
 // topics at the same time, so that a silent broker does not hide the keys of the others.
-func (i *Inspector) Count(ctx context.Context, view *View, leaders func(*Topic) []int32) map[kafkawire.KeyType]*Count {
+func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) []int32) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
 	for t := range view.Topics {
@@ -46,7 +46,6 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 	}
 	for _, of := range all {
 		if of.Incomplete == "" {
-			c.complete = append(c.complete, of.Node)
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)

@@ -24,15 +24,12 @@ func (i *Inspector) TopicExists(ctx context.Context, t kafkawire.KeyType, key st
 	if i.seen[t].Load() {
 		return true, nil
 	}
-	var view *View
-	err := i.anyBroker(ctx, func(lease *pool.Lease) error {
-		types := []kafkawire.KeyType{t}
-		m, v, err := readMetadata(ctx, lease, types)
+	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
+		view, v, err := readView(ctx, lease, t)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		view = newView(m, v, types)
-		return view.checkAuthorizer(ctx, lease, v)
+		return view, view.checkAuthorizer(ctx, lease, v)
 	})
 	if err != nil {
 		return false, err

@@ -192,7 +192,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	}
 	// Each broker uses its own settings. If the caller may not read them, the reason
 	// remains open.
-	_ = i.anyBroker(ctx, func(lease *pool.Lease) error {
+	_ = (&attempts{cluster: i.cluster}).inTurn(ctx, func(lease *pool.Lease) error {
 		setting := FactorSetting(topic.KeyType)
 		node := lease.Node()
 		if node == kafkawire.NoNode {

@@ -4,6 +4,7 @@
 //	view.go    partitions, and the settings and permissions that matter for them
 //	keys.go    groups and transactional ids of one broker
 //	count.go   the number of keys in each partition
+//	survey.go  which brokers respond, and which are loading
 //	shared.go  concurrent calls share one list of keys
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
@@ -13,7 +14,6 @@ package inspect
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/pool"
@@ -32,36 +32,6 @@ func New(cluster *pool.Cluster) *Inspector { return &Inspector{cluster: cluster}
 
 // errStarting means that a broker has just started and does not know the cluster yet.
 var errStarting = errors.New("the broker has just started and does not list any broker yet")
-
-const (
-	// maxAttempts bounds how many brokers get a request before its error is final.
-	maxAttempts = 5
-	retryPause  = 100 * time.Millisecond
-)
-
-// anyBroker calls ask with a connection to any broker. If ask fails, it tries another
-// broker, because the first one may be starting or stopping.
-func (i *Inspector) anyBroker(ctx context.Context, ask func(*pool.Lease) error) error {
-	var avoid []string
-	for attempt := 1; ; attempt++ {
-		lease, err := i.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
-		if err != nil {
-			return err
-		}
-		err = ask(lease)
-		addr := lease.Addr()
-		lease.Release()
-		if err == nil || attempt == maxAttempts || pool.KindOf(err) == pool.Unsupported {
-			return err
-		}
-		if !slices.Contains(avoid, addr) {
-			avoid = append(avoid, addr)
-		}
-		if pause(ctx, retryPause) != nil {
-			return err
-		}
-	}
-}
 
 // pause waits for d. It returns an error if ctx ends first, or has no time left for d.
 func pause(ctx context.Context, d time.Duration) error {

@@ -20,16 +20,14 @@ const keysPerLookup = 500
 // find looks up the keys once, at any broker. Unlike the Finder, it does not retry an
 // error code, because the code is a symptom here. The internal topic must exist. The error
 // wraps [kafkawire.ErrKeyType] if the brokers do not support the key type.
-func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string) (found []Found, err error) {
-	err = i.anyBroker(ctx, func(lease *pool.Lease) error {
+func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string) ([]Found, error) {
+	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		v, err := lease.Version(kafkawire.APIKeyFindCoordinator)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		found, err = findAt(ctx, lease, v, t, keys)
-		return err
+		return findAt(ctx, lease, v, t, keys)
 	})
-	return found, err
 }
 
 func findAt(ctx context.Context, lease *pool.Lease, v kafkawire.Version, t kafkawire.KeyType, keys []string) ([]Found, error) {
@@ -70,7 +68,7 @@ func findAt(ctx context.Context, lease *pool.Lease, v kafkawire.Version, t kafka
 // checkKeyType returns an error that wraps [kafkawire.ErrKeyType] if the brokers do not
 // support the type of the key.
 func (i *Inspector) checkKeyType(ctx context.Context, t kafkawire.KeyType, key string) error {
-	return i.anyBroker(ctx, func(lease *pool.Lease) error {
+	return (&attempts{cluster: i.cluster}).inTurn(ctx, func(lease *pool.Lease) error {
 		v, err := lease.Version(kafkawire.APIKeyFindCoordinator)
 		if err == nil {
 			_, err = (&kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}).Encode(nil, v)

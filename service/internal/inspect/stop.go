@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -79,44 +76,22 @@ func (i *Inspector) OkToStop(ctx context.Context, nodes []int32) (*StopReport, e
 		return nil, ErrNoTopic
 	}
 	r := newStopReport(view, nodes)
-	i.finish(ctx, view, r, i.Count(ctx, view, r.leadersOfChanged))
+	r.finish(view, i.Survey(ctx, view, r.leadersOfChanged, r.involved(view)))
 	return r, nil
 }
 
 // StopEach returns for each of view.Brokers what happens if it stops alone. The view must have all
-// key types, and counts the keys of all leaders.
-func (i *Inspector) StopEach(ctx context.Context, view *View, counts map[kafkawire.KeyType]*Count) []*StopReport {
+// key types, and the survey all brokers.
+func StopEach(view *View, s *Survey) []*StopReport {
 	reports := make([]*StopReport, len(view.Brokers))
-	var wait sync.WaitGroup
 	for n, node := range view.Brokers {
 		reports[n] = newStopReport(view, []int32{node})
-		wait.Go(func() { i.finish(ctx, view, reports[n], counts) })
+		reports[n].finish(view, s)
 	}
-	wait.Wait()
 	if len(reports) == 1 { // no broker would remain
 		reports[0].Verdict = NotSafe
 	}
 	return reports
-}
-
-// finish adds the numbers of keys, the brokers that are loading, and the verdict.
-func (i *Inspector) finish(ctx context.Context, view *View, r *StopReport, counts map[kafkawire.KeyType]*Count) {
-	for t := range view.Topics {
-		r.NotSeen = append(r.NotSeen, counts[view.Topics[t].KeyType].NotSeen...)
-	}
-	for n := range r.Partitions {
-		p := &r.Partitions[n]
-		if p.Fate == partitions.Stays {
-			continue
-		}
-		count := counts[p.Topic.KeyType]
-		p.Keys = count.Keys[p.Partition.Index]
-		if slices.Contains(count.loading, p.Partition.Leader) {
-			r.Loading = append(r.Loading, p.Partition.Leader)
-		}
-	}
-	i.findLoading(ctx, view.began, r, counts[kafkawire.KeyTypeGroup].complete)
-	r.decide()
 }
 
 func newStopReport(view *View, nodes []int32) *StopReport {
@@ -174,57 +149,35 @@ func (r *StopReport) leadersOfChanged(topic *Topic) []int32 {
 	return slices.Compact(nodes)
 }
 
-// findLoading asks the group coordinators of the partitions whether they are loading,
-// except those that have loaded all groups. A broker returns an error for its whole list of
-// groups while it loads one partition.
-func (i *Inspector) findLoading(ctx context.Context, began time.Time, r *StopReport, loaded []int32) {
-	var leaders []int32
-	for n := range r.Partitions {
-		if p := &r.Partitions[n]; p.Topic.KeyType == kafkawire.KeyTypeGroup && p.Partition.Leader != kafkawire.NoNode && !slices.Contains(loaded, p.Partition.Leader) {
-			leaders = append(leaders, p.Partition.Leader)
-		}
-	}
-	slices.Sort(leaders)
-	var wait sync.WaitGroup
-	var mu sync.Mutex
-	for _, node := range slices.Compact(leaders) {
-		wait.Go(func() {
-			l, err := i.lists.get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, began, func() (*keyList, error) {
-				return &keyList{loading: i.isLoading(node)}, nil
-			})
-			if err != nil || l.loading {
-				mu.Lock()
-				defer mu.Unlock()
-				r.Loading = append(r.Loading, node)
-			}
+// involved returns the running brokers that the verdict relies on: the leaders of the partitions,
+// and the in-sync replicas that remain.
+func (r *StopReport) involved(view *View) []int32 {
+	return slices.DeleteFunc(slices.Clone(view.Brokers), func(node int32) bool {
+		return !slices.ContainsFunc(r.Partitions, func(p StoppedPartition) bool {
+			return p.Partition.Leader == node || slices.Contains(p.Partition.InSync, node) && !slices.Contains(r.Stopping, node)
 		})
-	}
-	wait.Wait()
-	slices.Sort(r.Loading)
-	r.Loading = slices.Compact(r.Loading)
+	})
 }
 
-// isLoading reports whether a broker loads groups, or does not say so: a coordinator that
-// does not respond is no safer than one that is loading. Several calls may wait for it.
-func (i *Inspector) isLoading(node int32) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-	defer cancel()
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return true
+// finish adds the numbers of keys, the brokers that are loading or silent, and the verdict.
+func (r *StopReport) finish(view *View, s *Survey) {
+	for _, node := range r.involved(view) {
+		if why, silent := s.Silent[node]; silent {
+			what := fmt.Sprintf("whether broker %d works: %s", node, why)
+			r.Undecided, r.NotSeen = append(r.Undecided, what), append(r.NotSeen, what)
+		} else if slices.Contains(s.loading, node) {
+			r.Loading = append(r.Loading, node)
+		}
 	}
-	defer lease.Release()
-	v, err := lease.Version(kafkawire.APIKeyListGroups)
-	if err != nil {
-		return false // Kafka before 0.9
+	for t := range view.Topics {
+		r.NotSeen = append(r.NotSeen, s.Counts[view.Topics[t].KeyType].NotSeen...)
 	}
-	req := new(kafkawire.ListGroupsRequest)
-	if v >= 4 {
-		req.States = []string{"Dead"} // almost none, which keeps the response short
+	for n := range r.Partitions {
+		if p := &r.Partitions[n]; p.Fate != partitions.Stays {
+			p.Keys = s.Counts[p.Topic.KeyType].Keys[p.Partition.Index]
+		}
 	}
-	var resp kafkawire.ListGroupsResponse
-	return lease.Do(ctx, req, &resp) != nil ||
-		resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable
+	r.decide()
 }
 
 func (r *StopReport) decide() {

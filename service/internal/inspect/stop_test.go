@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"runtime/metrics"
@@ -58,6 +57,10 @@ func TestOkToStop(t *testing.T) {
 				stub.SetClusterID("redpanda.1234")
 			}
 		}, []int32{2}, Unknown, nil},
+		"a follower is dead, and Kafka has not noticed": {func(s *script) {
+			s.topics[1].Partitions[2].Leader = 1
+			s.stubs[2].Down()
+		}, []int32{2}, Unknown, []partitions.Fate{partitions.Stays, partitions.Moves, partitions.Stays}},
 		"another coordinator is loading": {func(s *script) {
 			s.groups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
 		}, []int32{2}, Wait, []partitions.Fate{partitions.Stays, partitions.Moves, partitions.Stays}},
@@ -83,9 +86,7 @@ func TestOkToStop(t *testing.T) {
 			}
 			view, err := i.View(t.Context(), kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare)
 			require.NoError(t, err)
-			counting, cancel := context.WithTimeout(t.Context(), 2*time.Second) // Count waits while a broker is loading
-			defer cancel()
-			each := i.StopEach(t.Context(), view, i.Count(counting, view, (*Topic).Leaders))
+			each := StopEach(view, i.Survey(t.Context(), view, func(*Topic) []int32 { return nil }, view.Brokers))
 			require.Equal(t, c.verdict, each[c.nodes[0]-1].Verdict, "StopEach")
 		})
 	}

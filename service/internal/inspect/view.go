@@ -85,21 +85,16 @@ const namesTopics kafkawire.Version = 10
 
 // View reads the topics behind keys of the given types.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	var view *View
 	began := time.Now()
-	err := i.anyBroker(ctx, func(lease *pool.Lease) error {
-		m, v, err := readMetadata(ctx, lease, types)
-		if err != nil {
-			return err
-		}
-		view = newView(m, v, types)
-		if view.Redpanda {
-			return nil
+	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
+		view, v, err := readView(ctx, lease, types...)
+		if err != nil || view.Redpanda {
+			return view, err
 		}
 		if err := view.checkAuthorizer(ctx, lease, v); err != nil {
-			return err
+			return nil, err
 		}
-		return view.readMinInSync(ctx, lease)
+		return view, view.readMinInSync(ctx, lease)
 	})
 	if err != nil {
 		return nil, err
@@ -112,18 +107,18 @@ func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View
 }
 
 // Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
-func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) (list []partitions.Partition, err error) {
-	err = i.anyBroker(ctx, func(lease *pool.Lease) error {
-		m, v, err := readMetadata(ctx, lease, []kafkawire.KeyType{t})
-		if err == nil {
-			list = newView(m, v, []kafkawire.KeyType{t}).Topics[0].Partitions
+func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
+	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
+		view, _, err := readView(ctx, lease, t)
+		if err != nil {
+			return nil, err
 		}
-		return err
+		return view.Topics[0].Partitions, nil
 	})
-	return list, err
 }
 
-func readMetadata(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType) (*kafkawire.MetadataResponse, kafkawire.Version, error) {
+// readView returns what Metadata says, and the version of the response.
+func readView(ctx context.Context, lease *pool.Lease, types ...kafkawire.KeyType) (*View, kafkawire.Version, error) {
 	v, err := lease.Version(kafkawire.APIKeyMetadata)
 	if err != nil {
 		return nil, v, err
@@ -143,7 +138,7 @@ func readMetadata(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyT
 	if len(resp.Brokers) == 0 {
 		return nil, v, errStarting
 	}
-	return resp, v, nil
+	return newView(resp, v, types), v, nil
 }
 
 func newView(m *kafkawire.MetadataResponse, v kafkawire.Version, types []kafkawire.KeyType) *View {

@@ -116,7 +116,7 @@ openapiOptions:
     - message: coordsvc.v1.RunningBroker
       option:
         jsonSchema:
-          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted]
+          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted, noResponse]
     - message: coordsvc.v1.ListKeysResponse
       option:
         jsonSchema:

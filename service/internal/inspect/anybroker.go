@@ -1,0 +1,93 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+const (
+	// maxAttempts bounds how many brokers get a request before its error is final.
+	maxAttempts = 5
+	retryPause  = 100 * time.Millisecond
+	// hedgeAfter is how long one broker may take before a second one gets the request, too.
+	hedgeAfter = time.Second
+)
+
+// anyBroker calls ask with a connection to any broker. If ask fails, it tries another
+// broker, because the first one may be starting or stopping. If ask is slow, it runs a second
+// time meanwhile, and the first success counts.
+func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(context.Context, *pool.Lease) (T, error)) (T, error) {
+	type result struct {
+		value T
+		err   error
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results, brokers := make(chan result, 2), &attempts{cluster: cluster}
+	try := func() {
+		var r result
+		r.err = brokers.inTurn(ctx, func(lease *pool.Lease) (err error) {
+			r.value, err = ask(ctx, lease)
+			return err
+		})
+		results <- r
+	}
+	running.Go(try)
+	var hedge <-chan time.Time
+	if cluster.Known() > 1 {
+		hedge = time.After(hedgeAfter)
+	}
+	var r result
+	select {
+	case r = <-results:
+	case <-hedge:
+		running.Go(try)
+		if r = <-results; r.err != nil {
+			if other := <-results; other.err == nil {
+				r = other
+			}
+		}
+	}
+	return r.value, r.err
+}
+
+// attempts remembers which brokers have got a request.
+type attempts struct {
+	cluster *pool.Cluster
+	mu      sync.Mutex
+	tried   []string
+}
+
+// inTurn calls ask with one broker after the other, until it succeeds.
+func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) error {
+	for attempt := 1; ; attempt++ {
+		lease, err := a.acquire(ctx)
+		if err != nil {
+			return err
+		}
+		err = ask(lease)
+		lease.Release()
+		if err == nil || attempt == maxAttempts || pool.KindOf(err) == pool.Unsupported || pause(ctx, retryPause) != nil {
+			return err
+		}
+	}
+}
+
+func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {
+	a.mu.Lock()
+	avoid := slices.Clone(a.tried)
+	a.mu.Unlock()
+	lease, err := a.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
+	if err == nil && !slices.Contains(avoid, lease.Addr()) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.tried = append(a.tried, lease.Addr())
+	}
+	return lease, err
+}

@@ -1,0 +1,84 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Survey has what the brokers say about themselves. Metadata is not enough for a verdict: it lists
+// a dead broker as in sync for several seconds.
+type Survey struct {
+	Counts map[kafkawire.KeyType]*Count
+	// Silent says for each broker that did not respond why not.
+	Silent map[int32]string
+
+	loading []int32
+}
+
+// Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond
+// and have loaded their groups.
+func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) []int32, nodes []int32) *Survey {
+	s := &Survey{Silent: map[int32]string{}}
+	var wait sync.WaitGroup
+	var mu sync.Mutex
+	check := func(node int32) {
+		l, err := i.lists.get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func() (*keyList, error) {
+			return i.askLoading(node)
+		})
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			s.Silent[node] = reason(err)
+		} else if l.loading {
+			s.loading = append(s.loading, node)
+		}
+	}
+	var listing []int32 // their list of groups answers the same question
+	if first := &view.Topics[0]; first.KeyType == kafkawire.KeyTypeGroup {
+		listing = leaders(first)
+	}
+	for _, node := range nodes {
+		if !slices.Contains(listing, node) {
+			wait.Go(func() { check(node) })
+		}
+	}
+	s.Counts = i.count(ctx, view, leaders)
+	for _, node := range listing {
+		groups := s.Counts[kafkawire.KeyTypeGroup]
+		if slices.Contains(nodes, node) && slices.Contains(groups.Incomplete, node) && !slices.Contains(groups.loading, node) {
+			wait.Go(func() { check(node) })
+		}
+	}
+	wait.Wait()
+	for _, count := range s.Counts {
+		s.loading = append(s.loading, count.loading...)
+	}
+	return s
+}
+
+// askLoading returns a list without keys. A broker returns an error for its whole list of groups
+// while it loads one partition. Several calls may wait for the result.
+func (i *Inspector) askLoading(node int32) (*keyList, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	defer cancel()
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return nil, err
+	}
+	defer lease.Release()
+	var resp kafkawire.ListGroupsResponse
+	if v, err := lease.Version(kafkawire.APIKeyListGroups); err == nil { // Kafka 0.9 and later
+		req := new(kafkawire.ListGroupsRequest)
+		if v >= 4 {
+			req.States = []string{"Dead"} // almost none, which keeps the response short
+		}
+		if err := lease.Do(ctx, req, &resp); err != nil {
+			return nil, err
+		}
+	}
+	return &keyList{loading: resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable}, nil
+}
