@@ -213,14 +213,6 @@ func (r results) beside(x *contender) series {
 	return r.of(x, brokersCPU).plus(r.of(x, callersCPU)).plus(r.of(x, idleCPU))
 }
 
-// free is a sentence on how much faster than x a service would be that took no CPU
-// time at all, where the brokers and the callers need the same.
-func (r results) free(x *contender) string {
-	others := r.of(x, brokersCPU).plus(r.of(x, callersCPU))
-	return fmt.Sprintf("A service without any CPU cost would reach %s times the %s",
-		number(others.plus(r.of(x, serverCPU)).over(others).median()), x.name)
-}
-
 // compare lets the contenders take turns, rounds times, after a turn each to warm up.
 func (b *bench) compare(what string, c *cluster, l load, keys *keyset, contenders ...*contender) (results, error) {
 	b.progress("%s, %s", what, c.name)

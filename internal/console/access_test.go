@@ -79,6 +79,7 @@ func TestPolicy(t *testing.T) {
 		page.says(t, http.StatusOK, "Not seen:", "the policy of coordsvc", "billing-daily")
 		require.NotContains(t, page.html, "carts-")
 	}
+	c.get("lookup?cluster=staging"+keys("a b c d e f")).says(t, http.StatusForbidden, "This rule allows all groups.", `prefixes: [""]`)
 	path := "lookup?cluster=staging&keys=billing-daily&" + url.Values{"keys": consoletest.Hostile[:5]}.Encode()
 	page := c.get(path)
 	page.says(t, http.StatusForbidden, "token:billing is not allowed to look up 5 of 6 groups in staging", "Use another token")
@@ -94,6 +95,7 @@ func TestLimits(t *testing.T) {
 	c.get("lookup?cluster=staging"+keys("a b c")).says(t, http.StatusBadRequest, "Remove 1 line")
 	large := url.Values{"keys": {strings.Repeat("k", 2000)}}
 	c.post("lookup?cluster=staging", large).says(t, http.StatusRequestEntityTooLarge, "limits.max-message-bytes")
+	c.post("lookup", url.Values{"keys": {strings.Repeat("k", 300)}}).says(t, http.StatusRequestEntityTooLarge, "exceeds 250 bytes")
 	c.anonymous().post("lookup", large).says(t, http.StatusUnauthorized, "Sign in")
 	c.get("lookup?keys="+strings.Repeat("k", 200<<10)).says(t, http.StatusRequestHeaderFieldsTooLarge, "The link is too long")
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
@@ -64,7 +65,7 @@ func (p *page) notSeen(entries []string) (notices []notice) {
 			continue
 		}
 		n := notice{Tone: warn, Lead: "Not seen:", Text: entry + "."}
-		if m := missingPermission.FindStringSubmatch(entry); m != nil {
+		if m := missingPermission.FindStringSubmatch(entry); m != nil && p.brokersManageACLs() {
 			resource := strings.Fields(m[1])
 			if resource[0] == "TOPIC" { // a verdict needs both permissions
 				resource = append(resource, "--operation", "DescribeConfigs")
@@ -75,4 +76,9 @@ func (p *page) notSeen(entries []string) (notices []notice) {
 		notices = append(notices, n)
 	}
 	return notices
+}
+
+// brokersManageACLs reports whether kafka-acls.sh can use the brokers. Before Kafka 0.11, it needs ZooKeeper.
+func (p *page) brokersManageACLs() bool {
+	return !slices.ContainsFunc(p.brokers.GetBrokers(), func(b *coordsvcv1.Broker) bool { return strings.Contains(b.GetRelease(), "0.10") })
 }

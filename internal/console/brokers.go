@@ -122,7 +122,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, b := range resp.GetBrokers() {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}
 	}
-	for _, b := range known.GetBrokers() {
+	for _, b := range slices.Concat(p.brokers.GetBrokers(), known.GetBrokers()) {
 		if row := byNode[b.GetNodeId()]; row != nil {
 			row.known, row.Address, row.Rack, row.Release = b, address(b), b.GetRack(), strings.Replace(b.GetRelease(), " or later", "+", 1)
 		}
@@ -139,15 +139,15 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 }
 
 func (r *brokerRow) state() mark {
-	switch state := r.known.GetState(); {
+	switch {
 	case r.running == nil:
 		return stateDown
-	case state == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
-		return stateUnreachable
-	case state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT:
-		return stateUnresponsive
-	default:
+	case r.running.GetNoResponse() == "":
 		return stateUp
+	case r.known == nil || r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
+		return stateUnreachable
+	default:
+		return stateUnresponsive
 	}
 }
 
@@ -183,8 +183,10 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		highest = max(highest, all.ledBy(row.Node).keys())
 	}
 	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
-	share.Keys = int(math.Round(float64(all.keys()) / float64(max(1, len(resp.GetBrokers())))))
-	share.X = percent(share.Keys)
+	if allCounted(resp, kind) {
+		share.Keys = int(math.Round(float64(all.keys()) / float64(max(1, len(resp.GetBrokers())))))
+		share.X = percent(share.Keys)
+	}
 	for _, row := range t.Rows {
 		l := load{Noun: kind.Noun, Share: share}
 		for _, part := range all.ledBy(row.Node) {
@@ -199,6 +201,10 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		}
 		row.Loads[column] = l
 	}
+}
+
+func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
+	return !slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
 
 func (t *brokerTable) headline() string {
@@ -225,6 +231,8 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 		return "coordsvc sees no groups, but it cannot see everything."
 	case total == 0:
 		return "The cluster has no groups yet."
+	case !allCounted(resp, groups):
+		return "coordsvc sees " + groups.count(total) + ", but could not count them on every broker."
 	}
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -42,22 +43,19 @@ func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
 	if e := row.known.GetLastError(); e != nil {
 		n.More += " The last error was at " + clock(e.GetTime().AsTime()) + ": " + e.GetMessage() + "."
 	}
-	since := clock(row.known.GetStateSince().AsTime())
-	switch row.State {
-	case stateUnresponsive:
-		n.Lead, n.Text = fmt.Sprintf("Broker %d is unresponsive.", row.Node), "It accepts connections, but has been silent or failing since "+since+"."
-	case stateUnreachable:
-		n.Lead, n.Text = fmt.Sprintf("Broker %d is unreachable.", row.Node), "Kafka lists it as running, but coordsvc has had no connection since "+since+"."
-	default:
-		n.Lead = fmt.Sprintf("Broker %d is down.", row.Node)
-		if row.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
-			n.Text = "coordsvc noticed this at " + since + ". "
-		}
-		if nodes := t.neededWithout(row.Node, all); nodes != nil {
-			n.Text += "Until it is back, do not stop broker " + english.Or(nodes) + "."
-		}
-		n.More += " If it runs, it has lost its controller, or lacks the listener that coordsvc uses."
+	n.Lead = fmt.Sprintf("Broker %d is %s", row.Node, strings.ToLower(row.State.Text))
+	if state := row.known.GetState(); state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT {
+		n.Lead += ", since " + clock(row.known.GetStateSince().AsTime())
 	}
+	n.Lead += "."
+	if row.running != nil {
+		n.Text = "Kafka still lists it as running. " + sentence(row.running.GetNoResponse())
+		return n
+	}
+	if nodes := t.neededWithout(row.Node, all); nodes != nil {
+		n.Text = "Until it is back, do not stop broker " + english.Or(nodes) + "."
+	}
+	n.More += " If it runs, it has lost its controller, or lacks the listener that coordsvc uses."
 	return n
 }
 

@@ -67,8 +67,8 @@ type commandWord struct {
 // commandWords marks the words of a command that fit on a phone, so that the browser does not break
 // a line at their dashes.
 func commandWords(command string) (words []commandWord) {
-	const longestWord = 30
-	for text := range strings.SplitAfterSeq(command, " ") {
+	const longestWord, maxWords = 30, 100
+	for _, text := range strings.SplitAfterN(command, " ", maxWords) {
 		if word := strings.TrimSuffix(text, " "); strings.Contains(word, "-") && len(word) <= longestWord {
 			words, text = append(words, commandWord{word, true}), text[len(word):]
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -68,7 +69,9 @@ func (p *page) failure(err error) *answer {
 	case s.Code() == codes.InvalidArgument, s.Code() == codes.NotFound:
 		a.Tone = warn
 	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
-		a.status = s
+		if a.status = s; s.Code() == codes.DeadlineExceeded {
+			a.Cause = "The page waited " + p.Timeout() + ". To wait longer, add a timeout to the URL, such as timeout=20s."
+		}
 		return p.addAddresses(a)
 	}
 	a.status = s
@@ -93,9 +96,9 @@ func topicMissing(err error) bool {
 	return detail[errdetails.ErrorInfo](err).GetReason() == "INTERNAL_TOPIC_MISSING"
 }
 
-// withHeadline gives a headline to a mistake in a field of the request. It returns other errors as they are.
+// withHeadline gives a headline to a wrong broker or partition. It returns other errors as they are.
 func withHeadline(err error, headline string) error {
-	if list := violations(err); len(list) > 0 && list[0].GetField() != "timeout" {
+	if list := violations(err); len(list) > 0 && (list[0].GetField() == "node_ids" || list[0].GetField() == "partitions") {
 		return &refusalError{headline, list[0].GetDescription()}
 	}
 	return err
@@ -144,9 +147,15 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	if n > len(named) {
 		named = keys
 	}
+	if len(named) > maxNamedKeys {
+		named = []string{commonPrefix(named)}
+	}
 	a.Tone, a.Headline = locked, sayWith("", p.Caller, " is not allowed to look up "+what+p.In())
 	a.Cause, a.SignIn = "No rule in the coordsvc policy allows it.", p.Tokens
 	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, named)}
+	if slices.Contains(named, "") {
+		a.Fix.Text = "This rule allows all " + kind.Noun + "s. Narrow its prefixes, and send it to whoever runs coordsvc:"
+	}
 	for i := range a.Refused {
 		a.Refused[i].Why = "Not allowed"
 	}
@@ -154,11 +163,8 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 	a.Links = append([]link{{"see the brokers" + p.In(), p.Link("brokers")}}, p.otherClusters("try ")...)
 }
 
-// policyRule returns a policy file that allows the keys. YAML knows all escapes that Go writes.
+// policyRule returns a policy file that allows everything that starts with one of the keys. YAML knows all escapes that Go writes.
 func (p *page) policyRule(kind *keyKind, keys []string) string {
-	if len(keys) > maxNamedKeys {
-		keys = []string{commonPrefix(keys)}
-	}
 	var prefixes []string
 	for _, key := range keys {
 		prefixes = append(prefixes, strconv.Quote(key))

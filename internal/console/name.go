@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"iter"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -9,7 +10,7 @@ import (
 
 // A name is hostile text, prepared so that a reader sees every character of it.
 type name struct {
-	Parts []namePart
+	text  string
 	Bytes int // the size of a name that was cut, else 0
 }
 
@@ -32,27 +33,33 @@ func shortName(text string) *name {
 	return n
 }
 
-func wholeName(text string) *name {
-	if text == "" {
-		return &name{Parts: []namePart{{"(empty key)", true}}}
-	}
-	text = strings.ToValidUTF8(text, "\ufffd")
-	n, start := new(name), 0
-	for i, r := range text {
-		var label string
-		switch {
-		case r == ' ' && (i == 0 || i == len(text)-1):
-			label = "blank"
-		case invisible(r):
-			label = fmt.Sprintf("%U", r)
-		default:
-			continue
+func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
+
+// Parts returns no slice, because a key can have 32,767 invisible characters.
+func (n *name) Parts() iter.Seq[namePart] {
+	return func(yield func(namePart) bool) {
+		if n.text == "" {
+			yield(namePart{"(empty key)", true})
+			return
 		}
-		n.Parts = append(n.Parts, namePart{Text: text[start:i]}, namePart{label, true})
-		start = i + utf8.RuneLen(r)
+		start := 0
+		for i, r := range n.text {
+			var label string
+			switch {
+			case r == ' ' && (i == 0 || i == len(n.text)-1):
+				label = "blank"
+			case invisible(r):
+				label = fmt.Sprintf("%U", r)
+			default:
+				continue
+			}
+			if i > start && !yield(namePart{Text: n.text[start:i]}) || !yield(namePart{label, true}) {
+				return
+			}
+			start = i + utf8.RuneLen(r)
+		}
+		yield(namePart{Text: n.text[start:]})
 	}
-	n.Parts = append(n.Parts, namePart{Text: text[start:]})
-	return n
 }
 
 func invisible(r rune) bool {
@@ -62,8 +69,8 @@ func invisible(r rune) bool {
 // String returns the name for places without markup.
 func (n *name) String() string {
 	var text strings.Builder
-	for _, part := range n.Parts {
-		if part.Boxed && len(n.Parts) > 1 {
+	for part := range n.Parts() {
+		if part.Boxed && n.text != "" {
 			text.WriteString("[" + part.Text + "]")
 		} else {
 			text.WriteString(part.Text)

@@ -108,7 +108,7 @@ const slowAfter = 300 * time.Millisecond
 // askPatiently returns the answer. If that is slow, it sends the top of the page meanwhile, with the
 // HTTP status 200.
 func (p *page) askPatiently(s screen) (a *answer, topSent bool) {
-	if p.unreachable() { // the cluster may be back, but the operator should not wait long to hear that it is not
+	if p.unreachable() && !p.params.Has("timeout") { // the cluster may be back, but the operator should not wait long to hear that it is not
 		return p.ask(s, slowAfter), false
 	}
 	sent := make(chan struct{})

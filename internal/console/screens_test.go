@@ -49,6 +49,7 @@ func TestScreens(t *testing.T) {
 			"52 groups cannot commit. __consumer_offsets-43 has 1 in-sync replica and needs 2. Brokers 1 and 3 are out of sync.",
 			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
 		"brokers?cluster=prod-us": {"29 of 30 brokers are up", "Broker 14 is down. Until it is back, do not stop broker 12, 13, 15 or 16.", "Already down"},
+		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "Broker 2 is unreachable, since", "Stop broker 1: Check"},
 		"brokers?cluster=empty":   {"The cluster has no groups yet."},
 		"brokers?cluster=hidden":  {"cannot see everything", "not known not known Stop broker 1: Check"},
 
@@ -59,6 +60,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
 		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Broker 2 is down and must start first.", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works:", "connection refused"},
 		"ok-to-stop?cluster=hidden&nodeIds=2":             {"UNKNOWN whether broker 2 may stop", "--operation Describe --topic __consumer_offsets --operation DescribeConfigs"},
 
 		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
@@ -83,6 +85,7 @@ func TestNoAnswer(t *testing.T) {
 		"ok-to-stop?cluster=staging&nodeId=2":     "did you mean nodeIds?",
 		"ok-to-stop?cluster=staging&nodeIds=x":    "must be a number",
 		"ok-to-stop?cluster=outage&nodeIds=2":     "Broker 2 is already down",
+		"keys?cluster=staging&pageSize=-1":        "page_size: is -1",
 		"keys?cluster=staging&partitions=50":      "it has partitions 0 to 49",
 		"keys?cluster=staging&keyType=SHARE":      "Kafka cannot list share partitions",
 		"lookup?cluster=staging&keys=100%":        "write a percent sign as %25",

@@ -20,6 +20,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/english"
 )
 
 // authenticate refuses callers without valid credentials. gRPC health needs none, like
@@ -103,7 +104,7 @@ func (a *access) hideKeys(caller auth.Caller, cluster string, keyType coordsvcv1
 		list.Keys[i] = nil
 	}
 	list.Keys = slices.DeleteFunc(list.Keys, func(key *coordsvcv1.CoordinatedKey) bool { return key == nil })
-	list.NotSeen = append(list.NotSeen, fmt.Sprintf("%d keys of this page: the policy of coordsvc does not allow this caller to look them up", len(refused.Denied)))
+	list.NotSeen = append(list.NotSeen, english.Count(len(refused.Denied), "key")+" of this page: the policy of coordsvc does not allow this caller to look them up")
 }
 
 // isOpen reports whether a method needs no authentication.

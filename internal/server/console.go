@@ -2,11 +2,13 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -37,13 +39,17 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// A page shows a key several times, and escaped. So each byte of its request counts pageFactor
+// times, for the memory and for the size of a message.
+const pageFactor = 4
+
 // reservePage reserves the memory for one call of a page.
 func (c *restCall) reservePage(l *limiter, memory *reservation) error {
 	if memory.taken == 0 { // the first call
 		if err := checkHead(c.r); err != nil {
 			return err
 		}
-		if err := memory.take(memoryPerByte * int64(len(c.r.RequestURI))); err != nil {
+		if err := memory.take(pageFactor * memoryPerByte * int64(len(c.r.RequestURI))); err != nil {
 			return err
 		}
 	}
@@ -74,8 +80,16 @@ func (consoleAPI) Caller(ctx context.Context) string {
 
 func (consoleAPI) ReadBody(ctx context.Context) ([]byte, error) {
 	call := restCallOf(ctx)
-	body, err := call.readBody(call.permit.limits, &call.permit.memory)
-	return body, call.permit.limits.count(err)
+	l, memory := call.permit.limits, &call.permit.memory
+	body, err := call.readBody(l, memory)
+	if err != nil {
+		return nil, l.count(err)
+	}
+	if limit := l.maxMessageBytes / pageFactor; len(body) > limit {
+		return nil, l.count(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", false, LimitMessageBytes, int64(limit),
+			fmt.Sprintf("the form exceeds %d bytes, a quarter of the setting %s; send fewer keys, or use the API", limit, LimitMessageBytes)))
+	}
+	return body, l.count(memory.take((pageFactor - 1) * memoryPerByte * int64(len(body))))
 }
 
 func (consoleAPI) ReadQuery(query string, request proto.Message) error {

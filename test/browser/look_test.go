@@ -67,6 +67,7 @@ var views = map[string]string{
 	"brokers":        "brokers?cluster=prod-eu",
 	"brokers-30":     "brokers?cluster=prod-us",
 	"brokers-down":   "brokers?cluster=outage",
+	"brokers-crash":  "brokers?cluster=crashed",
 	"brokers-empty":  "brokers?cluster=empty",
 	"brokers-hidden": "brokers?cluster=hidden",
 	"stop-not-safe":  "ok-to-stop?cluster=prod-eu&nodeIds=2",

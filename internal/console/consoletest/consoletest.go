@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -56,6 +57,7 @@ func (s *Site) scenes() []scene {
 		{"healing", democluster.Layout{Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}}},
 		{"empty", democluster.Layout{Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)}},
 		{"hidden", democluster.Layout{Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)}},
+		{"crashed", democluster.Layout{Brokers: 3, Groups: groups}},
 		{"gone", democluster.Layout{Brokers: 3, Down: []int32{1, 2, 3}}},
 	}
 }
@@ -131,7 +133,13 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", addr(node)) }
 	brokers, err := democluster.Start(s.layout)
 	require.NoError(t, err)
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{addr(1), addr(3)}, DiscoverBrokers: true, Dial: network.DialContext})
+	dial := func(ctx context.Context, protocol, to string) (net.Conn, error) {
+		if s.name == "crashed" && to == addr(2) { // Kafka still lists the broker
+			return nil, syscall.ECONNREFUSED
+		}
+		return network.DialContext(ctx, protocol, to)
+	}
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{addr(1), addr(3)}, DiscoverBrokers: true, Dial: dial})
 	require.NoError(t, err)
 	cluster.Start()
 	finder := service.NewFinder(cluster, service.FinderConfig{})
