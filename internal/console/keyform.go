@@ -106,8 +106,7 @@ func (f *keyForm) oddKeys() (notices []notice) {
 		is           func(key string) bool
 		what, advice string
 	}{
-		{func(key string) bool { return strings.ContainsFunc(key, invisible) || strings.TrimSpace(key) != key },
-			"an invisible character, or a blank at one end.", "The page shows these in boxes. For Kafka, they are part of the key."},
+		{hasInvisible, "an invisible character, or a blank at one end.", "The page shows these in boxes. For Kafka, they are part of the key."},
 		{func(key string) bool { return strings.Contains(key, ",") }, "a comma.", "If you mean several keys, put each on its own line."},
 	} {
 		if n := len(f.Keys) - len(slices.DeleteFunc(slices.Clone(f.Keys), odd.is)); n > 0 {

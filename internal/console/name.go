@@ -35,6 +35,18 @@ func shortName(text string) *name {
 
 func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text, "\ufffd")} }
 
+// Plain returns the name if it needs no box, else "". Templates write that much faster than Parts.
+func (n *name) Plain() string {
+	if hasInvisible(n.text) {
+		return ""
+	}
+	return n.text
+}
+
+func hasInvisible(text string) bool {
+	return strings.ContainsFunc(text, invisible) || strings.TrimSpace(text) != text
+}
+
 // Parts returns no slice, because a key can have 32,767 invisible characters.
 func (n *name) Parts() iter.Seq[namePart] {
 	return func(yield func(namePart) bool) {

@@ -21,6 +21,9 @@ type Cluster struct {
 	running []kafkawire.MetadataBroker
 	addrs   []string
 	topics  []kafkawire.MetadataTopic // by key type
+	// By coordinator:
+	groups       map[int32][]kafkawire.ListedGroup
+	transactions map[int32][]kafkawire.ListedTransaction
 
 	stop context.CancelFunc
 	work sync.WaitGroup
@@ -33,6 +36,7 @@ func Start(layout Layout) (*Cluster, error) {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Cluster{layout: layout, topics: layout.topics(), stop: stop}
+	c.placeKeys()
 	listeners := map[int32]net.Listener{}
 	for node := int32(1); node <= layout.Brokers; node++ {
 		if slices.Contains(layout.Down, node) {

@@ -27,9 +27,9 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 	case kafkawire.APIKeyDescribeConfigs:
 		return decoded(body, v, new(kafkawire.DescribeConfigsRequest), describeConfigs)
 	case kafkawire.APIKeyListGroups:
-		return c.listGroups(node), nil
+		return &kafkawire.ListGroupsResponse{Groups: c.groups[node]}, nil
 	case kafkawire.APIKeyListTransactions:
-		return c.listTransactions(node), nil
+		return &kafkawire.ListTransactionsResponse{Transactions: c.transactions[node]}, nil
 	case kafkawire.APIKeyOffsetFetch:
 		return decoded(body, v, new(kafkawire.OffsetFetchRequest), func(req *kafkawire.OffsetFetchRequest) kafkawire.Response {
 			return &kafkawire.OffsetFetchResponse{GroupID: req.GroupID}
@@ -109,25 +109,18 @@ func describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawire.Response {
 	return resp
 }
 
-func (c *Cluster) listGroups(node int32) kafkawire.Response {
+// placeKeys gives each group and each transactional id to its coordinator.
+func (c *Cluster) placeKeys() {
+	c.groups, c.transactions = map[int32][]kafkawire.ListedGroup{}, map[int32][]kafkawire.ListedTransaction{}
 	states := []string{"Stable", "Stable", "Stable", "Stable", "Empty"}
-	resp := new(kafkawire.ListGroupsResponse)
 	for i, id := range c.layout.Groups {
-		if c.leader(kafkawire.KeyTypeGroup, id) == node {
-			resp.Groups = append(resp.Groups, kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
-		}
+		node := c.leader(kafkawire.KeyTypeGroup, id)
+		c.groups[node] = append(c.groups[node], kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
 	}
-	return resp
-}
-
-func (c *Cluster) listTransactions(node int32) kafkawire.Response {
-	resp := new(kafkawire.ListTransactionsResponse)
 	for _, id := range c.layout.TransactionalIDs {
-		if c.leader(kafkawire.KeyTypeTransaction, id) == node {
-			resp.Transactions = append(resp.Transactions, kafkawire.ListedTransaction{ID: id, State: "CompleteCommit"})
-		}
+		node := c.leader(kafkawire.KeyTypeTransaction, id)
+		c.transactions[node] = append(c.transactions[node], kafkawire.ListedTransaction{ID: id, State: "CompleteCommit"})
 	}
-	return resp
 }
 
 func describeTransactions(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {

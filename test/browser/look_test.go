@@ -93,14 +93,14 @@ func TestEveryScreenCanBeRead(t *testing.T) {
 		b.open("/console/" + path)
 		b.look(name)
 	}
-	b.find500()
+	b.find500(slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"))...)
 	require.Equal(t, 500, eval[int](b, `document.querySelectorAll(".key").length`))
 	require.Equal(t, 1, eval[int](b, "document.scripts.length"))
 	b.look("find-500")
 }
 
-func (b *tab) find500() {
-	keys := slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"), democluster.Names(500))
+func (b *tab) find500(first ...string) {
+	keys := slices.Concat(first, democluster.Names(500))
 	b.open("/console/lookup?cluster=prod-us")
 	b.load(fill("#keys", strings.Join(keys[:500], "\n")), click("#question button"))
 }
