@@ -131,6 +131,8 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 		return "The principal of coordsvc lacks a permission in Kafka."
 	case inspect.NoLeader:
 		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
+	case inspect.Unreachable:
+		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble)
 	case inspect.CommitsFail:
 		return fmt.Sprintf("The partition has %s and needs %d.", count(len(e.Partition.InSync), "in-sync replica"), e.Topic.MinInSync)
 	default:

@@ -40,16 +40,13 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 
 func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
 	n := notice{Tone: row.State.Tone, More: "Check the process of the broker and its log."}
-	if e := row.known.GetLastError(); e != nil {
-		n.More += " The last error was at " + clock(e.GetTime().AsTime()) + ": " + e.GetMessage() + "."
-	}
 	n.Lead = fmt.Sprintf("Broker %d is %s", row.Node, strings.ToLower(row.State.Text))
 	if state := row.known.GetState(); state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT {
 		n.Lead += ", since " + clock(row.known.GetStateSince().AsTime())
 	}
 	n.Lead += "."
 	if row.running != nil {
-		n.Text = "Kafka still lists it as running. " + sentence(row.running.GetNoResponse())
+		n.Text, n.More = "Kafka still lists it as running.", sentence(row.running.GetNoResponse())+" "+n.More
 		return n
 	}
 	if nodes := t.neededWithout(row.Node, all); nodes != nil {
