@@ -10,8 +10,8 @@ cases, each for one reason:
   neither all spellings nor null.
 - described_positive_data_acceptance, "what fits the schema must be accepted":
   the form of a key depends on another field. A key of type SHARE is
-  groupId:topicId:partition; random text is refused, and is meant to be. A cluster
-  and the brokers to stop must exist, a page token must come from a response, and the document
+  groupId:topicId:partition; random text is refused, and is meant to be. A cluster,
+  a broker and a partition must exist, a page token must come from a response, and the document
   cannot limit a number in a query (pageSize).
 - described_not_a_server_error, "no answer is 5xx":
   a call may give a timeout, of microseconds too. 504 is what it asked for then.
@@ -50,7 +50,9 @@ def is_wider_than_its_schema(case, _):
     return False
 
 
-def depends_on_more_than_its_schema(case, _):
+def depends_on_more_than_its_schema(case, response):
+    if case.operation.path == "/v1/keys" and ("is not running" in response.text or "has no partition" in response.text):
+        return True
     query = as_dict(case.query)
     if query.get("cluster") or as_dict(case.body).get("cluster"):
         return True
