@@ -54,7 +54,7 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 
 	stopped := make(chan error, 1)
 	go func() { stopped <- broker.Stop() }()
-	var during []map[string]int32
+	during := map[kafkawire.KeyType][]map[string]int32{}
 	for running := true; running; {
 		select {
 		case err := <-stopped:
@@ -62,13 +62,17 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 			running = false
 		default:
 		}
-		during = append(during, together(ctx, t, finder, kafkawire.KeyTypeGroup, keys))
+		for keyType := range before {
+			during[keyType] = append(during[keyType], together(ctx, t, finder, keyType, keys))
+		}
 	}
-	after := oneByOne(ctx, t, cluster, kafkawire.KeyTypeGroup, keys)
-	for _, found := range during {
-		for key, node := range found {
-			if node != before[kafkawire.KeyTypeGroup][key] && node != after[key] {
-				t.Fatalf("%q: broker %d, but %d led its partition before and %d afterwards", key, node, before[kafkawire.KeyTypeGroup][key], after[key])
+	for keyType, calls := range during {
+		after := oneByOne(ctx, t, cluster, keyType, keys)
+		for _, found := range calls {
+			for key, node := range found {
+				if node != before[keyType][key] && node != after[key] {
+					t.Fatalf("%v %q: broker %d, but %d led its partition before and %d afterwards", keyType, key, node, before[keyType][key], after[key])
+				}
 			}
 		}
 	}
