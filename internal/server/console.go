@@ -39,7 +39,7 @@ func (h *restHandler) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// A page shows a key several times, and escaped. So each byte of its request counts pageFactor
+// A page contains several escaped copies of each key. So each byte of its request counts pageFactor
 // times, for the memory and for the size of a message.
 const pageFactor = 4
 

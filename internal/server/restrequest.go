@@ -28,7 +28,7 @@ type restCall struct {
 	path    map[string]string // values from the path, by field
 	request proto.Message     // read fills it
 
-	page       bool        // of the console, which makes its calls one after the other and fills their requests itself
+	page       bool        // the request is for the console, which fills the requests of its calls itself
 	record     *callRecord // of the latest call; nil unless the interceptors have run, which log and count it
 	unreadable bool        // query or body were refused
 	bodyRead   bool        // to its end

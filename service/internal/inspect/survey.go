@@ -13,7 +13,7 @@ import (
 // a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Silent says for each broker that did not respond why not.
+	// Silent has the error of each broker that did not respond.
 	Silent map[int32]string
 
 	loading []int32
@@ -37,7 +37,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			s.loading = append(s.loading, node)
 		}
 	}
-	var listing []int32 // their list of groups answers the same question
+	var listing []int32 // these brokers list their groups, which shows whether they are loading
 	if first := &view.Topics[0]; first.KeyType == kafkawire.KeyTypeGroup {
 		listing = leaders(first)
 	}
