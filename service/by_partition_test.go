@@ -2,7 +2,9 @@ package service_test
 
 import (
 	"fmt"
+	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,10 +44,13 @@ type partitioned struct {
 	partition  func(key string) int32
 }
 
-func inPartitions(t *testing.T, release string, test func(*partitioned)) {
+// inPartitions runs a test on such a cluster, and returns the debug log of the Finder.
+func inPartitions(t *testing.T, release string, test func(*partitioned)) string {
 	t.Helper()
 	p := &partitioned{authorizer: kafkawire.ErrSecurityDisabled, partition: func(key string) int32 { return partitionOf(key, partitionCount) }}
-	inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
+	var log strings.Builder
+	logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	inSim(t, 3, release, service.FinderConfig{Logger: logger}, func(r *rig) {
 		p.rig = r
 		test(p)
 	}, func(r *rig, _ *pool.Config) {
@@ -59,6 +64,7 @@ func inPartitions(t *testing.T, release string, test func(*partitioned)) {
 			s.On(kafkawire.APIKeyMetadata, metadata)
 		}
 	})
+	return log.String()
 }
 
 func (p *partitioned) coordinator(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
@@ -151,10 +157,12 @@ func TestOtherPartitionsNeedEveryKey(t *testing.T) {
 		"a count that is low": func(key string) int32 { return partitionOf(key, 7) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inPartitions(t, "4.4.0", func(p *partitioned) {
+			log := inPartitions(t, "4.4.0", func(p *partitioned) {
 				p.partition = partition
 				require.Equal(t, 1000, p.look(kafkawire.KeyTypeGroup, manyKeys(1000)))
 			})
+			require.Contains(t, log, "the brokers assign keys to partitions by other rules")
+			require.Regexp(t, `keys=1000 sent=\d+ remaining=\d+`, log)
 		})
 	}
 }
