@@ -1,38 +1,87 @@
 package browser
 
 import (
+	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/css"
+	"github.com/chromedp/cdproto/dom"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// firstPaint waits for the first paint with content, and wholePage for the end of the load, too.
-// Both return milliseconds since the navigation began.
-const (
-	firstPaint = `new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName("first-contentful-paint")
-		.forEach((entry) => done(entry.startTime))).observe({type: "paint", buffered: true}))`
-	wholePage = firstPaint + `.then((paint) => Math.max(paint, performance.getEntriesByType("navigation")[0].loadEventStart))`
-)
+// stopwatch runs in each page. The browser tells when a new element reaches the screen, so stopwatch
+// adds one to the first frame that has the whole page. It reports when the browser is idle again.
+const stopwatch = `(async () => {
+  const when = (type, name) => new Promise((done) => new PerformanceObserver((list) => list.getEntriesByName(name)
+    .forEach((entry) => done(entry.startTime))).observe({type}));
+  const first = when("paint", "first-contentful-paint"), whole = when("element", "text-paint");
+  do await new Promise(requestAnimationFrame);
+  while (document.readyState === "loading" || document.querySelector("table[hidden]"));
+  document.body.insertAdjacentHTML("beforeend", "<p elementtiming=whole>.</p>");
+  Object.assign(document.body.lastChild.style, {position: "absolute", top: 0});
+  const times = JSON.stringify({first: await first, whole: await whole});
+  requestIdleCallback(() => requestIdleCallback(() => report(times)));
+})()`
+
+// loadTimes has milliseconds since the navigation began.
+type loadTimes struct{ First, Whole float64 }
+
+// timed runs a script that leads to another page.
+func (b *tab) timed(script string) (times loadTimes) {
+	call(b, runtime.Evaluate, runtime.EvaluateParams{Expression: script})
+	select {
+	case report := <-b.reports:
+		require.NoError(b.t, json.Unmarshal([]byte(report), &times))
+	case <-b.ctx.Done():
+		b.t.Fatal("no page loaded after ", script)
+	}
+	return times
+}
 
 // TestSpeed prints the figures of docs/console.md. The machine may be busy, so it fails only if the
-// fastest load takes five times its target.
+// fastest load takes three times its target.
 func TestSpeed(t *testing.T) {
+	const firstTarget, wholeTarget, loads = 100.0, 300.0, 15
 	b := signedIn(t, "/console")
-	measure := func(name, metric string, target float64, load func()) {
-		var times []float64
-		for range 15 {
-			eval[bool](b, "new Promise((done) => requestIdleCallback(() => done(true)))") // the last page is finished
-			load()
-			times = append(times, eval[float64](b, metric))
+	call(b, runtime.AddBinding, runtime.AddBindingParams{Name: "report"})
+	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stopwatch})
+	// These developer tools slow every page, and an operator's browser does not run them.
+	call(b, css.Disable, cdp.Empty{})
+	call(b, dom.Disable, cdp.Empty{})
+	call(b, network.Disable, cdp.Empty{})
+
+	visit := func(path string) loadTimes { return b.timed(fmt.Sprintf("location = %q", b.root+path)) }
+	measure := func(name string, load func() loadTimes) {
+		var first, whole []float64
+		for range loads {
+			visit("/console/lookup?cluster=prod-us")
+			times := load()
+			first, whole = append(first, times.First), append(whole, times.Whole)
 		}
-		slices.Sort(times)
-		t.Logf("%s: median %.0f ms, target %.0f ms", name, times[len(times)/2], target)
-		assert.Less(t, times[0], 5*target, name)
+		slices.Sort(first)
+		slices.Sort(whole)
+		t.Logf("%s, medians: first paint %.0f ms, whole page %.0f ms", name, first[loads/2], whole[loads/2])
+		assert.Less(t, first[0], 3*firstTarget, name)
+		assert.Less(t, whole[0], 3*wholeTarget, name)
 	}
-	measure("first paint of a line of text", firstPaint, 100, func() { b.open("/nothing") })
-	for _, name := range []string{"start", "find", "explain", "brokers", "brokers-30", "stop-not-safe", "keys-30"} {
-		measure("first paint of "+name, firstPaint, 100, func() { b.open("/console/" + views[name]) })
+	measure("a line of text", func() loadTimes { return visit("/nothing") })
+	for _, name := range []string{"start", "find", "explain", "brokers", "stop-not-safe", "brokers-30", "stop-safe", "keys-30"} {
+		measure(name, func() loadTimes { return visit("/console/" + views[name]) })
 	}
-	measure("500 keys", wholePage, 300, func() { b.find500() })
+	measure("keys-500", func() loadTimes { return visit("/console/keys?cluster=prod-us") })
+	measure("find-500", func() loadTimes {
+		eval[bool](b, fmt.Sprintf("keys.value = %q; new Promise((done) => requestAnimationFrame(() => requestIdleCallback(() => done(true))))",
+			strings.Join(democluster.Names(500), "\n")))
+		return b.timed("question.submit()")
+	})
 }

@@ -28,6 +28,8 @@ type tab struct {
 	ctx  context.Context
 	site *consoletest.Site
 	root string
+	// reports has the texts that scripts pass to a binding.
+	reports chan string
 }
 
 // newTab reaches the console through a proxy that adds a path prefix, as an Ingress may.
@@ -41,10 +43,14 @@ func newTab(t *testing.T) *tab {
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true))...)
+		chromedp.ExecPath(cmp.Or(os.Getenv("CHROMIUM"), "chromium")), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("disable-dev-shm-usage", false))...) // as on a desktop; Debian turns it on if /dev/shm is small
 	t.Cleanup(cancel)
+	reports := make(chan string, 1)
 	ctx, cancel = chromedp.NewContext(ctx, chromedp.WithListener(func(event any) {
 		switch e := event.(type) {
+		case *runtime.EventBindingCalled:
+			reports <- e.Payload
 		case *runtime.EventExceptionThrown:
 			t.Errorf("the script threw: %+v", e.ExceptionDetails.Exception)
 		case *log.EventEntryAdded:
@@ -54,7 +60,7 @@ func newTab(t *testing.T) *tab {
 		}
 	}))
 	t.Cleanup(cancel)
-	b := &tab{t: t, ctx: ctx, site: site, root: proxy.URL + "/kafka"}
+	b := &tab{t: t, ctx: ctx, site: site, root: proxy.URL + "/kafka", reports: reports}
 	b.do(chromedp.EmulateViewport(1280, 800))
 	return b
 }
