@@ -28,7 +28,7 @@ type answer struct {
 	Cause    string
 	Checked  time.Time // zero if the page did not ask Kafka
 	Millis   int
-	Copies   []copyText
+	Copies   *copies
 
 	Fix     *fix
 	SignIn  bool // show the token field

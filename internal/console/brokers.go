@@ -109,7 +109,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	return a, nil
 }
 
-func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) []copyText {
+func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
 	return p.copies("brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp)
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"html/template"
 	"net/url"
 	"slices"
 	"strings"
@@ -10,13 +11,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
-// A copyText is one entry of "Copy as". The page omits it if Text is empty.
-type copyText struct{ Label, Text string }
+// copies has the entries of "Copy as". The page omits an empty one.
+type copies struct {
+	Name, Command, Curl string
 
-// copies returns the entries of "Copy as".
-func (p *page) copies(command, line, curl string, resp proto.Message) []copyText {
-	body, _ := p.api.JSON(resp) // fails only if a broker sent text that is not UTF-8
-	return []copyText{{"coordsvc " + command, line}, {"curl", curl}, {"JSON", string(body)}}
+	api  API
+	resp proto.Message
+}
+
+func (p *page) copies(name, command, curl string, resp proto.Message) *copies {
+	return &copies{name, command, curl, p.api, resp}
+}
+
+// elementText escapes text between tags. html/template would also escape each quotation mark, which
+// nearly doubles the size of JSON and slows the browser.
+var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+// JSON returns the response. It can be the largest part of a page, so the top does not wait for it.
+func (c *copies) JSON() template.HTML {
+	body, _ := c.api.JSON(c.resp)                           // fails only if a broker sent text that is not UTF-8
+	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
 }
 
 // command returns a command line of coordsvc for this cluster. It returns "" if the arguments

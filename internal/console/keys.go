@@ -121,7 +121,7 @@ func (s *keysScreen) query(p *page, token string) url.Values {
 	return params
 }
 
-func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) []copyText {
+func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies {
 	flags := s.Kind.flags()
 	for _, node := range s.req.GetNodeIds() {
 		flags = append(flags, "--broker", decimal(node))

@@ -1,9 +1,18 @@
-// Every page works without this script. It copies, counts keys, submits with Ctrl+Enter, and
-// shows the age of the answer.
+// Every page works without this script. It copies, counts keys, submits with Ctrl+Enter, shows
+// the age of the answer, and lets the headline appear before a long table.
 "use strict";
 
 // A slow page sends its title before it knows the answer.
 document.title = document.getElementById("answer").dataset.title;
+
+// A long table takes longer to lay out than the rest of the page, so it follows one frame later.
+// It does not wait if the browser must scroll to a row, or paints no frames.
+const longTable = document.querySelector(".answer > table");
+const startsAtTop = performance.getEntriesByType("navigation")[0]?.type === "navigate" && ["", "#answer"].includes(location.hash);
+if (longTable?.rows.length > 13 && startsAtTop && !document.hidden && performance.getEntriesByType("paint").length === 0) {
+  longTable.hidden = true;
+  requestAnimationFrame(() => setTimeout(() => (longTable.hidden = false)));
+}
 
 /**
  * Copies the text of an element. Without TLS, browsers have no clipboard for scripts, so this
