@@ -245,9 +245,10 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 			b.log.Info("broker left the cluster")
 		}
 		b.discovered = false
-		if node := b.node.Swap(kafkawire.NoNode); node != kafkawire.NoNode && len(c.departed) < maxBrokers {
-			c.departed[node] = departure{addr: b.addr, since: time.Now()}
+		if node := b.node.Load(); node != kafkawire.NoNode && len(c.departed) < maxBrokers {
+			c.departed[node] = departure{addr: b.addr, since: time.Now(), last: b.status(c.clock.now())}
 		}
+		b.node.Store(kafkawire.NoNode)
 		b.rack = ""
 		if b.bootstrap {
 			return false

@@ -81,8 +81,9 @@ const refreshPause = time.Second
 // every failure would cost one more connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
-// departure is the last that Metadata said about a broker that it no longer lists.
+// departure is what the pool last knew about a broker that Metadata no longer lists.
 type departure struct {
 	addr  string
 	since time.Time
+	last  BrokerStatus
 }

@@ -100,6 +100,25 @@ func (c *Cluster) Brokers() []BrokerStatus {
 	return all
 }
 
+// Departed describes the brokers that the pool once discovered and no longer uses, because the cluster does not list
+// them or does not respond. Their state is BrokerDown, since the pool first noticed trouble.
+func (c *Cluster) Departed() []BrokerStatus {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var all []BrokerStatus
+	for node, d := range c.departed {
+		s := BrokerStatus{
+			NodeID: node, Host: d.last.Host, Port: d.last.Port, Rack: d.last.Rack, Release: d.last.Release,
+			State: BrokerDown, StateSince: d.since, LastError: d.last.LastError,
+		}
+		if d.last.State == BrokerDown || d.last.State == BrokerSuspect {
+			s.StateSince = d.last.StateSince
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
 // Known returns the number of brokers in use: the discovered ones, or else the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()

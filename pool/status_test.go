@@ -40,3 +40,28 @@ func TestBrokerStatusIsComparable(t *testing.T) {
 	status := BrokerStatus{NodeID: 1}
 	require.True(t, status == BrokerStatus{NodeID: 1})
 }
+
+func TestDeparted(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
+		c.Start()
+		time.Sleep(time.Minute)
+		stubs[1].Down()
+		crashed := time.Now()
+		time.Sleep(time.Minute)
+		require.Empty(t, c.Departed(), "the cluster still lists it")
+
+		stubs[0].SetBrokers(stubs[0].Broker())
+		time.Sleep(time.Minute)
+		require.Len(t, c.Departed(), 1)
+		got, want := c.Departed()[0], stubs[1].Broker()
+		require.Equal(t, []any{want.NodeID, want.Host, want.Port, BrokerDown}, []any{got.NodeID, got.Host, got.Port, got.State})
+		require.WithinRange(t, got.StateSince, crashed, crashed.Add(10*time.Second))
+
+		stubs[1].Up()
+		stubs[0].SetBrokers(stubs[0].Broker(), want)
+		time.Sleep(time.Minute)
+		require.Empty(t, c.Departed())
+	})
+}

@@ -89,15 +89,18 @@ func (s *CoordinatorService) GetCoordinator(ctx context.Context, req *coordsvcv1
 
 // ListBrokers implements the RPC of that name.
 func (s *CoordinatorService) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
-	known := s.cluster.Brokers()
+	return &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(s.cluster.Brokers()), Departed: brokersToProto(s.cluster.Departed())}, nil
+}
+
+func brokersToProto(known []pool.BrokerStatus) []*coordsvcv1.Broker {
 	slices.SortFunc(known, func(a, b pool.BrokerStatus) int {
 		return cmp.Or(cmp.Compare(a.NodeID, b.NodeID), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
 	})
-	resp := &coordsvcv1.ListBrokersResponse{Brokers: make([]*coordsvcv1.Broker, len(known))}
+	list := make([]*coordsvcv1.Broker, len(known))
 	for i := range known {
-		resp.Brokers[i] = brokerToProto(&known[i])
+		list[i] = brokerToProto(&known[i])
 	}
-	return resp, nil
+	return list
 }
 
 // check refuses what no broker should be asked. The status names each bad field.

@@ -992,7 +992,10 @@ type ListBrokersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The brokers that Kafka's Metadata lists, and the addresses in `kafka.brokers` that are
 	// not among them.
-	Brokers       []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	Brokers []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	// The brokers that were in `brokers` earlier, with their last address, rack and release. Kafka
+	// does not list a broker that is down or was removed. A restart of coordsvc empties this list.
+	Departed      []*Broker `protobuf:"bytes,2,rep,name=departed,proto3" json:"departed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1030,6 +1033,13 @@ func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
 	if x != nil {
 		return x.Brokers
+	}
+	return nil
+}
+
+func (x *ListBrokersResponse) GetDeparted() []*Broker {
+	if x != nil {
+		return x.Departed
 	}
 	return nil
 }
@@ -2410,9 +2420,10 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tretriable\x18\x04 \x01(\bR\tretriable\".\n" +
 	"\x12ListBrokersRequest\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"D\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"u\n" +
 	"\x13ListBrokersResponse\x12-\n" +
-	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\"\xe4\x05\n" +
+	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\x12/\n" +
+	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\"\xe4\x05\n" +
 	"\x06Broker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -2621,51 +2632,52 @@ var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	9,  // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
 	29, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
 	14, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
-	19, // 11: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
-	20, // 12: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
-	1,  // 13: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
-	18, // 14: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
-	18, // 15: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	30, // 16: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	31, // 17: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
-	17, // 18: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	31, // 19: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
-	19, // 20: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	31, // 21: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
-	0,  // 22: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 23: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	29, // 24: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	23, // 25: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	3,  // 26: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	2,  // 27: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 28: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 29: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 30: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	26, // 31: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	30, // 32: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	3,  // 33: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	29, // 34: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	0,  // 35: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	2,  // 36: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	4,  // 37: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	6,  // 38: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	12, // 39: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	21, // 40: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	27, // 41: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	24, // 42: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	15, // 43: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	5,  // 44: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	7,  // 45: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	13, // 46: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	22, // 47: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	28, // 48: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	25, // 49: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	16, // 50: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	44, // [44:51] is the sub-list for method output_type
-	37, // [37:44] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	14, // 11: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
+	19, // 12: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
+	20, // 13: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
+	1,  // 14: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
+	18, // 15: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
+	18, // 16: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
+	30, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	31, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	17, // 19: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
+	31, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	19, // 21: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
+	31, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	0,  // 23: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
+	30, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	29, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	23, // 26: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	3,  // 27: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	2,  // 28: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 29: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 30: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	30, // 31: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	26, // 32: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	30, // 33: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	3,  // 34: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	29, // 35: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	0,  // 36: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	2,  // 37: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	4,  // 38: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	6,  // 39: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	12, // 40: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	21, // 41: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	27, // 42: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	24, // 43: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	15, // 44: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	5,  // 45: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	7,  // 46: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	13, // 47: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	22, // 48: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	28, // 49: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	25, // 50: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	16, // 51: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	45, // [45:52] is the sub-list for method output_type
+	38, // [38:45] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }

@@ -51,6 +51,8 @@ func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
 	}
 	if nodes := t.neededWithout(row.Node, all); nodes != nil {
 		n.Text = "Until it is back, do not stop broker " + english.Or(nodes) + "."
+	} else if !slices.Contains(all.collect((*partition).GetReplicas), row.Node) {
+		n.Text = "If you have removed it, ignore this line. It disappears after a day."
 	}
 	n.More += " If it runs, it has lost its controller, or lacks the listener that coordsvc uses."
 	return n

@@ -101,7 +101,11 @@ func (p *page) In() string {
 
 // broker returns what coordsvc knows about a broker, or nil.
 func (p *page) broker(node int32) *coordsvcv1.Broker {
-	for _, b := range p.brokers.GetBrokers() {
+	return cmp.Or(withNode(p.brokers.GetBrokers(), node), withNode(p.brokers.GetDeparted(), node))
+}
+
+func withNode(brokers []*coordsvcv1.Broker, node int32) *coordsvcv1.Broker {
+	for _, b := range brokers {
 		if b.GetNodeId() == node {
 			return b
 		}

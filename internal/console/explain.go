@@ -128,7 +128,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	part := e.GetPartition()
 	node := part.GetReplicas()[i]
 	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: mark{fine, "Up"}, Sync: mark{fine, "In sync"}}
-	if p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN { // Kafka may not have noticed
+	if withNode(p.brokers.GetBrokers(), node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN { // Kafka may not have noticed
 		r.State = stateUnreachable
 	}
 	switch {

@@ -37,7 +37,7 @@ func TestScreens(t *testing.T) {
 
 		"explain?cluster=outage&key=billing-daily": {
 			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 cannot be started This can lose committed offsets",
-			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 Down In sync", "Up Out of sync: cannot lead"},
+			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down In sync", "Up Out of sync: cannot lead"},
 		"explain?cluster=staging&key=billing-daily": {
 			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2 Group Stable"},
 		"explain?cluster=staging&key=":                                         {"Broker 1 coordinates (empty key)", "Group Does not exist"},
@@ -48,7 +48,9 @@ func TestScreens(t *testing.T) {
 			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share is 795.",
 			"52 groups cannot commit. __consumer_offsets-43 has 1 in-sync replica and needs 2. Brokers 1 and 3 are out of sync.",
 			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
-		"brokers?cluster=prod-us": {"29 of 30 brokers are up", "Broker 14 is down. Until it is back, do not stop broker 12, 13, 15 or 16.", "Already down"},
+		"brokers?cluster=prod-us": {
+			"29 of 30 brokers are up", "Broker 14 is down, since", "Until it is back, do not stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
+		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 is down", "If you have removed it"},
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "Broker 2 is unreachable, since", "Stop broker 1: Check"},
 		"brokers?cluster=empty":   {"The cluster has no groups yet."},
 		"brokers?cluster=hidden":  {"cannot see everything", "not known not known Stop broker 1: Check"},

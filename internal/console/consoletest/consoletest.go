@@ -7,8 +7,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -127,19 +130,18 @@ func File(t *testing.T, content string) string {
 func (s scene) start(t *testing.T) *service.CoordinatorService {
 	t.Helper()
 	network := kafkatest.NewNetwork()
-	addr := func(node int32) string {
-		return fmt.Sprintf("kafka-%d.%s.example:9093", node, strings.TrimPrefix(s.name, "prod-"))
-	}
-	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", addr(node)) }
+	s.layout.Listen = func(node int32) (net.Listener, error) { return network.Listen("tcp", s.addr(node)) }
+	var stopped atomic.Bool
+	s.layout.Alter = s.listUntil(&stopped)
 	brokers, err := democluster.Start(s.layout)
 	require.NoError(t, err)
 	dial := func(ctx context.Context, protocol, to string) (net.Conn, error) {
-		if s.name == "crashed" && to == addr(2) { // Kafka still lists the broker
+		if s.name == "crashed" && to == s.addr(2) { // Kafka still lists the broker
 			return nil, syscall.ECONNREFUSED
 		}
 		return network.DialContext(ctx, protocol, to)
 	}
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{addr(1), addr(3)}, DiscoverBrokers: true, Dial: dial})
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{s.addr(1), s.addr(3)}, DiscoverBrokers: true, Dial: dial})
 	require.NoError(t, err)
 	cluster.Start()
 	finder := service.NewFinder(cluster, service.FinderConfig{})
@@ -157,5 +159,43 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		}
 		return true
 	}, time.Minute, time.Millisecond)
+	stopped.Store(true)
+	if s.name != "gone" {
+		require.Eventually(t, func() bool {
+			unknown := int32(1000)
+			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
+			return len(cluster.Departed()) == len(s.stopping())
+		}, time.Minute, time.Millisecond)
+	}
 	return service.NewCoordinatorService(finder, cluster, service.Limits{})
+}
+
+const port = 9093
+
+func (s scene) host(node int32) string {
+	return fmt.Sprintf("kafka-%d.%s.example", node, strings.TrimPrefix(s.name, "prod-"))
+}
+
+func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
+
+// stopping returns the brokers that coordsvc sees go down.
+func (s scene) stopping() []int32 {
+	if s.name == "healing" {
+		return []int32{4} // it has no replica
+	}
+	return s.layout.Down
+}
+
+// listUntil adds those brokers to Metadata until stopped is set.
+func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
+	return func(from int32, resp kafkawire.Response) {
+		if m, ok := resp.(*kafkawire.MetadataResponse); ok && !stopped.Load() {
+			for _, node := range s.stopping() {
+				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
+			}
+		}
+		if s.layout.Alter != nil {
+			s.layout.Alter(from, resp)
+		}
+	}
 }
