@@ -80,6 +80,11 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		a.Stop = new(stopEffects)
 		return a, nil
 	}
+	if violations(err) != nil && s.stopsAll(ctx, p) { // the API refuses this question, but the answer is clear
+		a.Tone, a.Verdict, a.Cause = bad, "NOT SAFE", "No broker would remain, so no key would have a coordinator."
+		a.Links = []link{{"All groups", p.Link("keys")}, {"All brokers", p.Link("brokers")}}
+		return a, nil
+	}
 	if err != nil {
 		return nil, withHeadline(err, english.Capitalized(nameBrokers(nodes))+" cannot be stopped")
 	}
@@ -90,6 +95,14 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	notSeen := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Notices = p.notSeen(slices.Concat(resp.GetNotSeen(), notSeen))
 	return a, nil
+}
+
+// stopsAll reports whether the question names every running broker.
+func (s *stopScreen) stopsAll(ctx context.Context, p *page) bool {
+	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName()})
+	return err == nil && !slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool {
+		return !slices.Contains(s.req.GetNodeIds(), b.GetNodeId())
+	})
 }
 
 func (s *stopScreen) setVerdict(p *page, a *answer, resp *coordsvcv1.OkToStopResponse) {
