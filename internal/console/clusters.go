@@ -61,6 +61,7 @@ func (p *page) Clusters() []clusterLink {
 		if len(p.Self()) <= maxLinkBytes {
 			maps.Copy(params, p.params)
 			params.Del("pageToken")
+			params.Del("page")
 		}
 	}
 	var links []clusterLink

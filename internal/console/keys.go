@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -21,7 +22,10 @@ type keysScreen struct {
 	Boxes      []checkbox
 	Partitions string
 
-	req coordsvcv1.ListKeysRequest
+	// The API sorts each response on its own. So req asks for as many keys as it may, and the screen
+	// shows them in several pages.
+	req  coordsvcv1.ListKeysRequest
+	page int // from 1
 }
 
 type keyList struct {
@@ -46,12 +50,15 @@ func newKeyRow(p *page, kind *keyKind, key *coordsvcv1.CoordinatedKey) keyRow {
 }
 
 func (s *keysScreen) read(p *page) error {
-	err := p.fill(&s.req)
-	s.req.PageSize = min(cmp.Or(s.req.GetPageSize(), maxRows), maxRows)
+	err := p.fill(&s.req, "page")
+	s.req.PageSize = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
 	s.Kind, s.Kinds = kindOf(s.req.GetKeyType()), listedKinds
 	s.Boxes, s.Partitions = p.checkboxes(s.req.GetNodeIds()), strings.Join(p.params["partitions"], ", ")
 	p.Form, p.Summary = s, "All "+s.Kind.Noun+"s"+s.selection()
+	if s.page, _ = strconv.Atoi(cmp.Or(p.params.Get("page"), "1")); s.page < 1 {
+		return &refusalError{"There is no such page", "The parameter page must be a number from 1 on."}
+	}
 	return err
 }
 
@@ -82,22 +89,44 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
 	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetNotSeen()), Copies: s.copies(p, resp)}
+	resp.Keys = s.turnTo(p, a, resp) // also for the copy as JSON
 	if len(resp.GetKeys()) > 0 {
 		a.Keys = &keyList{Kind: s.Kind}
 	}
 	for _, key := range resp.GetKeys() {
 		a.Keys.Rows = append(a.Keys.Rows, newKeyRow(p, s.Kind, key))
 	}
-	if s.req.GetPageToken() != "" {
-		a.Links = append(a.Links, link{"First page", p.link("keys", s.query(p, ""))})
-	}
-	if next := resp.GetNextPageToken(); next != "" {
-		a.Links = append(a.Links, link{"Next page", p.link("keys", s.query(p, next))})
-	}
-	if a.Links != nil {
-		a.Cause = fmt.Sprintf("This page has %d of them. Each page is sorted on its own, so a name can be on any page.", len(resp.GetKeys()))
-	}
 	return a, nil
+}
+
+// turnTo returns the keys of the wanted page, or of the last one if the list has become shorter. It
+// adds the links to the other pages.
+func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
+	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
+	last := max(1, (len(keys)+maxRows-1)/maxRows)
+	current := min(s.page, last)
+	add := func(text, token string, number int) {
+		params := s.query(p, token)
+		params.Set("page", strconv.Itoa(number))
+		a.Links = append(a.Links, link{text, p.link("keys", params)})
+	}
+	if token != "" || current > 2 {
+		add("First page", "", 1)
+	}
+	if current > 1 {
+		add("Previous page", token, current-1)
+	}
+	if current < last {
+		add("Next page", token, current+1)
+	} else if next != "" {
+		add("Next page", next, 1)
+	}
+	if token != "" || next != "" {
+		a.Cause = "The list comes in parts of " + english.Number(int(s.req.GetPageSize())) + ". Each part is sorted on its own, so a name can be in any part."
+	} else if last > 1 {
+		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, last)
+	}
+	return keys[(current-1)*maxRows : min(current*maxRows, len(keys))]
 }
 
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {

@@ -120,14 +120,24 @@ func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
 
 func TestPagesHaveEveryKeyOnce(t *testing.T) {
 	c := onCall(t)
-	var names []string
-	for next := []string{"keys?cluster=prod-eu"}; next != nil; {
-		page := c.get(next[0])
-		rows := page.all(`class="key">.*?<bdi>(.*?)<`)
-		require.Len(t, rows, min(500, 2386-len(names)))
-		names, next = append(names, rows...), page.all(`href="([^"]+)">Next page`)
+	read := func(first string) (names []string) {
+		for next := []string{first}; next != nil; {
+			page := c.get(next[0])
+			rows := page.all(`class="key">.*?<bdi>(.*?)<`)
+			require.Len(t, rows, min(500, 2386-len(names)))
+			require.Equal(t, rows, page.all(`"key":"(.*?)"`), "the copy as JSON")
+			names, next = append(names, rows...), page.all(`href="([^"]+)">Next page`)
+		}
+		return names
 	}
-	require.Equal(t, slices.Sorted(slices.Values(democluster.Names(2386))), slices.Sorted(slices.Values(names)))
+	want := slices.Sorted(slices.Values(democluster.Names(2386)))
+	require.Equal(t, want, read("keys?cluster=prod-eu"))
+	require.Equal(t, want, slices.Sorted(slices.Values(read("keys?cluster=prod-eu&pageSize=1000"))), "in several parts")
+
+	last := c.get("keys?cluster=prod-eu&page=99")
+	last.says(t, http.StatusOK, "Page 5 of 5")
+	c.get(last.all(`href="([^"]+)">Previous page`)[0]).says(t, http.StatusOK, "Page 4 of 5")
+	c.get("keys?cluster=prod-eu&page=x").says(t, http.StatusBadRequest, "There is no such page")
 }
 
 func TestLists(t *testing.T) {

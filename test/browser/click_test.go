@@ -32,7 +32,8 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			b.do(click(`[value="3"]`))
 			b.follow(`#question button`, "NOT SAFE to stop brokers 2 and 3")
 			b.follow(`.answer .links a`, "2,386 groups in 50 partitions")
-			b.follow(`.answer .links a`, "2,386 groups in 50 partitions") // the next page
+			b.follow(`.answer .links a`, "2,386 groups in 50 partitions")
+			require.Equal(t, "Page 2 of 5, sorted by name.", b.text(".cause"))
 			b.load(fill("#partitions", "43,"), click(`#question button`))
 			b.follow(`.key [href*="key=billing-daily&"]`, "billing-daily cannot commit")
 

@@ -39,7 +39,7 @@ const faults = `(() => {
 
 // look checks the page at three widths, light and dark.
 func (b *tab) look(name string) {
-	b.await(`!document.querySelector("table[hidden]")`)
+	b.await(complete)
 	for _, width := range []int64{390, 1000, 1280} {
 		for _, scheme := range []string{"dark", "light"} {
 			call(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
