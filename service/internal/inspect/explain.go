@@ -192,25 +192,30 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	}
 	// Each broker uses its own settings. If the caller may not read them, the reason
 	// remains open.
-	_ = (&attempts{cluster: i.cluster}).inTurn(ctx, func(lease *pool.Lease) error {
+	type facts struct {
+		factor  int32
+		brokers int
+	}
+	f, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (f facts, err error) {
 		setting := FactorSetting(topic.KeyType)
 		node := lease.Node()
 		if node == kafkawire.NoNode {
-			return errors.New("the node id of this broker is not known yet")
+			return f, errors.New("the node id of this broker is not known yet")
 		}
 		var resp kafkawire.DescribeConfigsResponse
-		err := lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
+		err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
 			{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{setting}},
 		}}, &resp)
 		if err != nil {
-			return err
+			return f, err
 		}
 		if len(resp.Resources) == 1 {
-			e.Factor = positive(resp.Resources[0].Settings, setting)
+			f.factor = positive(resp.Resources[0].Settings, setting)
 		}
-		e.Brokers = max(e.Brokers, registered(ctx, lease))
-		return nil
+		f.brokers = registered(ctx, lease)
+		return f, nil
 	})
+	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
 	if int(e.Factor) > e.Brokers {
 		e.Finding = TopicCannotBeCreated
 	}
