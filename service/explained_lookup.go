@@ -104,7 +104,11 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("Kafka returns %s for %s, but broker %d leads its partition. Somebody created %s or changed its number of partitions after the brokers started.", returned, name, e.Partition.Leader, topic),
 			"Restart the brokers one by one. They read the number of partitions only when they start."
 	case inspect.Unreachable:
-		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble),
+		if e.Trouble.NoAddress {
+			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
+				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
+		}
+		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text),
 			"Wait 20 seconds, until Kafka has noticed this and chosen another broker. If this persists, check that the cluster has a controller and that coordsvc can reach the broker."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
@@ -132,7 +136,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.NoLeader:
 		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
 	case inspect.Unreachable:
-		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble)
+		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
 	case inspect.CommitsFail:
 		return fmt.Sprintf("The partition has %s and needs %d.", count(len(e.Partition.InSync), "in-sync replica"), e.Topic.MinInSync)
 	default:

@@ -703,7 +703,7 @@ type Explanation struct {
 	//   - `NO_LEADER`: the key's partition has no leader.
 	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
 	//   - `PARTITIONS_CHANGED`: the brokers use an outdated number of partitions.
-	//   - `UNREACHABLE`: the coordinator does not respond.
+	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc may not use its address.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
 	//   - `NOT_SERVING`: the coordinator refuses the key.
 	//   - `COMMITS_FAIL`: the coordinator serves the key, but cannot store anything.

@@ -27,7 +27,7 @@ var findings = []finding{
 	{"TOPIC_MISSING", mark{warn, "No topic yet"}, "", " has no coordinator yet", " have no coordinator yet"},
 	{"BROKER_STARTING", mark{warn, "Starting"}, "", " has no coordinator yet", " have no coordinator yet"},
 	{notAllowed, mark{locked, "Not allowed"}, "coordsvc is not allowed to see ", "", ""},
-	{unreachable, mark{bad, "No response"}, "The coordinator of ", " does not respond", " does not respond"},
+	{unreachable, mark{bad, "No response"}, "coordsvc cannot reach the coordinator of ", "", ""},
 	{"PARTITIONS_CHANGED", mark{bad, "Wrong broker"}, "Kafka names the wrong coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},

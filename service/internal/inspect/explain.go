@@ -45,7 +45,14 @@ type Explanation struct {
 	Factor  int32
 	Brokers int
 	// Trouble says why the coordinator is Unreachable.
-	Trouble string
+	Trouble Trouble
+}
+
+// Trouble is the reason why a request to a broker failed.
+type Trouble struct {
+	Text string
+	// NoAddress means that coordsvc sent nothing, so the broker may work.
+	NoAddress bool
 }
 
 const (
@@ -162,24 +169,24 @@ func commitsFail(e *Explanation) bool {
 	return fate == partitions.CommitsFail
 }
 
-func (i *Inspector) probeFinding(ctx context.Context, t kafkawire.KeyType, key string, node int32) (finding Finding, trouble string) {
+func (i *Inspector) probeFinding(ctx context.Context, t kafkawire.KeyType, key string, node int32) (Finding, Trouble) {
 	if !Listable(t) {
-		return Serving, "" // Kafka has no request that checks a share partition
+		return Serving, Trouble{} // Kafka has no request that checks a share partition
 	}
 	code, err := i.Probe(ctx, t, key, node)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
-		return Serving, "" // Kafka before 0.10.2 for groups, and before 3.0 for transactional ids
+		return Serving, Trouble{} // Kafka before 0.10.2 for groups, and before 3.0 for transactional ids
 	case err != nil:
-		return Unreachable, reason(err)
+		return Unreachable, Trouble{reason(err), errors.Is(err, pool.ErrUnknownBroker)}
 	case denied(code):
-		return NotAllowed, ""
+		return NotAllowed, Trouble{}
 	case served(code):
-		return Serving, ""
+		return Serving, Trouble{}
 	case code == kafkawire.ErrCoordinatorLoadInProgress:
-		return Loading, ""
+		return Loading, Trouble{}
 	default:
-		return NotServing, ""
+		return NotServing, Trouble{}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -69,6 +70,7 @@ func TestFindings(t *testing.T) {
 			require.Len(t, all, 2)
 			require.Equal(t, want, all[0].Finding)
 			require.Equal(t, want, all[1].Finding)
+			require.False(t, all[1].Trouble.NoAddress)
 			if all[0].Partition != nil {
 				require.EqualValues(t, 2, all[0].Partition.Index)
 			}
@@ -165,4 +167,16 @@ func TestUnsupportedKeyType(t *testing.T) {
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
 	_, err = i.TopicExists(t.Context(), kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0")
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
+}
+
+func TestCoordinatorWithoutAnAddress(t *testing.T) {
+	s := newScript(t)
+	s.lead(t, s.inspector(t))
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0])})
+	require.NoError(t, err)
+	defer cluster.Close(t.Context())
+	all, err := New(cluster).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
+	require.NoError(t, err)
+	require.Equal(t, Unreachable, all[0].Finding)
+	require.True(t, all[0].Trouble.NoAddress)
 }
