@@ -88,8 +88,9 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
-	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetNotSeen()), Copies: s.copies(p, resp)}
-	resp.Keys = s.turnTo(p, a, resp) // also for the copy as JSON
+	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetNotSeen())}
+	resp.Keys = s.turnTo(p, a, resp)
+	a.Copies = s.copies(p, resp)
 	if len(resp.GetKeys()) > 0 {
 		a.Keys = &keyList{Kind: s.Kind}
 	}
