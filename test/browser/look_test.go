@@ -27,11 +27,13 @@ const faults = `(() => {
     .reduce((sum, v, i) => sum + [0.2126, 0.7152, 0.0722][i] * (v <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4), 0.05);
   const behind = (e, color = getComputedStyle(e).backgroundColor) => color.startsWith("rgba") ? behind(e.parentElement) : color;
   const faint = (e, ratio = light(getComputedStyle(e).color) / light(behind(e))) => Math.max(ratio, 1 / ratio) < 4.5;
+  const columns = (row) => [...row.cells].filter((e) => e.checkVisibility()).map((e) => e.cellIndex).join();
   return Object.entries({
     "scrolls sideways": all("html").filter((e) => e.scrollWidth > e.clientWidth),
     "low contrast": all("body :not(svg, svg *)").filter((e) => e.textContent.trim() && faint(e)),
     "no label": all("input, textarea").filter((e) => !e.labels.length),
     "no text": all("a, button, summary, th, h1, h2").filter((e) => !e.textContent.trim()),
+    "under the wrong head": all("tbody tr:not(.why)").filter((e) => !["", columns(e)].includes(columns(e.closest("table").rows[0]))),
     "read aloud": all("svg").filter((e) => !e.closest("[aria-hidden]")),
     "too small to touch": all("a[href], button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
   }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
