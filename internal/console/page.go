@@ -68,6 +68,7 @@ func (p *page) serve() {
 			return
 		}
 		p.Long = true
+		p.w.Header().Set("Cache-Control", "private, no-cache") // with no-store, the Back button leads to an error
 	}
 	if a, topSent := p.askPatiently(s); topSent {
 		p.render("answer", a)

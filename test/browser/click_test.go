@@ -111,3 +111,12 @@ func (b *tab) await(condition string) {
 		return holds
 	}, 20*time.Second, 10*time.Millisecond, condition)
 }
+
+func TestBackToAListWithoutALink(t *testing.T) {
+	b := signedIn(t, "/console")
+	b.find500()
+	b.await(complete)
+	b.load(click(".key a"))
+	eval[bool](b, "!history.back()")
+	b.await(`document.querySelectorAll(".key").length === 500`)
+}

@@ -5,10 +5,12 @@
 // A slow page sends its title before it knows the answer.
 document.title = document.getElementById("answer").dataset.title;
 
+const [arrival] = performance.getEntriesByType("navigation");
+
 // A long table takes longer to lay out than the rest of the page, so it follows one frame later.
 // It does not wait if the browser must scroll to a row, or paints no frames.
 const longTable = document.querySelector(".answer > table");
-const startsAtTop = performance.getEntriesByType("navigation")[0]?.type === "navigate" && ["", "#answer"].includes(location.hash);
+const startsAtTop = arrival?.type === "navigate" && ["", "#answer"].includes(location.hash);
 if (longTable?.rows.length > 13 && startsAtTop && !document.hidden && performance.getEntriesByType("paint").length === 0) {
   longTable.hidden = true;
   requestAnimationFrame(() => setTimeout(() => (longTable.hidden = false)));
@@ -54,10 +56,11 @@ document.getElementById("question")?.addEventListener("keydown", (event) => {
   }
 });
 
-// The age counts from the load of the page, because the clock of the server may differ.
+// The age counts from the load of the page, because the clock of the server may differ. So it is
+// not known for a page from the browser's cache.
 const loaded = Date.now();
 setInterval(() => {
   const minutes = Math.floor((Date.now() - loaded) / 60000);
   const age = minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} hours`;
-  document.getElementById("age")?.replaceChildren(minutes > 0 ? `, ${age} ago` : "");
+  document.getElementById("age")?.replaceChildren(minutes > 0 && arrival?.transferSize ? `, ${age} ago` : "");
 }, 5000);
