@@ -69,6 +69,14 @@ func (p *page) fill(req request, except ...string) error {
 // Self returns the link to this page.
 func (p *page) Self() string { return p.link(p.Screen, p.params) }
 
+// Action returns where the form of this page goes. The form has no field for the timeout.
+func (p *page) Action() string {
+	if p.timeout != p.DefaultTimeout {
+		return p.Link(p.Screen, "timeout", p.params.Get("timeout"))
+	}
+	return p.Link(p.Screen)
+}
+
 // Link returns the link to a screen in this cluster. pairs are as for query.
 func (p *page) Link(screen string, pairs ...any) string { return p.link(screen, p.query(pairs...)) }
 

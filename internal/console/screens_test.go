@@ -181,3 +181,11 @@ func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
 		require.JSONEq(t, anyBroker.Replace(texts[2]), anyBroker.Replace(string(out)))
 	}
 }
+
+func TestFormsKeepTheTimeout(t *testing.T) {
+	c := onCall(t)
+	for _, screen := range []string{"lookup", "explain", "ok-to-stop", "keys"} {
+		path := screen + "?cluster=staging&timeout=20s"
+		require.Equal(t, []string{path}, c.get(path).all(`action="(.*)#answer`))
+	}
+}
