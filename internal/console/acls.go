@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -55,28 +54,8 @@ func (p *page) kafkaTool(tool string, args ...string) string {
 	return shell.Line(append([]string{tool, "--bootstrap-server", server}, args...)...)
 }
 
-// missingPermission finds the permission in an entry of not_seen.
-var missingPermission = regexp.MustCompile(`grant coordsvc DESCRIBE(?:_CONFIGS)? on (CLUSTER|(?:TOPIC|GROUP|TRANSACTIONAL_ID) \S+)`)
-
-// notSeen returns a notice for each entry of not_seen, with the command if an ACL is missing.
-func (p *page) notSeen(entries []string) (notices []notice) {
-	for i, entry := range entries {
-		if slices.Contains(entries[:i], entry) {
-			continue
-		}
-		n := notice{Tone: warn, Lead: "Not seen:", Text: entry + "."}
-		if m := missingPermission.FindStringSubmatch(entry); m != nil && p.brokersManageACLs() {
-			resource := strings.Fields(m[1])
-			if resource[0] == "TOPIC" { // a verdict needs both permissions
-				resource = append(resource, "--operation", "DescribeConfigs")
-			}
-			resource[0] = "--" + strings.ReplaceAll(strings.ToLower(resource[0]), "_", "-")
-			n.Tone, n.Command = locked, p.grant("Describe", resource...)
-		}
-		notices = append(notices, n)
-	}
-	return notices
-}
+// isGrant reports whether a command has the placeholder for the principal of coordsvc.
+func isGrant(command string) bool { return strings.HasPrefix(command, "kafka-acls.sh ") }
 
 // brokersManageACLs reports whether kafka-acls.sh can use the brokers. Before Kafka 0.11, it needs ZooKeeper.
 func (p *page) brokersManageACLs() bool {

@@ -17,7 +17,7 @@ var files embed.FS
 // templates parses them on first use, because the commands for the terminal do not need them.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords,
+		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords, "isGrant": isGrant,
 	}).ParseFS(files, "templates/*.html"))
 })
 

@@ -238,7 +238,7 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.Shares[0].Keys
 	switch {
 	case total == 0 && len(resp.GetNotSeen()) > 0:
-		return "coordsvc sees no groups, but it cannot see everything."
+		return "coordsvc cannot tell how many groups each broker coordinates."
 	case total == 0:
 		return "The cluster has no groups yet."
 	case !allCounted(resp, groups):

@@ -51,9 +51,10 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 is down, since", "Until it is back, do not stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
 		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 is down", "If you have removed it"},
-		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "Broker 2 is unreachable, since", "Stop broker 1: Check"},
-		"brokers?cluster=empty":   {"The cluster has no groups yet."},
-		"brokers?cluster=hidden":  {"cannot see everything", "not known not known Stop broker 1: Check"},
+		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "Broker 2 is unreachable, since",
+			"Not seen: groups of broker 2 and transactional ids of broker 2. Broker 2 is not reachable", "Stop broker 1: Check"},
+		"brokers?cluster=empty":  {"The cluster has no groups yet."},
+		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
 			"NOT SAFE to stop broker 2 52 groups would lose their coordinator. 99 groups could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --wait 10m",
@@ -63,8 +64,9 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Broker 2 is down and must start first.", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"NOT SAFE to stop brokers 1 and 3 No broker would remain"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works:", "connection refused"},
-		"ok-to-stop?cluster=hidden&nodeIds=2":             {"UNKNOWN whether broker 2 may stop", "--operation Describe --topic __consumer_offsets --operation DescribeConfigs"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
+		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop",
+			"--operation Describe --operation DescribeConfigs --topic __consumer_offsets --topic __transaction_state --topic __share_group_state Copy Replace User:coordsvc"},
 
 		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
 		"keys?cluster=outage&partitions=43":            {"coordsvc could not see any groups in partition 43", "Not seen:"},

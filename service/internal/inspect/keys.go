@@ -300,7 +300,7 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) (notSeen []s
 	if count == 0 || !Listable(t.KeyType) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s in partitions of %s without a leader (%d): no broker lists them", Plural(t.KeyType), t.Name, count)}
+	return []string{fmt.Sprintf("%s in %s of %s without a leader: no broker lists them", Plural(t.KeyType), english.Count(count, "partition"), t.Name)}
 }
 
 // HiddenKeys says whether ACLs may hide keys of the topic from coordsvc, and what to do

@@ -103,7 +103,7 @@ func TestBrokerThatStarts(t *testing.T) {
 	i := s.inspector(t)
 	r, err := i.OkToStop(t.Context(), []int32{2})
 	require.NoError(t, err)
-	const want = "groups in partitions of __consumer_offsets without a leader (1): no broker lists them"
+	const want = "groups in 1 partition of __consumer_offsets without a leader: no broker lists them"
 	require.Contains(t, r.NotSeen, want)
 	_, notSeen, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
 	require.NoError(t, err)
