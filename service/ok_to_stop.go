@@ -42,6 +42,9 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 func stopReportToProto(nodes []int32, r *inspect.StopReport) *coordsvcv1.OkToStopResponse {
 	resp := &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_Verdict(r.Verdict), NotSeen: r.NotSeen}
 	resp.Message, resp.Advice = verdictWords(english.Brokers(nodes), r)
+	if down := r.Down(); len(down) > 0 && (r.Verdict == inspect.Wait || r.Verdict == inspect.NotSafe) {
+		resp.Advice = "Start " + english.Brokers(down) + ". " + resp.GetAdvice()
+	}
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
 		resp.Partitions = append(resp.Partitions, partitionToProto(p.Topic, p.Partition, p.Leader, p.Fate, p.Keys))

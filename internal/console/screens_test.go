@@ -61,7 +61,7 @@ func TestScreens(t *testing.T) {
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
-		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Broker 2 is down and must start first.", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Start broker 2 Wait until replicas", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"NOT SAFE to stop brokers 1 and 3 No broker would remain"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},

@@ -129,8 +129,7 @@ func (s *stopScreen) setVerdict(p *page, a *answer, resp *coordsvcv1.OkToStopRes
 		return
 	}
 	a.Fix.Command = wait
-	a.Fix.Text = brokersAre(all.collect((*partition).GetOffline), "down and must start first") +
-		" This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameBrokers(nodes) + ":"
+	a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameBrokers(nodes) + ":"
 }
 
 // effect says what the stop does to the keys.

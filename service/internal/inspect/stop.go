@@ -41,6 +41,16 @@ type StopReport struct {
 	Undecided, NotSeen []string
 }
 
+// Down returns the brokers of Lagging that do not run.
+func (r *StopReport) Down() (nodes []int32) {
+	for _, node := range r.Lagging {
+		if slices.ContainsFunc(r.Partitions, func(p StoppedPartition) bool { return slices.Contains(p.Partition.Offline, node) }) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
 // A StoppedPartition is a partition after the brokers have stopped.
 type StoppedPartition struct {
 	Topic     *Topic
