@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -114,20 +113,11 @@ func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
 	return p.copies("brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp)
 }
 
-// departedFor is how long the table shows a broker that is down and has no replica. Kafka does not
-// tell whether it was removed for good.
-const departedFor = 24 * time.Hour
-
 // brokerRows includes the brokers that are down. Kafka names them only as replicas.
 func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1.ListPartitionsResponse) (rows []*brokerRow) {
 	byNode := map[int32]*brokerRow{}
-	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
+	for _, node := range append(partitions(resp.GetPartitions()).collect((*partition).GetReplicas), recentlyDeparted(known)...) {
 		byNode[node] = &brokerRow{Node: node}
-	}
-	for _, b := range known.GetDeparted() {
-		if time.Since(b.GetStateSince().AsTime()) < departedFor {
-			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
-		}
 	}
 	for _, b := range resp.GetBrokers() {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}

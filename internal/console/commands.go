@@ -29,6 +29,9 @@ var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // JSON returns the response. It can be the largest part of a page, so the top does not wait for it.
 func (c *copies) JSON() template.HTML {
+	if !c.resp.ProtoReflect().IsValid() { // the call failed
+		return ""
+	}
 	body, _ := c.api.JSON(c.resp)                           // fails only if a broker sent text that is not UTF-8
 	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
 }

@@ -63,7 +63,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
 		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Start broker 2 Wait until replicas", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
-		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"NOT SAFE to stop brokers 1 and 3 No broker would remain"},
+		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop",
 			"--operation Describe --operation DescribeConfigs --topic __consumer_offsets --topic __transaction_state --topic __share_group_state Copy Replace User:coordsvc"},

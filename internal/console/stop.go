@@ -22,9 +22,9 @@ type stopScreen struct {
 }
 
 type checkbox struct {
-	Node    int32
-	Host    string
-	Checked bool
+	Node          int32
+	Host          string
+	Checked, Down bool
 }
 
 type stopEffects struct {
@@ -41,8 +41,9 @@ type keyAtRisk struct {
 
 // checkboxes returns one for each broker.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
-	for _, node := range p.nodes(checked...) {
-		boxes = append(boxes, checkbox{node, p.broker(node).GetHost(), slices.Contains(checked, node)})
+	down := recentlyDeparted(p.brokers)
+	for _, node := range p.nodes(slices.Concat(checked, down)...) {
+		boxes = append(boxes, checkbox{node, p.broker(node).GetHost(), slices.Contains(checked, node), slices.Contains(down, node)})
 	}
 	return boxes
 }
@@ -73,8 +74,11 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(nodes) == 0 {
 		return p.invite("May these brokers stop?", "Choose the brokers that will stop at the same time.")
 	}
-	a := &answer{Headline: say(" to stop " + nameBrokers(nodes))}
 	resp, err := p.api.OkToStop(ctx, &s.req)
+	a := &answer{
+		Headline: say(" to stop " + nameBrokers(nodes)),
+		Copies:   p.copies("ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp),
+	}
 	if topicMissing(err) {
 		a.Tone, a.Verdict, a.Cause = good, "SAFE", "The cluster has no internal topic yet, so no broker coordinates a key."
 		a.Stop = new(stopEffects)
@@ -90,7 +94,6 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	all := partitions(resp.GetPartitions())
 	s.setVerdict(p, a, resp)
-	a.Copies = p.copies("ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp)
 	a.Stop = &stopEffects{Flow: newFlow(p, nodes, all, resp.GetNotSeen()), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil}
 	notSeen := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Notices = p.notSeen(slices.Concat(resp.GetNotSeen(), notSeen))

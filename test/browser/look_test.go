@@ -77,6 +77,8 @@ var views = map[string]string{
 	"stop-safe":      "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
 	"stop-wait":      "ok-to-stop?cluster=healing&nodeIds=2",
 	"stop-unknown":   "ok-to-stop?cluster=hidden&nodeIds=2",
+	"stop-all":       "ok-to-stop?cluster=outage&nodeIds=1,3",
+	"stop-outage":    "ok-to-stop?cluster=outage&nodeIds=3",
 	"stop-empty":     "ok-to-stop?cluster=empty&nodeIds=2",
 	"keys":           "keys?cluster=staging",
 	"keys-30":        "keys?cluster=prod-us&nodeIds=2",
