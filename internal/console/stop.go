@@ -41,7 +41,10 @@ type keyAtRisk struct {
 
 // checkboxes returns one for each broker.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
-	down := recentlyDeparted(p.brokers)
+	var down []int32
+	if !p.unreachable() { // else coordsvc has lost all brokers, and the form must stay usable
+		down = recentlyDeparted(p.brokers)
+	}
 	for _, node := range p.nodes(slices.Concat(checked, down)...) {
 		boxes = append(boxes, checkbox{node, p.broker(node).GetHost(), slices.Contains(checked, node), slices.Contains(down, node)})
 	}
