@@ -16,7 +16,7 @@ func TestHeadlineComesBeforeALongTable(t *testing.T) {
 		Source: `firstFrameHasTable = new Promise((done) => requestAnimationFrame(() => done(!!` + tableShown + `)))`,
 	})
 	for range 5 {
-		for _, name := range []string{"keys-30", "brokers-30"} {
+		for _, name := range []string{"keys-30", "brokers-30", "stop-safe"} {
 			b.open("/console/" + views[name])
 			require.False(t, eval[bool](b, "firstFrameHasTable"), name)
 			b.await(tableShown)

@@ -26,7 +26,7 @@ const stopwatch = `(async () => {
     .forEach((entry) => done(entry.startTime))).observe({type}));
   const first = when("paint", "first-contentful-paint"), whole = when("element", "text-paint");
   do await new Promise(requestAnimationFrame);
-  while (document.readyState === "loading" || document.querySelector("table[hidden]"));
+  while (document.readyState === "loading" || document.querySelector("#evidence[hidden]"));
   document.body.insertAdjacentHTML("beforeend", "<p elementtiming=whole>.</p>");
   Object.assign(document.body.lastChild.style, {position: "absolute", top: 0});
   const times = JSON.stringify({first: await first, whole: await whole});

@@ -107,7 +107,7 @@ func (b *tab) signIn(token string) { b.load(fill("#token", token), click(".sign-
 func (b *tab) text(selector string) string { return run(b, chromedp.Text(chromedp.CSS(selector))) }
 
 // complete holds one frame after a page with a long table has loaded.
-const complete = `!document.querySelector("table[hidden]")`
+const complete = `!document.querySelector("#evidence[hidden]")`
 
 // follow clicks, and checks the headline of the next page.
 func (b *tab) follow(selector, headline string) {

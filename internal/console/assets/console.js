@@ -7,13 +7,13 @@ document.title = document.getElementById("answer").dataset.title;
 
 const [arrival] = performance.getEntriesByType("navigation");
 
-// A long table takes longer to lay out than the rest of the page, so it follows one frame later.
-// It does not wait if the browser must scroll to a row, or paints no frames.
-const longTable = document.querySelector(".answer > table");
+// Long tables and charts take longer to lay out than the rest, so they follow one frame later.
+// They do not wait if the browser must scroll to a row, or paints no frames.
+const evidence = document.getElementById("evidence");
 const startsAtTop = arrival?.type === "navigate" && ["", "#answer"].includes(location.hash);
-if (longTable?.rows.length > 13 && startsAtTop && !document.hidden && performance.getEntriesByType("paint").length === 0) {
-  longTable.hidden = true;
-  requestAnimationFrame(() => setTimeout(() => (longTable.hidden = false)));
+if (evidence.querySelectorAll("*").length > 100 && startsAtTop && !document.hidden && performance.getEntriesByType("paint").length === 0) {
+  evidence.hidden = true;
+  requestAnimationFrame(() => setTimeout(() => (evidence.hidden = false)));
 }
 
 /**
