@@ -13,7 +13,7 @@ import (
 
 // copies has the entries of "Copy as". The page omits an empty one.
 type copies struct {
-	Name, Command, Curl string
+	name, command, curl string
 
 	api  API
 	resp proto.Message
@@ -23,12 +23,21 @@ func (p *page) copies(name, command, curl string, resp proto.Message) *copies {
 	return &copies{name, command, curl, p.api, resp}
 }
 
+type copyEntry struct {
+	Label string
+	Text  any // a string, or template.HTML
+}
+
+// Entries encodes the response only when the template needs it, so that the top of the page is sent first.
+func (c *copies) Entries() []copyEntry {
+	return []copyEntry{{"coordsvc " + c.name, c.command}, {"curl", c.curl}, {"JSON", c.json()}}
+}
+
 // elementText escapes text between tags. html/template would also escape each quotation mark, which
 // nearly doubles the size of JSON and slows the browser.
 var elementText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
-// JSON returns the response. It can be the largest part of a page, so the top does not wait for it.
-func (c *copies) JSON() template.HTML {
+func (c *copies) json() template.HTML {
 	if !c.resp.ProtoReflect().IsValid() { // the call failed
 		return ""
 	}
