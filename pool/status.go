@@ -101,7 +101,7 @@ func (c *Cluster) Brokers() []BrokerStatus {
 }
 
 // Departed describes the brokers that the pool once discovered and no longer uses, because the cluster does not list
-// them or does not respond. Their state is BrokerDown, since the pool first noticed trouble.
+// them or does not respond. Their state is BrokerDown, and StateSince is when the pool first noticed trouble.
 func (c *Cluster) Departed() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()

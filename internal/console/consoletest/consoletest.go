@@ -186,7 +186,7 @@ func (s scene) stopping() []int32 {
 	return s.layout.Down
 }
 
-// listUntil adds those brokers to Metadata until stopped is set.
+// listUntil adds the stopping brokers to Metadata until stopped is set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
 		if m, ok := resp.(*kafkawire.MetadataResponse); ok && !stopped.Load() {

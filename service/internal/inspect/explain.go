@@ -51,7 +51,7 @@ type Explanation struct {
 // Trouble is the reason why a request to a broker failed.
 type Trouble struct {
 	Text string
-	// NoAddress means that coordsvc sent nothing, so the broker may work.
+	// NoAddress means that the pool has no address for the broker. The broker itself may work.
 	NoAddress bool
 }
 
