@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/spelling"
 	"github.com/coordsvc/coordsvc/kafkawire"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/internal/server"
 )
