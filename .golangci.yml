@@ -68,7 +68,7 @@ linters:
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
             - {pkg: github.com/twmb, desc: "franz-go is for tests and benchmarks"}
         finder:
-          files: ["**/service/*.go", "!**/service/coordinator_service.go", "!**/service/statuses.go", "!**/service/reasons.go", "!**/service/list_partitions.go", "!**/service/list_keys.go", "!**/service/ok_to_stop.go", "!**/service/clusters.go", "!**/service/explained_lookup.go", "!$test"]
+          files: ["**/service/*.go", "!**/service/rpc_*.go", "!**/service/reasons.go", "!$test"]
           deny:
             - {pkg: google.golang.org, desc: "the Finder has its own plain types"}
             - {pkg: github.com/coordsvc/coordsvc/api, desc: "the Finder has its own plain types"}

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // A Reason says why a key has no coordinator. It is Kafka's name of an error code,
@@ -174,4 +175,57 @@ func meaning(code kafkawire.ErrorCode) string {
 		return ": " + m
 	}
 	return ", which coordsvc does not know"
+}
+
+// contractOf translates the pool's errors. If the error names its cause and says what to do, the general texts would
+// only distract, so they are empty.
+func contractOf(e *pool.Error) Contract {
+	c := generalContractOf(e)
+	if pool.Advised(e) {
+		c.Happened, c.Do = "", ""
+	}
+	return c
+}
+
+func generalContractOf(e *pool.Error) Contract {
+	if e.Kind != pool.Unsupported {
+		return ContractOfReason(reasonOf(e.Kind))
+	}
+	ours := kafkawire.Supported(kafkawire.APIKeyFindCoordinator)
+	if _, err := kafkawire.Negotiate(ours, e.Have); err != nil {
+		return noVersion()
+	}
+	return ContractOfReason(ReasonUnsupportedKeyType) // there is a version, but not for this type
+}
+
+// noVersion is the row of UNSUPPORTED_VERSION where no broker has answered that code.
+func noVersion() Contract {
+	c := ContractOfCode(kafkawire.ErrUnsupportedVersion)
+	c.Kafka, c.Code = false, kafkawire.ErrNone
+	c.Do = "check the host and the port in kafka.brokers: they must be a broker's"
+	return c
+}
+
+// reasonOf translates the kinds of the pool's errors.
+func reasonOf(k pool.ErrorKind) Reason {
+	switch k {
+	case pool.TLSFailed:
+		return ReasonTLSFailed
+	case pool.SASLFailed:
+		return ReasonSASLFailed
+	case pool.NotKafka:
+		return ReasonNotAKafkaBroker
+	case pool.Timeout:
+		return ReasonDeadlineExceeded
+	case pool.Unsupported:
+		return noVersion().Reason
+	case pool.Exhausted:
+		return ReasonOverloaded
+	case pool.InvalidAnswer:
+		return ReasonInvalidAnswer
+	case pool.Closed:
+		return ReasonShuttingDown
+	default:
+		return ReasonBrokerUnreachable
+	}
 }

@@ -136,55 +136,18 @@ func newStatus(code codes.Code, message string, details ...protoadapt.MessageV1)
 	return s.Err()
 }
 
-// contractOf translates the pool's errors. If the error names its cause and says what to do, the general texts would
-// only distract, so they are empty.
-func contractOf(e *pool.Error) Contract {
-	c := generalContractOf(e)
-	if pool.Advised(e) {
-		c.Happened, c.Do = "", ""
-	}
-	return c
-}
-
-func generalContractOf(e *pool.Error) Contract {
-	if e.Kind != pool.Unsupported {
-		return ContractOfReason(reasonOf(e.Kind))
-	}
-	ours := kafkawire.Supported(kafkawire.APIKeyFindCoordinator)
-	if _, err := kafkawire.Negotiate(ours, e.Have); err != nil {
-		return noVersion()
-	}
-	return ContractOfReason(ReasonUnsupportedKeyType) // there is a version, but not for this type
-}
-
-// noVersion is the row of UNSUPPORTED_VERSION where no broker has answered that code.
-func noVersion() Contract {
-	c := ContractOfCode(kafkawire.ErrUnsupportedVersion)
-	c.Kafka, c.Code = false, kafkawire.ErrNone
-	c.Do = "check the host and the port in kafka.brokers: they must be a broker's"
-	return c
-}
-
-// reasonOf translates the kinds of the pool's errors.
-func reasonOf(k pool.ErrorKind) Reason {
-	switch k {
-	case pool.TLSFailed:
-		return ReasonTLSFailed
-	case pool.SASLFailed:
-		return ReasonSASLFailed
-	case pool.NotKafka:
-		return ReasonNotAKafkaBroker
-	case pool.Timeout:
-		return ReasonDeadlineExceeded
-	case pool.Unsupported:
-		return noVersion().Reason
-	case pool.Exhausted:
-		return ReasonOverloaded
-	case pool.InvalidAnswer:
-		return ReasonInvalidAnswer
-	case pool.Closed:
-		return ReasonShuttingDown
+// inspectionFailure returns the status of a call for which no broker described the
+// partitions.
+func inspectionFailure(err error) error {
+	var e *pool.Error
+	switch {
+	case errors.Is(err, context.Canceled):
+		return cancelled(err)
+	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
+		return statusOf(failure(ReasonDeadlineExceeded, err.Error()))
+	case errors.As(err, &e):
+		return statusOf(&LookupError{Contract: contractOf(e), Detail: err.Error()})
 	default:
-		return ReasonBrokerUnreachable
+		return statusOf(failure(ReasonInvalidAnswer, err.Error()))
 	}
 }

@@ -2,12 +2,10 @@ package service
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -72,9 +70,6 @@ func runningBrokerToProto(r *inspect.StopReport, survey *inspect.Survey) *coords
 	return m
 }
 
-// allKeyTypes are in the order in which responses list them.
-var allKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
-
 func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fate partitions.Fate, keys uint32) *coordsvcv1.KeyPartition {
 	m := &coordsvcv1.KeyPartition{
 		KeyType: keyTypeToProto(t.KeyType), Topic: t.Name, Partition: p.Index, PartitionCount: t.Size(),
@@ -90,24 +85,4 @@ func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fat
 		m.NextLeader = &next
 	}
 	return m
-}
-
-func keyTypeToProto(t kafkawire.KeyType) coordsvcv1.KeyType {
-	return coordsvcv1.KeyType(t) + coordsvcv1.KeyType_GROUP
-}
-
-// inspectionFailure returns the status of a call for which no broker described the
-// partitions.
-func inspectionFailure(err error) error {
-	var e *pool.Error
-	switch {
-	case errors.Is(err, context.Canceled):
-		return cancelled(err)
-	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		return statusOf(failure(ReasonDeadlineExceeded, err.Error()))
-	case errors.As(err, &e):
-		return statusOf(&LookupError{Contract: contractOf(e), Detail: err.Error()})
-	default:
-		return statusOf(failure(ReasonInvalidAnswer, err.Error()))
-	}
 }

@@ -1,0 +1,64 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// ListBrokers implements the RPC of that name.
+func (s *CoordinatorService) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	return &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(s.cluster.Brokers()), Departed: brokersToProto(s.cluster.Departed())}, nil
+}
+
+func brokersToProto(known []pool.BrokerStatus) []*coordsvcv1.Broker {
+	slices.SortFunc(known, func(a, b pool.BrokerStatus) int {
+		return cmp.Or(cmp.Compare(a.NodeID, b.NodeID), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
+	})
+	list := make([]*coordsvcv1.Broker, len(known))
+	for i := range known {
+		list[i] = brokerToProto(&known[i])
+	}
+	return list
+}
+
+func brokerToProto(b *pool.BrokerStatus) *coordsvcv1.Broker {
+	p := &coordsvcv1.Broker{
+		NodeId: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack, Reachable: b.Reachable, State: coordsvcv1.BrokerState(b.State), // the numbers are the same
+		Release: b.Release, StateSince: timestamppb.New(b.StateSince),
+		FindCoordinatorRange: rangeToProto(b.FindCoordinatorRange), ApiVersionsRange: rangeToProto(b.APIVersions),
+		SaslMechanism: b.Mechanism,
+		Connections:   &coordsvcv1.BrokerConnections{Open: int32(b.Open), Idle: int32(b.Idle), InUse: int32(b.InUse)},
+	}
+	if b.FindCoordinator != nil {
+		v := int32(*b.FindCoordinator)
+		p.FindCoordinatorVersion = &v
+	}
+	if b.RenewIn != nil {
+		p.ReauthenticatesIn = durationpb.New(max(0, *b.RenewIn))
+	}
+	p.LastError = brokerErrorToProto(b.LastError)
+	return p
+}
+
+func brokerErrorToProto(e *pool.BrokerError) *coordsvcv1.BrokerError {
+	if e == nil {
+		return nil
+	}
+	return &coordsvcv1.BrokerError{Reason: string(reasonOf(e.Kind)), Message: e.Message, Time: timestamppb.New(e.Time)}
+}
+
+// rangeToProto gives nil for an API that the broker does not have, or is not known to.
+func rangeToProto(r *kafkawire.VersionRange) *coordsvcv1.VersionRange {
+	if r == nil || r.Max < r.Min || r.Min < 0 {
+		return nil
+	}
+	return &coordsvcv1.VersionRange{Min: int32(r.Min), Max: int32(r.Max)}
+}
