@@ -26,16 +26,6 @@ type access struct {
 	handshakes *handshakeLog
 }
 
-// Check returns the error that New would return for cfg and the files that it names.
-// Errors of settings are *reload.Error and *auth.SettingError.
-func Check(cfg Config) error {
-	if err := cfg.validate(); err != nil {
-		return err
-	}
-	_, err := newAccess(cfg, slog.New(slog.DiscardHandler))
-	return err
-}
-
 func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 	a := &access{}
 	var err error

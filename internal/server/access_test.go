@@ -463,8 +463,7 @@ func BenchmarkRefusal(b *testing.B) {
 			}
 		})
 	})
-	calls, err := newChain(authenticate(s.access))
-	require.NoError(b, err)
+	calls := chain{authenticate(s.access)}
 	b.Run("gRPC", func(b *testing.B) {
 		info := &grpc.UnaryServerInfo{FullMethod: coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName}
 		ctx := metadata.NewIncomingContext(context.Background(), metadata.Pairs("authorization", "Bearer wrong-wrong-wrong-wrong"))

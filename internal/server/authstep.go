@@ -38,7 +38,6 @@ func authenticate(a *access) step {
 		return nil
 	}
 	return step{
-		name: "auth",
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			if err := check(ctx, info.FullMethod); err != nil {
 				return nil, err
@@ -58,7 +57,6 @@ func authenticate(a *access) step {
 // step, which has read the request.
 func policy(a *access, clusters Clusters) step {
 	return step{
-		name: "validation",
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			caller := recordOf(ctx).caller
 			if caller == nil {

@@ -16,42 +16,16 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-func TestChainOrderIsChecked(t *testing.T) {
-	for _, c := range []struct {
-		steps []string
-		says  string
-	}{
-		{steps: nil},
-		{steps: []string{"recovery", "logging", "deadline"}},
-		{steps: chainOrder},
-		{steps: []string{"logging", "recovery"}, says: `"recovery" must come before "logging"`},
-		{steps: []string{"auth", "auth"}, says: "must come before"},
-		{steps: []string{"recovery", "coffee"}, says: `"coffee" has no place`},
-	} {
-		var steps []step
-		for _, name := range c.steps {
-			steps = append(steps, step{name: name})
-		}
-		_, err := newChain(steps...)
-		if c.says == "" {
-			require.NoError(t, err)
-		} else {
-			require.ErrorContains(t, err, c.says)
-		}
-	}
-}
-
 func TestChainRunsOutermostFirst(t *testing.T) {
 	var trace []string
 	mark := func(name string) step {
-		return step{name: name, unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+		return step{unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			trace = append(trace, name)
 			defer func() { trace = append(trace, name+" ends") }()
 			return handler(ctx, req)
 		}}
 	}
-	c, err := newChain(mark("recovery"), step{name: "tracing"}, mark("deadline"))
-	require.NoError(t, err)
+	c := chain{mark("recovery"), step{}, mark("deadline")}
 	run := c.unary()
 	for range 2 { // a chain is run many times
 		trace = nil

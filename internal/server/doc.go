@@ -6,7 +6,7 @@
 //	                                                 >-- interceptors -- service
 //	REST  restHandler -- grpc-gateway -- inProcess --'
 //
-// Both protocols run the same interceptors (chainOrder has their order and reasons), so
+// Both protocols run the same interceptors (New has their order and reasons), so
 // a limit or an access check cannot be missing in one of them. In particular:
 //
 //   - authenticate (authstep.go) checks the client certificate and the Authorization header,
@@ -34,6 +34,5 @@
 // A new field in the result of a lookup also goes into codec.go and jsonanswer.go, which
 // encode long responses by hand.
 //
-// To add an interceptor, give it a name and a place in chainOrder, and pass it to
-// newChain in New (server.go).
+// To add an interceptor, give it a place in the chain in New (server.go).
 package server

@@ -67,7 +67,6 @@ func recovery(logger *slog.Logger) step {
 		}
 	}
 	return step{
-		name: "recovery",
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 			ctx = withRecord(ctx)
 			defer recovered(ctx, info.FullMethod, &err)
@@ -107,7 +106,6 @@ func requestID() step {
 		return metadata.Pairs(requestIDHeader, id)
 	}
 	return step{
-		name: "request id",
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			id := identify(ctx)
 			if err := grpc.SetTrailer(ctx, id); err != nil {
@@ -161,7 +159,6 @@ func requestIDFrom(offered string) string {
 // level shows them, and error messages, which may quote them.
 func logging(logger *slog.Logger) step {
 	return step{
-		name: "logging",
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 			start := time.Now()
 			code := codes.Internal // what a panic becomes
@@ -283,7 +280,6 @@ func statuses(logger *slog.Logger) step {
 		return fitTrailers(s).Err()
 	}
 	return step{
-		name: "status",
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			resp, err := handler(ctx, req)
 			if err != nil {
@@ -301,7 +297,6 @@ func statuses(logger *slog.Logger) step {
 // keeps none, because the service has a default for it.
 func deadline(maxTimeout time.Duration) step {
 	return step{
-		name: "deadline",
 		unaryStep: func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			if ends, given := ctx.Deadline(); !given || time.Until(ends) <= maxTimeout {
 				return handler(ctx, req)
@@ -317,7 +312,6 @@ func deadline(maxTimeout time.Duration) step {
 // would delay the stop until DrainTimeout.
 func endOnDrain(draining context.Context) step {
 	return step{
-		name: "drain",
 		streamStep: func(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 			ctx, cancel := context.WithCancel(ss.Context())
 			defer cancel()

@@ -163,7 +163,6 @@ type unreadRequest interface {
 // limit them per connection.
 func admission(l *limiter) step {
 	return step{
-		name: "admission",
 		unaryStep: func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			if isOpen(info.FullMethod) {
 				if err := l.health.readCheck(ctx); err != nil {

@@ -125,7 +125,7 @@ func TestMemoryIsChosen(t *testing.T) {
 	for name, memory := range map[string]int64{"one byte less": minMemory(largest) - 1, "least": minMemory(largest), "chosen": 0} {
 		cfg := DefaultConfig()
 		cfg.MaxMemory = memory
-		err := Check(cfg)
+		_, err := New(cfg, &fakeService{}, func() bool { return true }, nil)
 		if name != "one byte less" {
 			require.NoError(t, err, name)
 			continue

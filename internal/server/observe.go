@@ -16,7 +16,7 @@ import (
 // metrics counts every call, also if a later step refuses it. It counts a stream when the
 // stream ends, without its duration.
 func metrics(m *telemetry.Metrics) step {
-	s := step{name: "metrics"}
+	var s step
 	if m == nil {
 		return s
 	}
@@ -41,7 +41,7 @@ func metrics(m *telemetry.Metrics) step {
 
 // tracing makes a span for every call of the API, but not for health checks.
 func tracing(t *telemetry.Tracing) step {
-	s := step{name: "tracing"}
+	var s step
 	if t == nil {
 		return s
 	}

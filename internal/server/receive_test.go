@@ -229,8 +229,7 @@ func TestReceiveFallback(t *testing.T) {
 	log := new(logBuffer)
 	limits := newLimiter(DefaultConfig())
 	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))
-	calls, err := newChain(admission(limits))
-	require.NoError(t, err)
+	calls := chain{admission(limits)}
 	svc := &fakeService{}
 	for _, method := range service.Methods {
 		if method.MethodName != "GetCoordinator" {

@@ -207,21 +207,19 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())
 
-	calls, err := newChain(
-		recovery(logger),
-		requestID(),
-		metrics(cfg.Metrics),
+	// Every call passes these steps, outermost first.
+	calls := chain{
+		recovery(logger),     // first, so that a panic in any other step becomes an error
+		requestID(),          // before the steps that write it somewhere
+		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
-		statuses(logger),
-		deadline(cfg.MaxTimeout),
-		authenticate(access),
-		admission(limits),
-		policy(access, cfg.Clusters),
-		endOnDrain(s.drain.streams),
-	)
-	if err != nil {
-		return nil, err
+		statuses(logger),             // after logging, so that the log has the same status as the response
+		deadline(cfg.MaxTimeout),     // before the first step that may wait
+		authenticate(access),         // before admission, so that unauthenticated clients take no permits
+		admission(limits),            // takes a permit, and reads the request
+		policy(access, cfg.Clusters), // needs the request
+		endOnDrain(s.drain.streams),  // for streams only
 	}
 	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, &s.drain.stopping, logger)
 	if err != nil {

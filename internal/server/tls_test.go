@@ -124,7 +124,6 @@ func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
 			for _, text := range c.says {
 				require.ErrorContains(t, err, text)
 			}
-			require.Equal(t, err.Error(), Check(cfg).Error())
 		})
 	}
 }
