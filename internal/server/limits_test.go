@@ -345,9 +345,11 @@ func TestConnectionAge(t *testing.T) {
 	require.Eventually(t, func() bool { return !reused() }, 5*time.Second, 50*time.Millisecond, "and closed when they are old")
 }
 
+func shortHeaderTimeout(c *Config) { c.headerTimeout = 500 * time.Millisecond }
+
 // TestSlowHeaders: a connection that does not say what it wants is ended.
 func TestSlowHeaders(t *testing.T) {
-	r := start(t, &fakeService{})
+	r := start(t, &fakeService{}, shortHeaderTimeout)
 	var waits sync.WaitGroup
 	for name, addr := range map[string]net.Addr{"gRPC": r.GRPCAddr(), "REST": r.HTTPAddr(), "admin": r.AdminAddr()} {
 		waits.Go(func() {

@@ -44,6 +44,7 @@ type restHandler struct {
 	gateway          *runtime.ServeMux
 	console          http.Handler // nil: turned off
 	maxConnectionAge time.Duration
+	headerTimeout    time.Duration
 	maxBody          int64
 	docs             bool
 	grpcAddress      string // for the log
@@ -55,7 +56,7 @@ type restHandler struct {
 func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logger *slog.Logger) (*restHandler, error) {
 	h := &restHandler{
 		maxConnectionAge: cfg.MaxConnectionAge, maxBody: int64(cfg.MaxMessageBytes), docs: cfg.Docs, grpcAddress: cfg.GRPCAddress,
-		stopping: stopping, metrics: cfg.Metrics, logger: logger,
+		headerTimeout: cfg.headerTimeout, stopping: stopping, metrics: cfg.Metrics, logger: logger,
 	}
 	h.gateway = runtime.NewServeMux(
 		runtime.WithMiddlewares(h.holdBack),
@@ -95,7 +96,7 @@ func (h *restHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		header.Set("Connection", "close") // the client's next call goes to another instance
 	}
 	if r.ContentLength != 0 { // readBody allows more time
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(readHeaderTimeout))
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(h.headerTimeout))
 	}
 	defer h.recoverPanic(w, call)
 	defer func() {

@@ -31,10 +31,9 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/api/openapi"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
-
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
 const asJSON = "application/json"
@@ -403,7 +402,7 @@ func TestBodyThatStops(t *testing.T) {
 
 // TestBodyThatTrickles: the answer comes when the time is up, however much is missing.
 func TestBodyThatTrickles(t *testing.T) {
-	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
+	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
 	for _, length := range []int{100, netHTTPReads * 2} {
 		began := time.Now()
 		got := exchange(t, r.HTTPAddr(), fmt.Sprintf("POST /v1/coordinators:find HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", length))

@@ -93,7 +93,7 @@ type Config struct {
 	// DrainTimeout is how long calls in flight may take after that. Then we cancel them.
 	DrainTimeout time.Duration
 
-	bodyTimeout time.Duration // readBodyTimeout, except in tests
+	headerTimeout, bodyTimeout time.Duration // readHeaderTimeout and readBodyTimeout, except in tests
 }
 
 // Clusters knows the Kafka clusters of a service.
@@ -126,6 +126,7 @@ func DefaultConfig() Config {
 		DefaultTimeout:   5 * time.Second,
 		DrainDelay:       5 * time.Second,
 		DrainTimeout:     35 * time.Second, // a call of MaxTimeout can end
+		headerTimeout:    readHeaderTimeout,
 		bodyTimeout:      readBodyTimeout,
 	}
 }
@@ -229,7 +230,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	s.rest = &http.Server{
 		Handler:           rest,
 		ConnContext:       connected,
-		ReadHeaderTimeout: readHeaderTimeout,
+		ReadHeaderTimeout: cfg.headerTimeout,
 		// Both begin with the request and include the call. If ReadTimeout ends, net/http
 		// cancels the call.
 		ReadTimeout:                  readBodyTimeout + cfg.MaxTimeout,
@@ -242,8 +243,8 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	}
 	s.admin = &http.Server{
 		Handler:           newAdmin(ready, cfg.Clusters, &s.drain.stopping, adminPages(cfg)),
-		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       readHeaderTimeout,
+		ReadHeaderTimeout: cfg.headerTimeout,
+		ReadTimeout:       cfg.headerTimeout,
 		WriteTimeout:      writeSlack,
 		IdleTimeout:       adminIdleTimeout,
 		ErrorLog:          errorLog(logger, nil),

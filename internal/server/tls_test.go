@@ -180,12 +180,9 @@ func TestErrorsOverTLSAreJSON(t *testing.T) {
 
 // A client that connects and says nothing is not waited for longer than headers are.
 func TestSilentHandshakesEnd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits out the handshake's time of 5 s")
-	}
 	t.Parallel()
 	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve)
+	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve, shortHeaderTimeout)
 	for _, at := range []net.Addr{r.GRPCAddr(), r.HTTPAddr()} {
 		c, err := net.Dial("tcp", at.String())
 		require.NoError(t, err)
