@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/server"
@@ -60,7 +61,7 @@ func TestLookupJSON(t *testing.T) {
 			require.NoError(t, protojson.Unmarshal([]byte(got.out), &response))
 			require.Len(t, response.GetResults(), 2)
 			require.Equal(t, keys[1], response.GetResults()[1].GetKey())
-			again, err := server.MarshalJSON(&response)
+			again, err := apicodec.MarshalJSON(&response)
 			require.NoError(t, err)
 			require.Equal(t, string(again)+"\n", got.out, "the JSON of REST, byte for byte")
 		})

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 type partitionsCmd struct {
@@ -133,7 +133,7 @@ func printNotSeen(w io.Writer, notSeen []string) {
 }
 
 func printJSON(w io.Writer, m proto.Message) error {
-	text, err := server.MarshalJSON(m)
+	text, err := apicodec.MarshalJSON(m)
 	if err != nil {
 		return err
 	}

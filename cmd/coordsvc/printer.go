@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/server"
 )
 
 // printer prints the results of a lookup as they arrive. Its writer is a bufio.Writer, which
@@ -32,7 +32,7 @@ type jsonPrinter struct {
 
 func (p *jsonPrinter) results(results []*coordsvcv1.CoordinatorResult) {
 	for _, result := range results {
-		text, err := server.MarshalJSON(result)
+		text, err := apicodec.MarshalJSON(result)
 		if err != nil {
 			panic("coordsvc: a result is not UTF-8: " + err.Error()) // keys are valid, and texts of brokers are not part of results
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 func found(key string, id int32, host string) *coordsvcv1.CoordinatorResult {
@@ -76,7 +76,7 @@ func TestJSONIsTheAnswerOfREST(t *testing.T) {
 		whole.Results = append(whole.Results, part...)
 	}
 	p.end(2)
-	want, err := server.MarshalJSON(whole)
+	want, err := apicodec.MarshalJSON(whole)
 	require.NoError(t, err)
 	require.Equal(t, string(want)+"\n", out.String())
 }

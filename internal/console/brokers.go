@@ -110,7 +110,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 }
 
 func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
-	return p.copies("brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp)
+	return &copies{"brokers", p.command("brokers", nil), p.curl("/v1/brokers", p.query()), resp}
 }
 
 // brokerRows includes the brokers that are down. Kafka names them only as replicas.

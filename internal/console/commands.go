@@ -8,19 +8,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
 // copies has the entries of "Copy as". The page omits an empty one.
 type copies struct {
 	name, command, curl string
-
-	api  API
-	resp proto.Message
-}
-
-func (p *page) copies(name, command, curl string, resp proto.Message) *copies {
-	return &copies{name, command, curl, p.api, resp}
+	resp                proto.Message
 }
 
 type copyEntry struct {
@@ -41,7 +36,7 @@ func (c *copies) json() template.HTML {
 	if !c.resp.ProtoReflect().IsValid() { // the call failed
 		return ""
 	}
-	body, _ := c.api.JSON(c.resp)                           // fails only if a broker sent text that is not UTF-8
+	body, _ := apicodec.MarshalJSON(c.resp)                 // fails only if a broker sent text that is not UTF-8
 	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
 }
 

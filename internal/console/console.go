@@ -40,9 +40,8 @@ type API interface {
 	Caller(ctx context.Context) string
 	// ReadBody reads the body within the limits of a call. A call must have succeeded before.
 	ReadBody(ctx context.Context) ([]byte, error)
-	// ReadQuery, JSON and WriteErrorHeader do the same as REST.
+	// ReadQuery and WriteErrorHeader do the same as REST.
 	ReadQuery(query string, request proto.Message) error
-	JSON(m proto.Message) ([]byte, error)
 	WriteErrorHeader(w http.ResponseWriter, s *status.Status)
 }
 

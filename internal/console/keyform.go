@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
@@ -93,9 +94,9 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.C
 	a := show(resp.GetResults())
 	a.Notices = append(a.Notices, f.oddKeys()...)
 	if len(f.Text) <= maxCommandBytes {
-		body, _ := p.api.JSON(&f.req) // the lookup has checked the keys
+		body, _ := apicodec.MarshalJSON(&f.req) // the lookup has checked the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
-		a.Copies = p.copies(p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp)
+		a.Copies = &copies{p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp}
 	}
 	return a
 }

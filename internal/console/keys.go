@@ -159,5 +159,5 @@ func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies 
 	for _, index := range s.req.GetPartitions() {
 		flags = append(flags, "--partition", decimal(index))
 	}
-	return p.copies("keys", p.command("keys", nil, flags...), p.curl("/v1/keys", s.query(p, s.req.GetPageToken())), resp)
+	return &copies{"keys", p.command("keys", nil, flags...), p.curl("/v1/keys", s.query(p, s.req.GetPageToken())), resp}
 }

@@ -80,7 +80,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	resp, err := p.api.OkToStop(ctx, &s.req)
 	a := &answer{
 		Headline: say(" to stop " + nameBrokers(nodes)),
-		Copies:   p.copies("ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp),
+		Copies:   &copies{"ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp},
 	}
 	if topicMissing(err) {
 		a.Tone, a.Verdict, a.Cause = good, "SAFE", "The cluster has no internal topic yet, so no broker coordinates a key."

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 // BenchmarkRESTHandler is one key by REST without the socket.
@@ -26,7 +27,7 @@ func BenchmarkAnswer(b *testing.B) {
 	for i := range 10_000 {
 		resp.Results = append(resp.Results, found(fmt.Sprintf("orders-%d", i)))
 	}
-	for name, marshal := range map[string]func(proto.Message) ([]byte, error){"JSON": MarshalJSON, "protobuf": proto.Marshal} {
+	for name, marshal := range map[string]func(proto.Message) ([]byte, error){"JSON": apicodec.MarshalJSON, "protobuf": proto.Marshal} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

@@ -100,8 +100,6 @@ func (consoleAPI) ReadQuery(query string, request proto.Message) error {
 	return fields.fill()
 }
 
-func (consoleAPI) JSON(m proto.Message) ([]byte, error) { return MarshalJSON(m) }
-
 func (consoleAPI) WriteErrorHeader(w http.ResponseWriter, s *status.Status) {
 	setErrorHeaders(w, s)
 	w.WriteHeader(httpStatusOf(s))

@@ -31,8 +31,8 @@
 // are read from its query or JSON body by their types in the .proto. A message inside a request
 // is not read, except Duration.
 //
-// A new field in the result of a lookup also goes into codec.go and jsonanswer.go, which
-// encode long responses by hand.
+// A new field in the result of a lookup also goes into internal/apicodec, which
+// encodes long responses by hand.
 //
 // To add an interceptor, give it a place in the chain in New (server.go).
 package server

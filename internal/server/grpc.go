@@ -11,13 +11,14 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 func newGRPCServer(cfg Config, svc coordsvcv1.CoordinatorServiceServer, h *health.Server, calls chain, access *access, logger *slog.Logger) *grpc.Server {
 	g := grpc.NewServer(append(grpcLimits(cfg),
 		grpc.Creds(access.grpcCredentials()),
 		grpc.NumStreamWorkers(streamWorkers),
-		grpc.ForceServerCodecV2(codec{}),
+		grpc.ForceServerCodecV2(apicodec.Protobuf{}),
 		grpc.UnaryInterceptor(calls.unary()),
 		grpc.ChainStreamInterceptor(calls.streams()...),
 	)...)

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 // TestErrorsAreTheSameOnBothProtocols has one case a way in which a call can fail:
@@ -116,7 +117,7 @@ func TestAnswersAreTheSameOnBothProtocols(t *testing.T) {
 		require.Contains(t, string(got.body), `"error":{"reason":"KAFKA_-1","kafkaCode":-1,"message":"","retriable":false}`)
 
 		require.True(t, json.Valid(got.body))
-		again, err := MarshalJSON(want)
+		again, err := apicodec.MarshalJSON(want)
 		require.NoError(t, err)
 		require.Equal(t, string(again)+"\n", string(got.body), "MarshalJSON is what REST answers")
 	}

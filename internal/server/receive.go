@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 // This file reads the request of a gRPC call instead of grpc-go's RecvMsg. RecvMsg reads
@@ -161,7 +162,7 @@ var keysField = (*coordsvcv1.FindCoordinatorsRequest)(nil).ProtoReflect().Descri
 // unmarshal counts the keys before it decodes them. An empty key has two bytes in the
 // message, and 16 in memory.
 func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *reservation) error {
-	whole := data.MaterializeToBuffer(&messageBuffers)
+	whole := data.MaterializeToBuffer(&apicodec.Buffers)
 	defer whole.Free()
 	if _, ok := into.(*coordsvcv1.FindCoordinatorsRequest); ok {
 		if err := l.keys(countField(whole.ReadOnlyData(), keysField), memory); err != nil {

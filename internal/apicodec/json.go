@@ -1,13 +1,41 @@
-package server
+package apicodec
 
 import (
+	"bytes"
+	"encoding/json"
 	"strconv"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
+
+// jsonOut writes zero values, so that a caller reads "failed": 0, but no null.
+var jsonOut = protojson.MarshalOptions{EmitDefaultValues: true}
+
+// MarshalJSON returns m in the JSON of REST responses, without a newline at the end.
+// The same message always gives the same text. protojson alone adds random spaces.
+func MarshalJSON(m proto.Message) ([]byte, error) {
+	if text, ok := appendAnswer(make([]byte, 0, answerSize(m)), m); ok {
+		return text, nil
+	}
+	return marshalAny(m)
+}
+
+// marshalAny is MarshalJSON by protojson.
+func marshalAny(m proto.Message) ([]byte, error) {
+	loose, err := jsonOut.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	tight := bytes.NewBuffer(make([]byte, 0, len(loose)+1))
+	if err := json.Compact(tight, loose); err != nil {
+		return nil, err
+	}
+	return tight.Bytes(), nil
+}
 
 // protojson takes about 75 ms and 160,000 allocations for a response with 10,000 results,
 // twenty times as much as protobuf. So we write the responses to lookups by hand, with the

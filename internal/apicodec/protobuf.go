@@ -1,10 +1,8 @@
-package server
+package apicodec
 
 import (
 	"errors"
 	"fmt"
-	"math/bits"
-	"sync"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/mem"
@@ -14,30 +12,30 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// codec encodes and decodes protobuf like gRPC's own codec, with two differences: it writes
+// Protobuf encodes and decodes protobuf like gRPC's own codec, with two differences: it writes
 // long responses without reflection, and does not clear buffers before use. Together they
 // save a quarter of a call with a thousand keys (docs/adr/0008-long-answers-by-hand.md).
-type codec struct{}
+type Protobuf struct{}
 
 // Name implements [encoding.CodecV2].
-func (codec) Name() string { return "proto" }
+func (Protobuf) Name() string { return "proto" }
 
 // Marshal implements [encoding.CodecV2].
-func (codec) Marshal(v any) (mem.BufferSlice, error) {
+func (Protobuf) Marshal(v any) (mem.BufferSlice, error) {
 	if isExplained(v) {
 		return marshalAnyProto(v)
 	}
 	switch m := v.(type) {
 	case *coordsvcv1.FindCoordinatorsResponse:
-		b := messageBuffers.Get(encodedSize(m))
+		b := Buffers.Get(encodedSize(m))
 		w := protoWriter{buf: (*b)[:0]}
 		w.findResponse(m)
 		*b = w.buf
 		if w.notUTF8 {
-			messageBuffers.Put(b)
-			return nil, errors.New("server: a response has text that is not UTF-8, which protobuf cannot carry")
+			Buffers.Put(b)
+			return nil, errors.New("apicodec: a response has text that is not UTF-8, which protobuf cannot carry")
 		}
-		return mem.BufferSlice{mem.NewBuffer(b, &messageBuffers)}, nil
+		return mem.BufferSlice{mem.NewBuffer(b, &Buffers)}, nil
 	default:
 		return marshalAnyProto(v)
 	}
@@ -46,7 +44,7 @@ func (codec) Marshal(v any) (mem.BufferSlice, error) {
 func marshalAnyProto(v any) (mem.BufferSlice, error) {
 	m, ok := v.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("server: %T is not a protobuf message", v)
+		return nil, fmt.Errorf("apicodec: %T is not a protobuf message", v)
 	}
 	b, err := proto.Marshal(m)
 	if err != nil {
@@ -63,12 +61,12 @@ func isExplained(v any) bool {
 }
 
 // Unmarshal implements [encoding.CodecV2].
-func (codec) Unmarshal(data mem.BufferSlice, v any) error {
+func (Protobuf) Unmarshal(data mem.BufferSlice, v any) error {
 	m, ok := v.(proto.Message)
 	if !ok {
-		return fmt.Errorf("server: %T is not a protobuf message", v)
+		return fmt.Errorf("apicodec: %T is not a protobuf message", v)
 	}
-	b := data.MaterializeToBuffer(&messageBuffers)
+	b := data.MaterializeToBuffer(&Buffers)
 	defer b.Free()
 	return proto.Unmarshal(b.ReadOnlyData(), m) // which copies the strings
 }
@@ -178,32 +176,4 @@ func (w *protoWriter) varint(tag byte, v uint64) {
 	}
 	w.buf = append(w.buf, tag)
 	w.buf = protowire.AppendVarint(w.buf, v)
-}
-
-// bufferPool keeps buffers of 2^i bytes for messages.
-type bufferPool struct{ bySize [21]sync.Pool }
-
-var messageBuffers bufferPool
-
-// Get implements [mem.BufferPool]. The buffer may contain old data.
-func (p *bufferPool) Get(length int) *[]byte {
-	i := bits.Len(uint(max(length, 1) - 1))
-	if i >= len(p.bySize) {
-		b := make([]byte, length)
-		return &b
-	}
-	if b, ok := p.bySize[i].Get().(*[]byte); ok {
-		*b = (*b)[:length]
-		return b
-	}
-	b := make([]byte, length, 1<<i)
-	return &b
-}
-
-// Put implements [mem.BufferPool].
-func (p *bufferPool) Put(b *[]byte) {
-	size := cap(*b)
-	if i := bits.Len(uint(size)) - 1; size > 0 && i < len(p.bySize) && size == 1<<i {
-		p.bySize[i].Put(b)
-	}
 }

@@ -1,4 +1,4 @@
-package server
+package apicodec
 
 import (
 	"bytes"
@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // filled sets every field of a message, those that it may have yet to come included;
@@ -59,12 +59,12 @@ func requireSameAsProtobuf(t *testing.T, m *coordsvcv1.FindCoordinatorsResponse)
 	t.Helper()
 	want, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
 	require.NoError(t, err)
-	got, err := codec{}.Marshal(m)
+	got, err := Protobuf{}.Marshal(m)
 	require.NoError(t, err)
 	require.True(t, bytes.Equal(want, got.Materialize()), "not the bytes that protobuf-go writes")
 
 	var back coordsvcv1.FindCoordinatorsResponse
-	require.NoError(t, codec{}.Unmarshal(got, &back))
+	require.NoError(t, Protobuf{}.Unmarshal(got, &back))
 	require.True(t, proto.Equal(m, &back))
 	got.Free()
 }
@@ -128,13 +128,13 @@ func TestCodecRefusesWhatProtobufRefuses(t *testing.T) {
 		m := &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{row}}
 		_, err := proto.Marshal(m)
 		require.Error(t, err)
-		_, err = codec{}.Marshal(m)
+		_, err = Protobuf{}.Marshal(m)
 		require.ErrorContains(t, err, "not UTF-8")
 	}
-	_, err := codec{}.Marshal("no message")
+	_, err := Protobuf{}.Marshal("no message")
 	require.Error(t, err)
-	require.Error(t, codec{}.Unmarshal(nil, "no message"))
-	require.Error(t, codec{}.Unmarshal(mem.BufferSlice{mem.SliceBuffer{0x0a, 0x05}}, &coordsvcv1.FindCoordinatorsResponse{}))
+	require.Error(t, Protobuf{}.Unmarshal(nil, "no message"))
+	require.Error(t, Protobuf{}.Unmarshal(mem.BufferSlice{mem.SliceBuffer{0x0a, 0x05}}, &coordsvcv1.FindCoordinatorsResponse{}))
 }
 
 func TestBufferPoolGivesWhatIsAskedFor(t *testing.T) {
@@ -158,7 +158,7 @@ func BenchmarkCodec(b *testing.B) {
 	b.Run("codec", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			data, err := codec{}.Marshal(m)
+			data, err := Protobuf{}.Marshal(m)
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -1,4 +1,4 @@
-package server
+package apicodec
 
 import (
 	"strings"
@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // requireAsProtojson compares what is written by hand with what protojson writes.
@@ -28,7 +28,7 @@ func requireAsProtojson(t *testing.T, m proto.Message) {
 }
 
 // TestAnswersHaveEveryField fails for a field that is in the .proto but not in
-// jsonanswer.go: each field of each message is set, one oneof member at a time.
+// json.go: each field of each message is set, one oneof member at a time.
 func TestAnswersHaveEveryField(t *testing.T) {
 	for _, m := range []proto.Message{&coordsvcv1.FindCoordinatorsResponse{}, &coordsvcv1.GetCoordinatorResponse{}, &coordsvcv1.CoordinatorResult{}} {
 		requireAsProtojson(t, m)
@@ -123,4 +123,9 @@ func FuzzAnswer(f *testing.F) {
 		}
 		requireAsProtojson(t, found(key))
 	})
+}
+
+func found(key string) *coordsvcv1.CoordinatorResult {
+	at := &coordsvcv1.Coordinator{Host: "kafka-2.example", Port: 9092}
+	return &coordsvcv1.CoordinatorResult{Key: key, ApiVersion: 6, AnsweredBy: "kafka-1.example:9092", Outcome: &coordsvcv1.CoordinatorResult_Coordinator{Coordinator: at}}
 }
