@@ -2,17 +2,15 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"strconv"
 	"text/tabwriter"
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 type brokersCmd struct {
@@ -39,31 +37,15 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	timeout := loaded.Lookup.DefaultTimeout
-	ctx, cancel := context.WithTimeout(inv.ctx, timeout)
-	defer cancel()
-	if loaded.Origin("kafka.request-timeout").Source == config.SourceDefault {
-		// Leave time for another broker if one does not answer Metadata.
-		loaded.Kafka.RequestTimeout = min(loaded.Kafka.RequestTimeout, timeout/2)
-	}
-	brokers, err := c.tryBrokers(ctx, inv, loaded)
+	app.ShortenRequests(loaded)
+	api, err := c.connect(inv, loaded)
 	if err != nil {
 		return err
 	}
-	// The pool stops at the first address that returns the brokers of the cluster. The other
-	// addresses may be wrong, so try them too.
-	given := *loaded
-	given.Kafka.DiscoverBrokers = false
-	given.Kafka.Brokers = untriedAddresses(brokers)
-	if len(given.Kafka.Brokers) > 0 && ctx.Err() == nil {
-		others, err := c.tryBrokers(ctx, inv, &given)
-		if err != nil {
-			return err
-		}
-		brokers.Brokers = append(slices.DeleteFunc(brokers.GetBrokers(), isUntriedAddress), others.GetBrokers()...)
-		slices.SortFunc(brokers.GetBrokers(), func(a, b *coordsvcv1.Broker) int {
-			return cmp.Or(cmp.Compare(a.GetNodeId(), b.GetNodeId()), cmp.Compare(a.GetHost(), b.GetHost()), cmp.Compare(a.GetPort(), b.GetPort()))
-		})
+	defer api.Close()
+	brokers, err := api.ListBrokers(inv.ctx, new(coordsvcv1.ListBrokersRequest))
+	if err != nil {
+		return inv.callFailure(err)
 	}
 	if err := printBrokers(inv.out, c.Output, brokers); err != nil {
 		return outputFailure(err)
@@ -75,83 +57,6 @@ func (c *brokersCmd) Run(inv *invocation) error {
 		}
 	}
 	return reachableFailure(up, len(brokers.GetBrokers()))
-}
-
-// reachableFailure returns the exit code of a list of which only some can be reached.
-func reachableFailure(reachable, all int) error {
-	switch reachable {
-	case all:
-		return nil
-	case 0:
-		return &failure{code: exitUnreachable}
-	default:
-		return &failure{code: exitFailed}
-	}
-}
-
-// brokerPoll is the interval between checks in tryBrokers.
-const brokerPoll = 20 * time.Millisecond
-
-// tryBrokers connects to the cluster and returns its brokers.
-func (c *brokersCmd) tryBrokers(ctx context.Context, inv *invocation, loaded *config.Loaded) (*coordsvcv1.ListBrokersResponse, error) {
-	instance, closeInstance, err := c.connect(inv, loaded)
-	if err != nil {
-		return nil, err
-	}
-	defer closeInstance()
-	return instance.tryBrokers(ctx, inv, loaded.Kafka.DiscoverBrokers)
-}
-
-// tryBrokers returns the brokers after the pool has tried each one, or when ctx ends.
-func (i *instance) tryBrokers(ctx context.Context, inv *invocation, discover bool) (*coordsvcv1.ListBrokersResponse, error) {
-	for {
-		list, err := i.ListBrokers(inv.ctx, &coordsvcv1.ListBrokersRequest{})
-		if err != nil {
-			return nil, lookupFailure(err)
-		}
-		if !waiting(list.GetBrokers(), discover) {
-			return list, nil
-		}
-		select {
-		case <-ctx.Done():
-			if inv.ctx.Err() != nil {
-				return nil, errInterrupted
-			}
-			return list, nil
-		case <-time.After(brokerPoll):
-		}
-	}
-}
-
-// waiting reports whether the pool has yet to try a broker, or to get the brokers of the cluster.
-func waiting(brokers []*coordsvcv1.Broker, discover bool) bool {
-	untried := slices.ContainsFunc(brokers, isUntried)
-	if !discover {
-		return untried
-	}
-	if slices.ContainsFunc(brokers, isNamed) {
-		return slices.ContainsFunc(brokers, func(b *coordsvcv1.Broker) bool { return isUntried(b) && isNamed(b) })
-	}
-	return untried || slices.ContainsFunc(brokers, (*coordsvcv1.Broker).GetReachable)
-}
-
-func isNamed(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
-
-func isUntried(b *coordsvcv1.Broker) bool {
-	return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED
-}
-
-// isUntriedAddress reports whether b is an untried address from kafka.brokers.
-func isUntriedAddress(b *coordsvcv1.Broker) bool { return isUntried(b) && !isNamed(b) }
-
-func untriedAddresses(list *coordsvcv1.ListBrokersResponse) []string {
-	var addresses []string
-	for _, b := range list.GetBrokers() {
-		if isUntriedAddress(b) {
-			addresses = append(addresses, addressText(b))
-		}
-	}
-	return addresses
 }
 
 func addressText(b *coordsvcv1.Broker) string {
@@ -183,7 +88,7 @@ var stateTexts = map[coordsvcv1.BrokerState]string{
 const none = "-"
 
 func nodeText(b *coordsvcv1.Broker) string {
-	if !isNamed(b) {
+	if b.GetNodeId() < 0 {
 		return none
 	}
 	return strconv.Itoa(int(b.GetNodeId()))

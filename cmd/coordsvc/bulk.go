@@ -5,28 +5,21 @@ import (
 	"fmt"
 	"time"
 
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/service"
 )
-
-// finder is the method of the service that looks up keys.
-type finder interface {
-	FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error)
-}
 
 // bulkLookup looks up any number of keys, in calls of at most maxKeys, and prints each response
 // as it arrives.
 type bulkLookup struct {
-	service finder
-	keyType coordsvcv1.KeyType
-	timeout time.Duration
+	service  finder
+	readOnly bool
+	keyType  coordsvcv1.KeyType
+	timeout  time.Duration
 	// strict ends each call at the timeout. Otherwise, a large call continues while brokers answer.
 	strict   bool
 	maxKeys  int
@@ -147,7 +140,7 @@ func (b *bulkLookup) askAgain(ctx context.Context, part []string, response *coor
 }
 
 func (b *bulkLookup) call(ctx context.Context, keys []string) (*coordsvcv1.FindCoordinatorsResponse, error) {
-	return b.service.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: b.keyType, Keys: keys, Timeout: durationpb.New(b.timeout)})
+	return b.service.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: b.keyType, Keys: keys, Timeout: durationpb.New(b.timeout), ReadOnly: b.readOnly})
 }
 
 // retriable returns the indexes of the keys with a temporary error.
@@ -168,35 +161,12 @@ func offersNoLookup(response *coordsvcv1.FindCoordinatorsResponse) bool {
 	return e.GetReason() == kafkawire.ErrUnsupportedVersion.Name() && e.GetKafkaCode() == 0
 }
 
-func outputFailure(err error) error {
-	return failf(exitFailed, "cannot write the output: %s", err)
-}
-
 func texts(keys []askedKey) []string {
 	list := make([]string, len(keys))
 	for i, k := range keys {
 		list[i] = k.key
 	}
 	return list
-}
-
-// lookupFailure returns the error and exit code for a call that failed as a whole.
-func lookupFailure(err error) error {
-	code := exitFailed
-	switch service.Reason(errorInfo(err).GetReason()) {
-	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
-		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
-		code = exitUnreachable
-	default:
-		if status.Code(err) == codes.InvalidArgument {
-			code = exitUsage
-		}
-	}
-	message := displayText(status.Convert(err).Message())
-	if code == exitUnreachable {
-		return failf(code, "%s: %s", errorInfo(err).GetReason(), message) // docs/errors.md has a section of that name
-	}
-	return failf(code, "%s", message)
 }
 
 // lookupErrorOf returns the error of a call as the error of a key.
@@ -216,13 +186,4 @@ func allFailed(keys []string, e *coordsvcv1.LookupError) []*coordsvcv1.Coordinat
 		results[i] = &coordsvcv1.CoordinatorResult{Key: key, Outcome: &coordsvcv1.CoordinatorResult_Error{Error: e}}
 	}
 	return results
-}
-
-func errorInfo(err error) *errdetails.ErrorInfo {
-	for _, detail := range status.Convert(err).Details() {
-		if info, ok := detail.(*errdetails.ErrorInfo); ok {
-			return info
-		}
-	}
-	return nil
 }

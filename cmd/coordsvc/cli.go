@@ -18,15 +18,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
-// Exit codes. They are part of the contract with scripts.
-const (
-	exitOK          = 0
-	exitFailed      = 1   // a key was not found, or the command failed
-	exitUsage       = 2   // a flag, a setting or a key is invalid; coordsvc sent nothing to Kafka
-	exitUnreachable = 3   // no broker can be reached
-	exitInterrupted = 130 // Ctrl-C, as in shells
-)
-
 // streams has the standard streams of the process.
 type streams struct {
 	in       io.Reader
@@ -151,19 +142,6 @@ func newCLI() *cli {
 	}
 }
 
-// failure is an error with an exit code. Without a message, coordsvc prints nothing, because the
-// command's output already shows the failure.
-type failure struct {
-	code    int
-	message string
-}
-
-func (f *failure) Error() string { return f.message }
-
-func failf(code int, format string, args ...any) error {
-	return &failure{code, fmt.Sprintf(format, args...)}
-}
-
 // usageError translates an error of kong, and adds the command for help.
 func usageError(err error) error {
 	help, message := "coordsvc --help", err.Error()
@@ -212,19 +190,6 @@ var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)"
 var guesses = map[string]string{
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
-}
-
-// fail prints the error and returns the exit code.
-func (inv *invocation) fail(err error) int {
-	code := exitFailed
-	var f *failure
-	if errors.As(err, &f) {
-		code = f.code
-	}
-	if message := err.Error(); message != "" {
-		fmt.Fprintln(inv.err, "coordsvc: "+message)
-	}
-	return code
 }
 
 // text reads a flag or an argument, and accepts the words of its enum in any case.

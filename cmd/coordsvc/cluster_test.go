@@ -26,7 +26,6 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/server"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -425,12 +424,6 @@ func TestSecretsAreNotShown(t *testing.T) {
 		require.NotContains(t, got.out+got.err, secret)
 		require.Contains(t, got.out, "127.0.0.1:1")
 	}
-	loaded, _ := config.Load(config.Sources{Environ: env}) // some secrets ask for other settings: no matter
-	o := &observation{}
-	var cfg server.Config
-	require.NoError(t, o.show(&cfg, loaded))
-	require.NotContains(t, string(cfg.Settings), secret)
-	require.Contains(t, string(cfg.Settings), "127.0.0.1:1")
 }
 
 // The ends of the certificates that callers and brokers are shown.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"sync"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/service"
 )
 
 type clustersCmd struct {
@@ -71,40 +69,39 @@ func (c *clustersCmd) Run(inv *invocation) error {
 	return reachableFailure(reachable, len(chosen))
 }
 
-// try connects to all clusters at the same time.
+// try asks all clusters at the same time. It prints the errors of single clusters, and returns the others.
 func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded) (*coordsvcv1.ListClustersResponse, error) {
-	clusters := service.NewClusters(len(chosen))
-	var trying sync.WaitGroup
-	defer trying.Wait()
-	ctx, cancel := context.WithCancel(inv.ctx)
-	defer cancel()
 	for _, loaded := range chosen {
 		if err := c.fit(loaded); err != nil {
 			return nil, err
 		}
-		err := wrongSettings(loaded.Check())
-		var instance *instance
-		var closeInstance func()
-		if err == nil {
-			instance, closeInstance, err = c.connect(inv, loaded)
+	}
+	lists, errs := make([]*coordsvcv1.ListClustersResponse, len(chosen)), make([]error, len(chosen))
+	var trying sync.WaitGroup
+	for i, loaded := range chosen {
+		var api client
+		if errs[i] = wrongSettings(loaded.Check()); errs[i] == nil {
+			api, errs[i] = c.connect(inv, loaded)
 		}
-		if err != nil { // show the others
-			inv.fail(err)
-			continue
+		if errs[i] == nil {
+			trying.Go(func() {
+				defer api.Close()
+				lists[i], errs[i] = api.ListClusters(inv.ctx, new(coordsvcv1.ListClustersRequest))
+			})
 		}
-		defer closeInstance()
-		clusters.Add(loaded.Cluster, instance.CoordinatorService)
-		trying.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, loaded.Lookup.DefaultTimeout)
-			defer cancel()
-			_, _ = instance.tryBrokers(ctx, inv, loaded.Kafka.DiscoverBrokers) // the list shows the errors
-		})
 	}
 	trying.Wait()
 	if inv.ctx.Err() != nil {
 		return nil, errInterrupted
 	}
-	return clusters.ListClusters(inv.ctx, nil)
+	all := new(coordsvcv1.ListClustersResponse)
+	for i, list := range lists {
+		if errs[i] != nil {
+			inv.fail(inv.callFailure(errs[i]))
+		}
+		all.Clusters = append(all.Clusters, list.GetClusters()...)
+	}
+	return all, nil
 }
 
 func printClusters(w io.Writer, format string, list *coordsvcv1.ListClustersResponse) error {

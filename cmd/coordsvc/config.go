@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"strings"
 	"text/tabwriter"
 
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
@@ -39,11 +39,9 @@ func (c *configCmd) Run(inv *invocation) error {
 	if mistakes != nil {
 		return mistakes
 	}
-	built, err := buildService(loaded, slog.New(slog.DiscardHandler))
-	if err != nil {
+	if err := app.Check(loaded, thisBuild().Build); err != nil {
 		return err
 	}
-	built.close()
 	warnListen(inv, loaded)
 	return nil
 }
@@ -72,7 +70,7 @@ func warnListen(inv *invocation, loaded *config.Loaded) {
 func printSettings(inv *invocation, format string, entries []config.Entry) error {
 	switch format {
 	case "json":
-		return settingsJSON(inv.out, entries)
+		return app.WriteSettings(inv.out, entries)
 	case "yaml":
 		return settingsYAML(inv.out, entries)
 	default:
@@ -104,23 +102,6 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 		}
 	}
 	return nil
-}
-
-func settingsJSON(w io.Writer, entries []config.Entry) error {
-	type row struct {
-		Setting string `json:"setting"`
-		Value   string `json:"value"`
-		Source  string `json:"source"`
-		SetBy   string `json:"setBy,omitempty"`
-	}
-	rows := make([]row, 0, len(entries))
-	for _, e := range entries {
-		rows = append(rows, row{e.Name(), e.Value, e.Origin.Source.String(), e.Origin.Name})
-	}
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(rows)
 }
 
 // settingsYAML writes a settings file. Secrets and settings without a value are comments. YAML

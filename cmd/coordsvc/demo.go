@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/shell"
@@ -53,15 +54,15 @@ func (c *demoCmd) Run(inv *invocation) error {
 	defer cluster.Close()
 	loaded.Kafka.Brokers = cluster.Addrs()
 
-	logger, err := newLogger(inv.err, loaded.Log)
+	logger, err := app.NewLogger(inv.err, loaded.Log)
 	if err != nil {
 		return err
 	}
-	open, err := openService(loaded, logger)
+	open, err := app.Open(loaded, thisBuild().Build, logger)
 	if err != nil {
 		return err
 	}
-	defer open.close()
+	defer open.Close()
 
 	// The server runs during the first lookup, so that Ctrl-C works at any time.
 	ctx, cancel := context.WithCancel(inv.ctx)
@@ -122,8 +123,8 @@ func taken(address string) bool {
 }
 
 // show makes one lookup and prints commands to try.
-func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Loaded, open *builtService, moved []string) error {
-	answer, err := open.clusters.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
+func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Loaded, open *app.Service, moved []string) error {
+	answer, err := open.Clusters.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
 		Keys: demoKeys[:min(len(demoKeys), loaded.Lookup.MaxKeys)], Timeout: durationpb.New(10 * time.Second),
 	})
 	if err != nil {
@@ -155,7 +156,7 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 }
 
 // demoLines returns commands to copy. Each works in a POSIX shell as it is.
-func demoLines(own, grpcurl string, open *builtService, loaded *config.Loaded) []string {
+func demoLines(own, grpcurl string, open *app.Service, loaded *config.Loaded) []string {
 	rest, admin := dialable(open.HTTPAddr()), dialable(open.AdminAddr())
 	lines := []string{
 		fmt.Sprintf("curl 'http://%s/v1/coordinators/GROUP/orders'", rest),

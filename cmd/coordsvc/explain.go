@@ -42,8 +42,8 @@ func (c *explainCmd) Run(inv *invocation) error {
 		return err
 	}
 	var resp *coordsvcv1.FindCoordinatorsResponse
-	err = c.inspect(inv, func(ctx context.Context, service *instance, timeout *durationpb.Duration) (err error) {
-		resp, err = service.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, Explain: true})
+	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+		resp, err = api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, Explain: true})
 		return err
 	})
 	if err != nil {

@@ -37,8 +37,8 @@ Exit codes: 0 listed; 1 the cluster has no key of this type yet; 2 wrong usage, 
 // Run lists all keys.
 func (c *keysCmd) Run(inv *invocation) error {
 	var all *coordsvcv1.ListKeysResponse
-	err := c.inspect(inv, func(ctx context.Context, service *instance, timeout *durationpb.Duration) (err error) {
-		all, err = allKeys(ctx, service.ListKeys, &coordsvcv1.ListKeysRequest{
+	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
 			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Timeout: timeout, PageSize: keysPerPage,
 		})
 		return err

@@ -3,30 +3,12 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"io"
-	"log/slog"
 	"strings"
-	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/spelling"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
-
-// lookupSettings has the flags of the commands that connect to Kafka without the service.
-type lookupSettings struct {
-	settingsFlags
-
-	Cluster string         `placeholder:"NAME" help:"Name of the Kafka cluster in the settings file. Default: the cluster of kafka.brokers, or the only one."`
-	Timeout *time.Duration `placeholder:"TIME" help:"Timeout of the command. Default: lookup.default-timeout."`
-}
-
-func newLookupSettings() lookupSettings {
-	flags := newSettingsFlags("kafka", "lookup", "log")
-	flags.terminal = true
-	return lookupSettings{settingsFlags: flags}
-}
 
 type lookupCmd struct {
 	lookupSettings
@@ -79,16 +61,12 @@ func (t *keyType) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// errInterrupted ends a command after Ctrl-C, without a message.
-var errInterrupted = &failure{code: exitInterrupted}
-
 // Run looks up the keys.
 func (c *lookupCmd) Run(inv *invocation) error {
 	loaded, err := c.loadFitted(inv)
 	if err != nil {
 		return err
 	}
-	loaded.Lookup.ReadOnly = loaded.Lookup.ReadOnly || c.ReadOnly
 	keys, err := collectKeys(inv.ctx, c.Keys, inv.in)
 	if err != nil {
 		return err
@@ -99,15 +77,16 @@ func (c *lookupCmd) Run(inv *invocation) error {
 	if warning := keyWarning(keys); warning != "" {
 		fmt.Fprintln(inv.err, "warning: "+warning)
 	}
-	instance, closeInstance, err := c.connect(inv, loaded)
+	api, err := c.connect(inv, loaded)
 	if err != nil {
 		return err
 	}
-	defer closeInstance()
+	defer api.Close()
 
 	out := bufio.NewWriter(inv.out)
 	run := bulkLookup{
-		service:  instance,
+		service:  api,
+		readOnly: c.ReadOnly,
 		keyType:  c.Type.api,
 		timeout:  loaded.Lookup.DefaultTimeout,
 		strict:   c.Timeout != nil,
@@ -128,85 +107,4 @@ func (c *lookupCmd) Run(inv *invocation) error {
 		return &failure{code: exitFailed} // the output shows which
 	}
 	return nil
-}
-
-// dialsWithinTimeout is the number of steps of a connection that may time out within the
-// timeout of the command. A broker of Kafka 0.9.0 answers only the third request. One more step
-// leaves time to report a broker that answers none.
-const dialsWithinTimeout = 4
-
-// loadFitted reads the settings for the chosen cluster.
-func (c *lookupSettings) loadFitted(inv *invocation) (*config.Loaded, error) {
-	all, err := c.load(inv, requiredToServe...)
-	if err != nil {
-		return nil, err
-	}
-	printWarnings(inv, all)
-	loaded, err := c.choose(all)
-	if err != nil {
-		return nil, err
-	}
-	return loaded, c.fit(loaded)
-}
-
-// choose returns the settings for --cluster.
-func (c *lookupSettings) choose(all *config.Loaded) (*config.Loaded, error) {
-	chosen, err := all.Select(c.Cluster)
-	if chosen == nil {
-		return nil, failf(exitUsage, "--cluster: %s", err)
-	}
-	for _, path := range []string{"kafka.brokers", "kafka.properties-file"} {
-		if origin := all.Origin(path); chosen.Cluster != "" && origin.Source == config.SourceFlag {
-			return nil, failf(exitUsage, "%s is not for the cluster %s of the settings file; give --kafka-brokers without --cluster", origin.Name, chosen.Cluster)
-		}
-	}
-	return chosen, wrongSettings(err)
-}
-
-// fit adapts the timeouts to --timeout. The command has one caller and no service to protect, so
-// --timeout may exceed lookup.max-timeout.
-func (c *lookupSettings) fit(loaded *config.Loaded) error {
-	if c.Timeout != nil {
-		if *c.Timeout <= 0 {
-			return failf(exitUsage, "--timeout is %s; it must be greater than zero", *c.Timeout)
-		}
-		loaded.Lookup.DefaultTimeout = *c.Timeout
-	}
-	timeout := loaded.Lookup.DefaultTimeout
-	loaded.Lookup.MaxTimeout = max(loaded.Lookup.MaxTimeout, timeout)
-	loaded.Pool.AcquireTimeout = max(loaded.Pool.AcquireTimeout, timeout)
-	if loaded.Origin("kafka.dial-timeout").Source == config.SourceDefault {
-		loaded.Kafka.DialTimeout = min(loaded.Kafka.DialTimeout, timeout/dialsWithinTimeout)
-	}
-	return nil
-}
-
-// connect starts an instance without ports. The caller must close it.
-func (c *lookupSettings) connect(inv *invocation, loaded *config.Loaded) (i *instance, closeInstance func(), err error) {
-	logger, err := c.logger(inv, loaded)
-	if err != nil {
-		return nil, nil, err
-	}
-	i, err = newInstance(loaded, nil, logger)
-	if err != nil {
-		return nil, nil, err
-	}
-	i.start()
-	return i, i.close, nil
-}
-
-// logger returns a logger that is silent without the flag --log-level. The output shows every
-// error, and the level in a settings file is for the service.
-func (c *lookupSettings) logger(inv *invocation, loaded *config.Loaded) (*slog.Logger, error) {
-	if loaded.Origin("log.level").Source != config.SourceFlag {
-		return slog.New(slog.DiscardHandler), nil
-	}
-	return newLogger(inv.err, loaded.Log)
-}
-
-func newPrinter(format string, w io.Writer, s style) printer {
-	if format == "json" {
-		return &jsonPrinter{w: w}
-	}
-	return &tablePrinter{w: w, style: s}
 }

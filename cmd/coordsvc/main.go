@@ -1,7 +1,8 @@
 // Command coordsvc finds the Kafka broker that coordinates a consumer group, a transactional id
 // or a share partition. It works as a service and at the terminal.
 //
-// Each subcommand has its own file. cli.go declares them, and defines the exit codes.
+// Each subcommand has its own file. cli.go declares them, client.go has the interface through
+// which they ask, and exit.go has the exit codes.
 package main
 
 import (

@@ -31,7 +31,7 @@ func (*manCmd) Run(inv *invocation) error {
 // gives the same page.
 func manPage(app *kong.Application) string {
 	var m man
-	m.macro("TH", "COORDSVC", "1", "", "coordsvc "+thisBuild().version, "")
+	m.macro("TH", "COORDSVC", "1", "", "coordsvc "+thisBuild().Version, "")
 	m.line(".ad l") // the names of variables are too long to stretch lines around
 	m.macro("SH", "NAME")
 	m.text(`coordsvc - find the Kafka broker that coordinates a group, a transactional id or a share partition`)

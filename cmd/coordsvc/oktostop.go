@@ -51,10 +51,10 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 		return failf(exitUsage, "--wait is %s; it must be greater than zero", c.Wait)
 	}
 	var resp *coordsvcv1.OkToStopResponse
-	err := c.inspect(inv, func(ctx context.Context, service *instance, timeout *durationpb.Duration) (err error) {
+	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		gate := stopGate{
 			ask: func() (*coordsvcv1.OkToStopResponse, error) {
-				return service.OkToStop(ctx, &coordsvcv1.OkToStopRequest{NodeIds: c.Brokers, Timeout: timeout})
+				return api.OkToStop(ctx, &coordsvcv1.OkToStopRequest{NodeIds: c.Brokers, Timeout: timeout})
 			},
 			progress: inv.err,
 		}
@@ -129,9 +129,6 @@ func (g *stopGate) wait(ctx context.Context, limit time.Duration) (*coordsvcv1.O
 		}
 	}
 }
-
-// mayPass reports whether a call that failed may succeed later.
-func mayPass(err error) bool { return errorInfo(err).GetMetadata()["retriable"] == "true" }
 
 func printStop(w io.Writer, brokers []int32, resp *coordsvcv1.OkToStopResponse) error {
 	fmt.Fprintln(w, displayText(resp.GetMessage()))

@@ -2,18 +2,15 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
 	"text/tabwriter"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 type partitionsCmd struct {
@@ -38,8 +35,8 @@ Exit codes: 0 every partition has a leader; 1 some have none; 2 wrong usage; 3 t
 // Run lists the partitions.
 func (c *partitionsCmd) Run(inv *invocation) error {
 	var resp *coordsvcv1.ListPartitionsResponse
-	err := c.inspect(inv, func(ctx context.Context, service *instance, timeout *durationpb.Duration) (err error) {
-		resp, err = service.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{KeyType: c.Type.api, Timeout: timeout})
+	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+		resp, err = api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{KeyType: c.Type.api, Timeout: timeout})
 		return err
 	})
 	if err != nil {
@@ -60,25 +57,6 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 		}
 	}
 	return nil
-}
-
-// inspect calls the service once, without ports between.
-func (c *lookupSettings) inspect(inv *invocation, call func(context.Context, *instance, *durationpb.Duration) error) error {
-	loaded, err := c.loadFitted(inv)
-	if err != nil {
-		return err
-	}
-	instance, closeInstance, err := c.connect(inv, loaded)
-	if err != nil {
-		return err
-	}
-	defer closeInstance()
-	err = call(inv.ctx, instance, durationpb.New(loaded.Lookup.DefaultTimeout))
-	var decided *failure
-	if err == nil || errors.As(err, &decided) {
-		return err
-	}
-	return lookupFailure(err)
 }
 
 func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
@@ -124,19 +102,4 @@ func fateText(p *coordsvcv1.KeyPartition) string {
 	default:
 		return none
 	}
-}
-
-func printNotSeen(w io.Writer, notSeen []string) {
-	for _, what := range notSeen {
-		fmt.Fprintln(w, "not seen: "+displayText(what))
-	}
-}
-
-func printJSON(w io.Writer, m proto.Message) error {
-	text, err := apicodec.MarshalJSON(m)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(w, "%s\n", text)
-	return err
 }

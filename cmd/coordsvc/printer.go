@@ -121,3 +121,10 @@ func (p *tablePrinter) end(failed int) {
 func pad(text string, width int) string {
 	return text + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text)))
 }
+
+func newPrinter(format string, w io.Writer, s style) printer {
+	if format == "json" {
+		return &jsonPrinter{w: w}
+	}
+	return &tablePrinter{w: w, style: s}
+}

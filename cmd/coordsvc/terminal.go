@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"strconv"
@@ -8,6 +9,9 @@ import (
 	"unicode"
 
 	"golang.org/x/term"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/internal/apicodec"
 )
 
 func isTerminal(stream any) bool {
@@ -62,3 +66,18 @@ func displayKey(key string) string {
 }
 
 func unsafeRune(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
+
+func printNotSeen(w io.Writer, notSeen []string) {
+	for _, what := range notSeen {
+		fmt.Fprintln(w, "not seen: "+displayText(what))
+	}
+}
+
+func printJSON(w io.Writer, m proto.Message) error {
+	text, err := apicodec.MarshalJSON(m)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(w, "%s\n", text)
+	return err
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -19,21 +20,20 @@ var version string
 
 // build describes the source of this binary.
 type build struct {
-	version  string // never empty
-	commit   string // "" if the source was not a Git checkout
-	modified bool   // the checkout had uncommitted changes
+	app.Build      // Commit is "" if the source was not a Git checkout
+	modified  bool // the checkout had uncommitted changes
 }
 
 func thisBuild() build {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return build{version: cmp.Or(version, "(unknown)")}
+		return build{Build: app.Build{Version: cmp.Or(version, "(unknown)")}}
 	}
-	b := build{version: cmp.Or(version, info.Main.Version, "(devel)")}
+	b := build{Build: app.Build{Version: cmp.Or(version, info.Main.Version, "(devel)")}}
 	for _, setting := range info.Settings {
 		switch setting.Key {
 		case "vcs.revision":
-			b.commit = setting.Value
+			b.Commit = setting.Value
 		case "vcs.modified":
 			b.modified = setting.Value == "true"
 		}
@@ -42,19 +42,19 @@ func thisBuild() build {
 }
 
 func (b build) String() string {
-	commit := cmp.Or(b.commit, "unknown")
+	commit := cmp.Or(b.Commit, "unknown")
 	if b.modified {
 		commit += " with changes"
 	}
-	return fmt.Sprintf("coordsvc %s (commit %s, %s, %s/%s)", b.version, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return fmt.Sprintf("coordsvc %s (commit %s, %s, %s/%s)", b.Version, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
 type versionFlag bool
 
 // BeforeReset prints the version before kong complains about a missing command.
-func (versionFlag) BeforeReset(app *kong.Kong) error { //nolint:unparam // kong wants the error
-	fmt.Fprintln(app.Stdout, thisBuild())
-	app.Exit(exitOK)
+func (versionFlag) BeforeReset(parser *kong.Kong) error { //nolint:unparam // kong wants the error
+	fmt.Fprintln(parser.Stdout, thisBuild())
+	parser.Exit(exitOK)
 	return nil
 }
 

@@ -46,9 +46,9 @@ func (c *watchCmd) Run(inv *invocation) error {
 	if err := checkKeys(c.Type.wire, keys); err != nil {
 		return err
 	}
-	return c.inspect(inv, func(ctx context.Context, service *instance, timeout *durationpb.Duration) error {
+	return c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) error {
 		w := watcher{out: inv.out, last: make(map[string]string, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
-			resp, err := service.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
+			resp, err := api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
 				KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, ReadOnly: true,
 			})
 			return resp.GetResults(), err

@@ -1,4 +1,4 @@
-package main
+package app
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// newLogger returns a logger with the level and format of the settings.
-func newLogger(w io.Writer, settings config.Log) (*slog.Logger, error) {
+// NewLogger returns a logger with the level and format of the settings.
+func NewLogger(w io.Writer, settings config.Log) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(settings.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)
@@ -28,7 +28,7 @@ func newLogger(w io.Writer, settings config.Log) (*slog.Logger, error) {
 // follow each other quickly, until ctx ends or the caller calls end.
 func newServiceLogger(ctx context.Context, w io.Writer, settings config.Log) (logger *slog.Logger, end func(), err error) {
 	paced := newPacedWriter(w)
-	logger, err = newLogger(paced, settings)
+	logger, err = NewLogger(paced, settings)
 	if err != nil {
 		return nil, nil, err
 	}

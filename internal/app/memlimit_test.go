@@ -1,4 +1,4 @@
-package memlimit
+package app
 
 import (
 	"math"
@@ -36,7 +36,7 @@ func TestContainerLimit(t *testing.T) {
 func TestSetLeavesAnExplicitLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Setenv("GOMEMLIMIT", "123MiB")
-	require.Zero(t, Set())
+	require.Zero(t, setMemoryLimit())
 	require.Equal(t, before, debug.SetMemoryLimit(-1))
 }
 
@@ -44,7 +44,7 @@ func TestSet(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
-	if limit := Set(); limit > 0 {
+	if limit := setMemoryLimit(); limit > 0 {
 		require.Equal(t, limit, debug.SetMemoryLimit(-1))
 	} else {
 		require.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1), "no limit here, none set")

@@ -1,10 +1,4 @@
-// Package memlimit tells Go's garbage collector how much memory the container may
-// use, so that it collects more before the kernel kills the process.
-//
-// An explicit GOMEMLIMIT is left alone. Control groups of both versions are read:
-// memory.max of version 2, memory.limit_in_bytes of version 1, the least of the
-// process's own group and those above it.
-package memlimit
+package app
 
 import (
 	"io/fs"
@@ -16,13 +10,13 @@ import (
 	"strings"
 )
 
-// share is what the heap may have. The rest is for what Go does not count: stacks
+// heapShare is what the heap may have. The rest is for what Go does not count: stacks
 // of the kernel, sockets' buffers, the program's text.
-const share = 0.9
+const heapShare = 0.9
 
-// Set sets the limit to nine tenths of the container's and returns it; 0 where
-// GOMEMLIMIT is set or the container has no limit.
-func Set() int64 {
+// setMemoryLimit makes Go collect more garbage before the kernel kills the container. It returns
+// the new limit, or 0 if GOMEMLIMIT is set or the container has no limit.
+func setMemoryLimit() int64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return 0
 	}
@@ -30,12 +24,13 @@ func Set() int64 {
 	if limit == 0 {
 		return 0
 	}
-	limit = int64(float64(limit) * share)
+	limit = int64(float64(limit) * heapShare)
 	debug.SetMemoryLimit(limit)
 	return limit
 }
 
-// containerLimit is the limit in bytes, 0 if there is none.
+// containerLimit returns the lowest limit of the control group of the process and of its parents,
+// in bytes, or 0 if there is none. It reads both versions of control groups.
 func containerLimit(root fs.FS) int64 {
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {

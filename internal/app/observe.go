@@ -1,4 +1,4 @@
-package main
+package app
 
 import (
 	"bytes"
@@ -21,9 +21,8 @@ type observation struct {
 
 // observe creates the metrics and traces. The caller must use the returned logger afterwards. If
 // byCluster is true, the metrics name the Kafka cluster.
-func observe(settings *config.Settings, byCluster bool, logger *slog.Logger) (*observation, *slog.Logger, error) {
-	build := thisBuild()
-	o := &observation{metrics: telemetry.NewMetrics(telemetry.Build{Version: build.version, Commit: build.commit}, byCluster)}
+func observe(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*observation, *slog.Logger, error) {
+	o := &observation{metrics: telemetry.NewMetrics(build, byCluster)}
 	if settings.Tracing.Endpoint == "" {
 		return o, logger, nil
 	}
@@ -31,11 +30,11 @@ func observe(settings *config.Settings, byCluster bool, logger *slog.Logger) (*o
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{
 		Endpoint:    settings.Tracing.Endpoint,
 		SampleRatio: settings.Tracing.SampleRatio,
-		Version:     build.version,
+		Version:     build.Version,
 		Logger:      logger,
 	})
 	if err != nil {
-		return nil, nil, failf(exitUsage, "%s", err)
+		return nil, nil, &SettingsError{err}
 	}
 	o.tracing = tracing
 	return o, logger, nil
@@ -56,7 +55,7 @@ func (o *observation) watchFinder(cfg *service.FinderConfig, cluster string) *te
 }
 
 // certificates returns the certificates for clients and for brokers.
-func (s *builtService) certificates() []telemetry.Certificate {
+func (s *Service) certificates() []telemetry.Certificate {
 	var list []telemetry.Certificate
 	if c, ok := s.Certificate(); ok {
 		list = append(list, telemetry.Certificate{Name: "server", NotAfter: c.NotAfter})
@@ -75,7 +74,7 @@ func (s *builtService) certificates() []telemetry.Certificate {
 // show adds the metrics, the traces and the settings to the server.
 func (o *observation) show(cfg *server.Config, loaded *config.Loaded) error {
 	var settings bytes.Buffer
-	if err := settingsJSON(&settings, loaded.Entries()); err != nil {
+	if err := WriteSettings(&settings, loaded.Entries()); err != nil {
 		return err
 	}
 	cfg.Metrics, cfg.Tracing = o.metrics, o.tracing

@@ -1,4 +1,4 @@
-package main
+package app
 
 import (
 	"context"
@@ -29,7 +29,7 @@ type instance struct {
 
 // newInstance creates an instance, which connects to Kafka after start. seen is nil for commands
 // without metrics and traces.
-func newInstance(loaded *config.Loaded, seen *observation, logger *slog.Logger) (*instance, error) {
+func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
 	if loaded.Cluster != "" {
 		logger = logger.With("cluster", loaded.Cluster)
@@ -42,7 +42,7 @@ func newInstance(loaded *config.Loaded, seen *observation, logger *slog.Logger) 
 		Bootstrap:               settings.Kafka.Brokers,
 		ClientID:                settings.Kafka.ClientID,
 		SoftwareName:            "coordsvc",
-		SoftwareVersion:         thisBuild().version,
+		SoftwareVersion:         build.Version,
 		DiscoverBrokers:         settings.Kafka.DiscoverBrokers,
 		DialTimeout:             settings.Kafka.DialTimeout,
 		RequestTimeout:          settings.Kafka.RequestTimeout,
@@ -59,7 +59,7 @@ func newInstance(loaded *config.Loaded, seen *observation, logger *slog.Logger) 
 		Logger:                  logger,
 	})
 	if err != nil {
-		return nil, failf(exitUsage, "%s", err)
+		return nil, &SettingsError{err}
 	}
 	finderConfig := service.FinderConfig{
 		ChunkKeys:      settings.Lookup.ChunkKeys,

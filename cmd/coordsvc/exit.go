@@ -1,0 +1,116 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// Exit codes. They are part of the contract with scripts.
+const (
+	exitOK          = 0
+	exitFailed      = 1   // a key was not found, or the command failed
+	exitUsage       = 2   // a flag, a setting or a key is invalid; coordsvc sent nothing to Kafka
+	exitUnreachable = 3   // no broker can be reached
+	exitInterrupted = 130 // Ctrl-C, as in shells
+)
+
+// failure is an error with an exit code. Without a message, coordsvc prints nothing, because the
+// command's output already shows the failure.
+type failure struct {
+	code    int
+	message string
+}
+
+func (f *failure) Error() string { return f.message }
+
+func failf(code int, format string, args ...any) error {
+	return &failure{code, fmt.Sprintf(format, args...)}
+}
+
+// errInterrupted ends a command after Ctrl-C, without a message.
+var errInterrupted = &failure{code: exitInterrupted}
+
+// fail prints the error and returns the exit code.
+func (inv *invocation) fail(err error) int {
+	code := exitFailed
+	var f *failure
+	var settings *app.SettingsError
+	switch {
+	case errors.As(err, &f):
+		code = f.code
+	case errors.As(err, &settings):
+		code = exitUsage
+	}
+	if message := err.Error(); message != "" {
+		fmt.Fprintln(inv.err, "coordsvc: "+message)
+	}
+	return code
+}
+
+func outputFailure(err error) error {
+	return failf(exitFailed, "cannot write the output: %s", err)
+}
+
+// reachableFailure returns the exit code of a list of which only some can be reached.
+func reachableFailure(reachable, all int) error {
+	switch reachable {
+	case all:
+		return nil
+	case 0:
+		return &failure{code: exitUnreachable}
+	default:
+		return &failure{code: exitFailed}
+	}
+}
+
+// callFailure gives the error of a call its exit code. It returns other errors, and nil, unchanged.
+func (inv *invocation) callFailure(err error) error {
+	switch _, isStatus := status.FromError(err); {
+	case err == nil:
+		return nil
+	case inv.ctx.Err() != nil:
+		return errInterrupted
+	case isStatus:
+		return lookupFailure(err)
+	default:
+		return err
+	}
+}
+
+// lookupFailure returns the error and exit code for a call that failed as a whole.
+func lookupFailure(err error) error {
+	code := exitFailed
+	switch service.Reason(errorInfo(err).GetReason()) {
+	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
+		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
+		code = exitUnreachable
+	default:
+		if status.Code(err) == codes.InvalidArgument {
+			code = exitUsage
+		}
+	}
+	message := displayText(status.Convert(err).Message())
+	if code == exitUnreachable {
+		return failf(code, "%s: %s", errorInfo(err).GetReason(), message) // docs/errors.md has a section of that name
+	}
+	return failf(code, "%s", message)
+}
+
+// mayPass reports whether a call that failed may succeed later.
+func mayPass(err error) bool { return errorInfo(err).GetMetadata()["retriable"] == "true" }
+
+func errorInfo(err error) *errdetails.ErrorInfo {
+	for _, detail := range status.Convert(err).Details() {
+		if info, ok := detail.(*errdetails.ErrorInfo); ok {
+			return info
+		}
+	}
+	return nil
+}

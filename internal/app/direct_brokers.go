@@ -1,0 +1,102 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// ListClusters returns the cluster after it has tried the brokers, or after the timeout.
+func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+	if _, err := d.tryBrokers(ctx, time.Now().Add(d.loaded.Lookup.DefaultTimeout)); err != nil {
+		return nil, err
+	}
+	clusters := service.NewClusters(1)
+	clusters.Add(d.name, d.CoordinatorService)
+	return clusters.ListClusters(ctx, req)
+}
+
+// ListBrokers returns the brokers after it has tried each one, or after the timeout.
+func (d *Direct) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	deadline := time.Now().Add(d.loaded.Lookup.DefaultTimeout)
+	list, err := d.tryBrokers(ctx, deadline)
+	if err != nil {
+		return nil, err
+	}
+	// The pool stops at the first address that returns the brokers of the cluster. The other
+	// addresses may be wrong, so try them too.
+	given := *d.loaded
+	given.Kafka.DiscoverBrokers, given.Kafka.Brokers = false, untriedAddresses(list)
+	if len(given.Kafka.Brokers) == 0 || time.Now().After(deadline) {
+		return list, nil
+	}
+	rest, err := Connect(&given, d.build, d.base)
+	if err != nil {
+		return nil, err
+	}
+	defer rest.Close()
+	others, err := rest.tryBrokers(ctx, deadline)
+	if err != nil {
+		return nil, err
+	}
+	list.Brokers = append(slices.DeleteFunc(list.GetBrokers(), isUntriedAddress), others.GetBrokers()...)
+	slices.SortFunc(list.GetBrokers(), func(a, b *coordsvcv1.Broker) int {
+		return cmp.Or(cmp.Compare(a.GetNodeId(), b.GetNodeId()), cmp.Compare(a.GetHost(), b.GetHost()), cmp.Compare(a.GetPort(), b.GetPort()))
+	})
+	return list, nil
+}
+
+// brokerPoll is the interval between checks in tryBrokers.
+const brokerPoll = 20 * time.Millisecond
+
+// tryBrokers returns the brokers after the pool has tried each one, or at the deadline.
+func (d *Direct) tryBrokers(ctx context.Context, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
+	for {
+		list, err := d.instance.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
+		if err != nil || !waiting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
+			return list, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(brokerPoll):
+		}
+	}
+}
+
+// waiting reports whether the pool has yet to try a broker, or to get the brokers of the cluster.
+func waiting(brokers []*coordsvcv1.Broker, discover bool) bool {
+	untried := slices.ContainsFunc(brokers, isUntried)
+	if !discover {
+		return untried
+	}
+	if slices.ContainsFunc(brokers, isNamed) {
+		return slices.ContainsFunc(brokers, func(b *coordsvcv1.Broker) bool { return isUntried(b) && isNamed(b) })
+	}
+	return untried || slices.ContainsFunc(brokers, (*coordsvcv1.Broker).GetReachable)
+}
+
+func isNamed(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
+
+func isUntried(b *coordsvcv1.Broker) bool {
+	return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED
+}
+
+// isUntriedAddress reports whether b is an untried address from kafka.brokers.
+func isUntriedAddress(b *coordsvcv1.Broker) bool { return isUntried(b) && !isNamed(b) }
+
+func untriedAddresses(list *coordsvcv1.ListBrokersResponse) []string {
+	var addresses []string
+	for _, b := range list.GetBrokers() {
+		if isUntriedAddress(b) {
+			addresses = append(addresses, net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort()))))
+		}
+	}
+	return addresses
+}

@@ -1,0 +1,32 @@
+package app
+
+import (
+	"errors"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/reload"
+)
+
+// A SettingsError means that a setting, or a file that it names, cannot be used.
+type SettingsError struct{ error }
+
+func (e *SettingsError) Unwrap() error { return e.error }
+
+// named adds the origin of the setting to an error about a setting.
+func named(err error, loaded *config.Loaded) error {
+	var file *reload.Error
+	var setting *auth.SettingError
+	var mistake *config.Error
+	switch {
+	case errors.As(err, &file):
+		err = loaded.Describe(file.Setting, file.Path+": "+file.Err.Error())
+	case errors.As(err, &setting):
+		err = loaded.Describe(setting.Setting, setting.Err.Error())
+	case errors.As(err, &mistake):
+		err = loaded.Describe(mistake.Setting, mistake.Reason)
+	default:
+		return err
+	}
+	return &SettingsError{err}
+}

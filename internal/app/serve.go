@@ -1,0 +1,39 @@
+package app
+
+import (
+	"context"
+	"io"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+)
+
+// Serve runs the service until ctx ends and the calls in flight have finished. It changes the
+// garbage collection of the whole process.
+func Serve(ctx context.Context, loaded *config.Loaded, build Build, log io.Writer) error {
+	logger, end, err := newServiceLogger(ctx, log, loaded.Log)
+	if err != nil {
+		return err
+	}
+	defer end()
+	for _, cluster := range loaded.Clusters() {
+		attributes := []any{"version", build.Version, "brokers", cluster.Kafka.Brokers}
+		if cluster.Cluster != "" {
+			attributes = append(attributes, "cluster", cluster.Cluster)
+		}
+		logger.Info("starting", attributes...)
+	}
+	if limit := setMemoryLimit(); limit > 0 {
+		logger.Info("keeping the heap below nine tenths of the container's memory; set GOMEMLIMIT to change this", "bytes", limit)
+	}
+	open, err := Open(loaded, build, logger)
+	if err != nil {
+		return err
+	}
+	defer open.Close()
+	defer keepHeapRoom()()
+	for _, i := range open.instances {
+		go i.logWhenReached(ctx)
+	}
+	defer context.AfterFunc(ctx, func() { logger.Info("received the signal to stop; a second signal stops immediately") })()
+	return open.Run(ctx)
+}

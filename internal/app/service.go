@@ -1,0 +1,134 @@
+package app
+
+import (
+	"log/slog"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// Build names the version of the program, for brokers, metrics and traces.
+type Build = telemetry.Build
+
+// Service has all parts of the service. It answers calls during Run.
+type Service struct {
+	*server.Server
+	Clusters *service.Clusters
+
+	instances []*instance // one for each Kafka cluster
+	seen      *observation
+	logger    *slog.Logger
+}
+
+// buildService builds the service, without a connection or a port.
+func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
+	all := loaded.Clusters()
+	seen, logger, err := observe(&loaded.Settings, build, all[len(all)-1].Cluster != "", logger)
+	if err != nil {
+		return nil, err
+	}
+	built := &Service{Clusters: service.NewClusters(loaded.Limits.MaxCallsInFlight), seen: seen, logger: logger}
+	cfg := serverConfig(&loaded.Settings)
+	cfg.Clusters = built.Clusters
+	for _, cluster := range all {
+		i, err := newInstance(cluster, build, seen, logger)
+		if err != nil {
+			built.Close()
+			return nil, err
+		}
+		built.instances = append(built.instances, i)
+		built.Clusters.Add(i.name, i.CoordinatorService)
+		cfg.Auth.Clusters = append(cfg.Auth.Clusters, i.name)
+	}
+	if err = seen.show(&cfg, loaded); err == nil {
+		built.Server, err = server.New(cfg, built.Clusters, built.Clusters.AnyReady, logger)
+	}
+	if err != nil {
+		built.Close()
+		return nil, named(err, loaded)
+	}
+	seen.metrics.Certificates(built.certificates)
+	return built, nil
+}
+
+// Check returns the error that Open would return for the settings and their files. It opens no
+// port and no connection.
+func Check(loaded *config.Loaded, build Build) error {
+	built, err := buildService(loaded, build, slog.New(slog.DiscardHandler))
+	if err == nil {
+		built.Close()
+	}
+	return err
+}
+
+// Open builds the service, opens its ports and connects to Kafka.
+func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
+	for _, warning := range loaded.Warnings {
+		logger.Warn(warning)
+	}
+	built, err := buildService(loaded, build, logger)
+	if err != nil {
+		return nil, err
+	}
+	if err := built.Listen(); err != nil {
+		built.Close()
+		return nil, err
+	}
+	for _, i := range built.instances {
+		i.start()
+	}
+	return built, nil
+}
+
+// Close closes the connections to Kafka, and sends the last spans. Call it after Run.
+func (s *Service) Close() {
+	var closing sync.WaitGroup
+	for _, i := range s.instances {
+		closing.Go(i.close)
+	}
+	closing.Wait()
+	s.seen.close(s.logger)
+}
+
+// serverConfig returns the server's part of the settings.
+func serverConfig(settings *config.Settings) server.Config {
+	cfg := server.DefaultConfig()
+	cfg.GRPCAddress = settings.GRPC.Address
+	cfg.HTTPAddress = settings.HTTP.Address
+	cfg.AdminAddress = settings.Admin.Address
+	cfg.MaxTimeout = settings.Lookup.MaxTimeout
+	cfg.MaxCallsInFlight = settings.Limits.MaxCallsInFlight
+	cfg.MaxKeys = settings.Lookup.MaxKeys
+	cfg.MaxMemory = int64(settings.Limits.MaxCallsMemory)
+	cfg.MaxMessageBytes = int(settings.Limits.MaxMessageBytes)
+	cfg.MaxConnectionAge = settings.Limits.MaxConnectionAge
+	cfg.TLS = server.TLS{
+		Enabled:      settings.TLS.Enabled,
+		CertFile:     settings.TLS.CertFile,
+		KeyFile:      settings.TLS.KeyFile,
+		ClientCAFile: settings.TLS.ClientCAFile,
+	}
+	cfg.Auth = auth.Config{
+		AllowedSubjects: settings.Auth.AllowedSubjects,
+		TokenFile:       settings.Auth.TokenFile,
+		OIDC: auth.OIDC{
+			Issuer:    settings.Auth.OIDC.Issuer,
+			Audiences: settings.Auth.OIDC.Audience,
+			CAFile:    settings.Auth.OIDC.CAFile,
+			ClockSkew: settings.Auth.OIDC.ClockSkew,
+		},
+		PolicyFile: settings.Auth.PolicyFile,
+	}
+	cfg.Reflection = settings.GRPC.Reflection
+	cfg.Docs = settings.HTTP.Docs
+	cfg.Console = settings.HTTP.Console
+	cfg.DefaultTimeout = settings.Lookup.DefaultTimeout
+	cfg.HTTPIdleTimeout = settings.HTTP.IdleTimeout
+	cfg.DrainDelay = settings.Shutdown.DrainDelay
+	cfg.DrainTimeout = settings.Shutdown.DrainTimeout
+	return cfg
+}
