@@ -34,13 +34,11 @@ Exit codes: 0 a coordinator serves every key; 1 something is wrong with a key; 2
 
 // Run explains the keys.
 func (c *explainCmd) Run(inv *invocation) error {
-	keys, err := collectKeys(inv.ctx, c.Keys, inv.in)
+	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {
 		return err
 	}
-	if err := checkKeys(c.Type.wire, keys); err != nil {
-		return err
-	}
+	printHints(inv.err, keys)
 	var resp *coordsvcv1.FindCoordinatorsResponse
 	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		resp, err = api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, Explain: true})

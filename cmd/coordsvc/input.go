@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -27,6 +25,21 @@ const (
 type askedKey struct {
 	key  string
 	line int // of standard input; 0 for an argument
+}
+
+// inputKeys returns the keys of a command, at least one. It refuses invalid keys, and warns of odd ones.
+func (inv *invocation) inputKeys(t keyType, args []string) ([]askedKey, error) {
+	keys, err := collectKeys(inv.ctx, args, inv.in)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkKeys(t.wire, keys); err != nil {
+		return nil, err
+	}
+	if warning := keyWarning(keys); warning != "" {
+		fmt.Fprintln(inv.err, "warning: "+warning)
+	}
+	return keys, nil
 }
 
 // collectKeys returns the keys of the arguments. It replaces "-" by the keys of standard
@@ -133,40 +146,4 @@ func checkKeys(keyType kafkawire.KeyType, keys []askedKey) error {
 	default:
 		return failf(exitUsage, "%d keys are wrong:\n  %s", len(bad), strings.Join(named, "\n  "))
 	}
-}
-
-// keyHints returns hints on valid keys that may be a mistake.
-func keyHints(keys []askedKey) []string {
-	var hints []string
-	if slices.ContainsFunc(keys, func(k askedKey) bool { return k.key == "" }) {
-		hints = append(hints, "a key is empty, for which Kafka has a coordinator too; was a variable not set?")
-	}
-	for _, id := range coordinatorIDs(keys) {
-		hints = append(hints, coordinatorIDHint(id))
-	}
-	return hints
-}
-
-// coordinatorIDs returns the distinct keys that look like the id of a coordinator in client
-// logs.
-func coordinatorIDs(keys []askedKey) []int {
-	const (
-		highest = 1<<31 - 1
-		lowest  = highest - 1_000_000 // brokers do not have higher ids
-	)
-	var ids []int
-	for _, k := range keys {
-		n, err := strconv.Atoi(k.key)
-		if err == nil && lowest <= n && n <= highest && !slices.Contains(ids, n) {
-			ids = append(ids, n)
-		}
-		if len(ids) == maxBadKeys {
-			break
-		}
-	}
-	return ids
-}
-
-func coordinatorIDHint(id int) string {
-	return fmt.Sprintf("%d in client logs means broker %d: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key", id, 1<<31-1-id)
 }

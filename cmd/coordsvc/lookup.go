@@ -67,15 +67,9 @@ func (c *lookupCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	keys, err := collectKeys(inv.ctx, c.Keys, inv.in)
+	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {
 		return err
-	}
-	if err := checkKeys(c.Type.wire, keys); err != nil {
-		return err
-	}
-	if warning := keyWarning(keys); warning != "" {
-		fmt.Fprintln(inv.err, "warning: "+warning)
 	}
 	api, err := c.connect(inv, loaded)
 	if err != nil {
@@ -100,9 +94,7 @@ func (c *lookupCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	for _, hint := range keyHints(keys) {
-		fmt.Fprintln(inv.err, "hint: "+hint)
-	}
+	printHints(inv.err, keys)
 	if failed > 0 {
 		return &failure{code: exitFailed} // the output shows which
 	}

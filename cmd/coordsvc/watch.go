@@ -39,13 +39,11 @@ func (c *watchCmd) Run(inv *invocation) error {
 	if c.UntilStable < 0 {
 		return failf(exitUsage, "--until-stable is %s; it must be greater than zero", c.UntilStable)
 	}
-	keys, err := collectKeys(inv.ctx, c.Keys, inv.in)
+	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {
 		return err
 	}
-	if err := checkKeys(c.Type.wire, keys); err != nil {
-		return err
-	}
+	printHints(inv.err, keys)
 	return c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) error {
 		w := watcher{out: inv.out, last: make(map[string]string, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 			resp, err := api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/shorten"
+	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 // subjects has the names of certificates that may call. A SPIFFE id is compared with the URIs
@@ -127,5 +127,5 @@ func shown(names []string) string {
 // clip quotes text from a caller and shortens it for a message.
 func clip(s string) string {
 	const maxBytes = 64
-	return fmt.Sprintf("%q", shorten.Text(s, maxBytes))
+	return fmt.Sprintf("%q", keytext.Shorten(s, maxBytes))
 }

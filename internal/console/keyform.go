@@ -11,6 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 // maxRows is the number of keys on one page.
@@ -92,27 +93,14 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.C
 		return p.lookupFailure(err, f.Kind, f.Keys)
 	}
 	a := show(resp.GetResults())
-	a.Notices = append(a.Notices, f.oddKeys()...)
+	for _, w := range keytext.ListWarnings(f.Keys) {
+		subject := english.Form(w.Count, "1 key", "Each of "+english.Count(w.Count, "key"))
+		a.Notices = append(a.Notices, notice{Tone: warn, Lead: subject + " " + w.Problem + ".", Text: sentence(w.Advice)})
+	}
 	if len(f.Text) <= maxCommandBytes {
 		body, _ := apicodec.MarshalJSON(&f.req) // the lookup has checked the keys
 		curl := p.curl("/v1/coordinators:find", nil, "-H", "Content-Type: application/json", "-d", string(body))
 		a.Copies = &copies{p.Screen, p.command(p.Screen, f.Keys, f.Kind.flags(flags...)...), curl, resp}
 	}
 	return a
-}
-
-// oddKeys warns of keys that are probably not what the user meant. Kafka has a coordinator for every text.
-func (f *keyForm) oddKeys() (notices []notice) {
-	for _, odd := range []struct {
-		is           func(key string) bool
-		what, advice string
-	}{
-		{hasInvisible, "an invisible character, or a blank at one end.", "The page shows these in boxes. For Kafka, they are part of the key."},
-		{func(key string) bool { return strings.Contains(key, ",") }, "a comma.", "If you mean several keys, put each on its own line."},
-	} {
-		if n := len(f.Keys) - len(slices.DeleteFunc(slices.Clone(f.Keys), odd.is)); n > 0 {
-			notices = append(notices, notice{Tone: warn, Lead: english.Count(n, "key") + english.Form(n, " has ", " have ") + odd.what, Text: odd.advice})
-		}
-	}
-	return notices
 }

@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"iter"
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 // A name is hostile text, prepared so that a reader sees every character of it.
@@ -37,14 +38,10 @@ func wholeName(text string) *name { return &name{text: strings.ToValidUTF8(text,
 
 // Plain returns the name if it needs no box, else "". Templates write that much faster than Parts.
 func (n *name) Plain() string {
-	if hasInvisible(n.text) {
+	if keytext.HasInvisible(n.text) {
 		return ""
 	}
 	return n.text
-}
-
-func hasInvisible(text string) bool {
-	return strings.ContainsFunc(text, invisible) || strings.TrimSpace(text) != text
 }
 
 // Parts returns no slice, because a key can have 32,767 invisible characters.
@@ -60,7 +57,7 @@ func (n *name) Parts() iter.Seq[namePart] {
 			switch {
 			case r == ' ' && (i == 0 || i == len(n.text)-1):
 				label = "blank"
-			case invisible(r):
+			case keytext.Invisible(r):
 				label = fmt.Sprintf("%U", r)
 			default:
 				continue
@@ -72,10 +69,6 @@ func (n *name) Parts() iter.Seq[namePart] {
 		}
 		yield(namePart{Text: n.text[start:]})
 	}
-}
-
-func invisible(r rune) bool {
-	return !unicode.IsPrint(r) || r > unicode.MaxASCII && unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
 // String returns the name for places without markup.

@@ -32,7 +32,7 @@ func TestScreens(t *testing.T) {
 
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
 		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only -- -a 'b;c'"},
-		"lookup?cluster=staging&keys=a,b":                             {"1 key has a comma"},
+		"lookup?cluster=staging&keys=a,b":                             {"1 key has several columns"},
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {

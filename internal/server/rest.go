@@ -27,7 +27,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/console"
-	"github.com/coordsvc/coordsvc/internal/shorten"
+	"github.com/coordsvc/coordsvc/internal/keytext"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -420,4 +420,4 @@ func (w *responseWriter) Write(p []byte) (int, error) {
 func (w *responseWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // clip shortens text of a caller for a message.
-func clip(s string) string { return shorten.Text(s, 100) }
+func clip(s string) string { return keytext.Shorten(s, 100) }

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/protoadapt"
 
-	"github.com/coordsvc/coordsvc/internal/shorten"
+	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 // maxStatusBytes limits a status in gRPC trailers. gRPC clients in Java and Python accept
@@ -23,7 +23,7 @@ func fitTrailers(s *status.Status) *status.Status {
 	}
 	message := s.Message()
 	for sizeInTrailers(status.New(s.Code(), message)) > maxStatusBytes*3/4 {
-		message = shorten.Text(message, len(message)*3/4)
+		message = keytext.Shorten(message, len(message)*3/4)
 	}
 	for maxText := 256; ; maxText /= 2 {
 		shorter := withShorterDetails(s, message, maxText)
@@ -54,14 +54,14 @@ func withShorterDetails(s *status.Status, message string, maxText int) *status.S
 		case *errdetails.ErrorInfo:
 			info := proto.CloneOf(detail)
 			for name, value := range info.GetMetadata() {
-				info.Metadata[name] = shorten.Text(value, maxText)
+				info.Metadata[name] = keytext.Shorten(value, maxText)
 			}
 			details = append(details, info)
 		case *errdetails.BadRequest:
 			violations := &errdetails.BadRequest{}
 			for _, v := range detail.GetFieldViolations()[:min(len(detail.GetFieldViolations()), maxText/4)] {
 				violations.FieldViolations = append(violations.FieldViolations,
-					&errdetails.BadRequest_FieldViolation{Field: shorten.Text(v.GetField(), maxText), Description: shorten.Text(v.GetDescription(), maxText)})
+					&errdetails.BadRequest_FieldViolation{Field: keytext.Shorten(v.GetField(), maxText), Description: keytext.Shorten(v.GetDescription(), maxText)})
 			}
 			details = append(details, violations)
 		case protoadapt.MessageV1:

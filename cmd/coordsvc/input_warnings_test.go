@@ -28,6 +28,7 @@ func TestKeyWarning(t *testing.T) {
 		"GROUP\norders\n":         `line 1 of standard input: "GROUP" looks like a header` + table,
 		"Group ID\norders\n":      `line 1 of standard input: "Group ID" looks like a header` + table,
 		"GROUP TOPIC\norders t\n": `line 1 of standard input: "GROUP TOPIC" looks like a header` + table,
+		"orders\ufe0f\n":          `line 1 of standard input: "orders\ufe0f" has an invisible character; coordsvc looks up the keys as they are; remove the character if the key does not have it`,
 		"group of Ann\norders\n":  "",
 		"group\n":                 "",
 		"orders\ngroup\n":         "",

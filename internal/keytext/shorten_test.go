@@ -1,4 +1,4 @@
-package shorten
+package keytext
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestText(t *testing.T) {
+func TestShorten(t *testing.T) {
 	for _, c := range []struct {
 		text string
 		max  int
@@ -20,6 +20,6 @@ func TestText(t *testing.T) {
 		{"größe", 4, "grö…"},
 		{"\x80\x80\x80", 2, "…"},
 	} {
-		require.Equal(t, c.want, Text(c.text, c.max), "%q, %d", c.text, c.max)
+		require.Equal(t, c.want, Shorten(c.text, c.max), "%q, %d", c.text, c.max)
 	}
 }

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/keytext"
+)
+
+// keyWarning returns one warning about keys that are probably not what the user meant, or "".
+func keyWarning(keys []askedKey) string {
+	check := keytext.Warnings
+	if keys[0].line > 0 {
+		check = keytext.ListWarnings
+	}
+	warnings := check(texts(keys))
+	if len(warnings) == 0 {
+		return ""
+	}
+	const shownBytes = 60
+	w, more := warnings[0], ""
+	if w.Count > 1 {
+		more = fmt.Sprintf(" (and %s more)", english.Number(w.Count-1))
+	}
+	first := keys[w.First]
+	return fmt.Sprintf("%s%s %s%s; %s", first.place(), keytext.Quote(keytext.Shorten(first.key, shownBytes)), w.Problem, more, w.Advice)
+}
+
+func printHints(w io.Writer, keys []askedKey) {
+	for _, hint := range keyHints(keys) {
+		fmt.Fprintln(w, "hint: "+hint)
+	}
+}
+
+// keyHints returns hints on valid keys that may be a mistake.
+func keyHints(keys []askedKey) []string {
+	var hints []string
+	if slices.ContainsFunc(keys, func(k askedKey) bool { return k.key == "" }) {
+		hints = append(hints, "a key is empty, for which Kafka has a coordinator too; was a variable not set?")
+	}
+	for _, id := range coordinatorIDs(keys) {
+		hints = append(hints, coordinatorIDHint(id))
+	}
+	return hints
+}
+
+// coordinatorIDs returns the distinct keys that look like the id of a coordinator in client
+// logs.
+func coordinatorIDs(keys []askedKey) []int {
+	const (
+		highest = 1<<31 - 1
+		lowest  = highest - 1_000_000 // brokers do not have higher ids
+	)
+	var ids []int
+	for _, k := range keys {
+		n, err := strconv.Atoi(k.key)
+		if err == nil && lowest <= n && n <= highest && !slices.Contains(ids, n) {
+			ids = append(ids, n)
+		}
+		if len(ids) == maxBadKeys {
+			break
+		}
+	}
+	return ids
+}
+
+func coordinatorIDHint(id int) string {
+	return fmt.Sprintf("%d in client logs means broker %d: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key", id, 1<<31-1-id)
+}
