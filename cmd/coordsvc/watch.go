@@ -57,9 +57,10 @@ func (c *watchCmd) Run(inv *invocation) error {
 
 // watcher prints the coordinators of keys whenever they change.
 type watcher struct {
-	lookUp func() ([]*coordsvcv1.CoordinatorResult, error)
-	out    io.Writer
-	last   map[string]string // by key
+	lookUp      func() ([]*coordsvcv1.CoordinatorResult, error)
+	out         io.Writer
+	last        map[string]string // by key
+	lastFailure string            // of the last call, or ""
 }
 
 // watchEvery is the time between two lookups.
@@ -79,11 +80,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 			return err
 		}
 		settled := err == nil
-		if err != nil {
-			w.show(now, "", lookupFailure(err).Error())
-		} else {
-			delete(w.last, "") // so that the next failure is shown again
-		}
+		w.showFailure(now, err)
 		for _, result := range results {
 			changed := w.show(now, result.GetKey(), resultText(result))
 			settled = settled && !changed && result.GetCoordinator() != nil
@@ -102,19 +99,24 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	}
 }
 
-// show prints what is known about a key if it has changed. The empty key stands for a call
-// that failed as a whole.
+// show prints what is known about a key if it has changed.
 func (w *watcher) show(now time.Time, key, text string) (changed bool) {
 	if w.last[key] == text {
 		return false
 	}
 	w.last[key] = text
-	line := now.Format(time.TimeOnly) + "  "
-	if key != "" {
-		line += displayKey(key) + "  "
-	}
-	fmt.Fprintln(w.out, line+displayText(text))
+	fmt.Fprintf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), displayText(text))
 	return true
+}
+
+// showFailure prints the error of a whole call, unless the call before had the same one.
+func (w *watcher) showFailure(now time.Time, err error) {
+	if err == nil {
+		w.lastFailure = ""
+	} else if text := lookupFailure(err).Error(); text != w.lastFailure {
+		w.lastFailure = text
+		fmt.Fprintf(w.out, "%s  %s\n", now.Format(time.TimeOnly), text)
+	}
 }
 
 func resultText(result *coordsvcv1.CoordinatorResult) string {
