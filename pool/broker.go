@@ -124,7 +124,8 @@ func (b *broker) note(err error) {
 		kind = Unreachable
 	}
 	b.recovered = false
-	b.lastError = &BrokerError{Kind: kind, Message: err.Error(), Time: time.Now(), err: err}
+	cause, advice := kafkaconn.Parts(err)
+	b.lastError = &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: time.Now(), err: err}
 }
 
 // trouble says why the broker has no connection. The error of the last dial may be old, so it is not
@@ -132,7 +133,8 @@ func (b *broker) note(err error) {
 func (b *broker) trouble() error {
 	switch {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
-		return &Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise("the server accepts the connection, but has not responded yet; if this persists, check the port in kafka.brokers, and kafka.tls.*")}
+		return &Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(errors.New("the server accepts the connection, but has not responded yet"),
+			"if this persists, check the port in kafka.brokers, and kafka.tls.*")}
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("still connecting")}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // those say as much
@@ -148,6 +150,8 @@ func (b *broker) trouble() error {
 type BrokerError struct {
 	Kind    ErrorKind
 	Message string
-	Time    time.Time
-	err     error
+	// Cause says what failed, without the address. Advice is empty unless the pool knows how to fix it.
+	Cause, Advice string
+	Time          time.Time
+	err           error
 }

@@ -154,7 +154,8 @@ func (c *Cluster) exhausted(what error) error {
 	}
 	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being made, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
 	if c.resting > 0 {
-		err = kafkaconn.Advise("a quota of the brokers throttles coordsvc (%w); raise the quota of its user or of client id %q", what, c.cfg.ClientID)
+		err = kafkaconn.Advise(fmt.Errorf("a quota of the brokers throttles coordsvc (%w)", what),
+			fmt.Sprintf("raise the quota of its user or of client id %q", c.cfg.ClientID))
 	}
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }

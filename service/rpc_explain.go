@@ -119,7 +119,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
 			"Try again in some seconds, because the coordinator may be moving. If this persists, the broker could not load the partition: check its log and restart it."
 	case inspect.CommitsFail:
-		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Topic.MinInSync),
+		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
 			commitsFailAdvice(e.Partition)
 	default:
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
@@ -138,7 +138,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.Unreachable:
 		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
 	case inspect.CommitsFail:
-		return fmt.Sprintf("The partition has %s and needs %d.", count(len(e.Partition.InSync), "in-sync replica"), e.Topic.MinInSync)
+		return fmt.Sprintf("The partition has %s and needs %d.", english.Count(len(e.Partition.InSync), "in-sync replica"), e.Partition.Required(e.Topic.MinInSync))
 	default:
 		message, _ := words(t, "the key", e)
 		return english.Capitalized(message)

@@ -52,7 +52,22 @@ func brokerErrorToProto(e *pool.BrokerError) *coordsvcv1.BrokerError {
 	if e == nil {
 		return nil
 	}
-	return &coordsvcv1.BrokerError{Reason: string(reasonOf(e.Kind)), Message: e.Message, Time: timestamppb.New(e.Time)}
+	return &coordsvcv1.BrokerError{
+		Reason: string(reasonOf(e.Kind)), Message: e.Message, Time: timestamppb.New(e.Time),
+		Cause: e.Cause, Advice: cmp.Or(e.Advice, generalAdvice(e.Kind)),
+	}
+}
+
+// generalAdvice is for an error of a broker without advice of its own.
+func generalAdvice(kind pool.ErrorKind) string {
+	switch kind {
+	case pool.Timeout, pool.Unreachable:
+		return "check the load of the broker, firewalls and network policies"
+	case pool.Unsupported:
+		return noVersion().Do
+	default:
+		return ContractOfReason(reasonOf(kind)).Do
+	}
 }
 
 // rangeToProto gives nil for an API that the broker does not have, or is not known to.

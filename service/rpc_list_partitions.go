@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -79,7 +81,7 @@ func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fat
 		m.Leader = &p.Leader
 	}
 	if t.MinInSync != 0 {
-		m.MinInSync = &t.MinInSync
+		m.MinInSync, m.RequiredInSync = &t.MinInSync, proto.Int32(int32(p.Required(t.MinInSync)))
 	}
 	if next != kafkawire.NoNode && next != p.Leader {
 		m.NextLeader = &next

@@ -1457,7 +1457,11 @@ type BrokerError struct {
 	// For people: what failed, and how to fix it.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// When it happened. Example: `2026-11-30T09:26:15Z`.
-	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	Time *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// What failed, without the address of the broker and without advice.
+	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What to do or to check.
+	Advice        string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1511,6 +1515,20 @@ func (x *BrokerError) GetTime() *timestamppb.Timestamp {
 		return x.Time
 	}
 	return nil
+}
+
+func (x *BrokerError) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *BrokerError) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 // BrokerConnections counts the pooled connections to a broker.
@@ -2250,9 +2268,13 @@ type KeyPartition struct {
 	Fate Fate `protobuf:"varint,11,opt,name=fate,proto3,enum=coordsvc.v1.Fate" json:"fate,omitempty"`
 	// How many groups or transactional ids the partition holds. Always 0 for SHARE, because
 	// Kafka does not list share partitions.
-	Keys          uint32 `protobuf:"varint,12,opt,name=keys,proto3" json:"keys,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Keys uint32 `protobuf:"varint,12,opt,name=keys,proto3" json:"keys,omitempty"`
+	// How many replicas must be in sync for a commit. This can be less than `min_in_sync`, because
+	// newer brokers never require more replicas than the partition has. Absent if it is not known.
+	// Example: `2`.
+	RequiredInSync *int32 `protobuf:"varint,13,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *KeyPartition) Reset() {
@@ -2369,6 +2391,13 @@ func (x *KeyPartition) GetKeys() uint32 {
 	return 0
 }
 
+func (x *KeyPartition) GetRequiredInSync() int32 {
+	if x != nil && x.RequiredInSync != nil {
+		return *x.RequiredInSync
+	}
+	return 0
+}
+
 var File_coordsvc_v1_coordinators_proto protoreflect.FileDescriptor
 
 const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
@@ -2457,11 +2486,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"last_error\x18\x05 \x01(\v2\x18.coordsvc.v1.BrokerErrorR\tlastError\"2\n" +
 	"\fVersionRange\x12\x10\n" +
 	"\x03min\x18\x01 \x01(\x05R\x03min\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x05R\x03max\"o\n" +
+	"\x03max\x18\x02 \x01(\x05R\x03max\"\x9d\x01\n" +
 	"\vBrokerError\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
-	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"R\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"R\n" +
 	"\x11BrokerConnections\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x05R\x04open\x12\x12\n" +
 	"\x04idle\x18\x02 \x01(\x05R\x04idle\x12\x15\n" +
@@ -2527,7 +2558,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x04SAFE\x10\x01\x12\b\n" +
 	"\x04WAIT\x10\x02\x12\f\n" +
 	"\bNOT_SAFE\x10\x03\x12\v\n" +
-	"\aUNKNOWN\x10\x04\"\xb9\x03\n" +
+	"\aUNKNOWN\x10\x04\"\xfd\x03\n" +
 	"\fKeyPartition\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -2542,10 +2573,12 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	" \x01(\x05H\x02R\n" +
 	"nextLeader\x88\x01\x01\x12%\n" +
 	"\x04fate\x18\v \x01(\x0e2\x11.coordsvc.v1.FateR\x04fate\x12\x12\n" +
-	"\x04keys\x18\f \x01(\rR\x04keysB\t\n" +
+	"\x04keys\x18\f \x01(\rR\x04keys\x12-\n" +
+	"\x10required_in_sync\x18\r \x01(\x05H\x03R\x0erequiredInSync\x88\x01\x01B\t\n" +
 	"\a_leaderB\x0e\n" +
 	"\f_min_in_syncB\x0e\n" +
-	"\f_next_leader*J\n" +
+	"\f_next_leaderB\x13\n" +
+	"\x11_required_in_sync*J\n" +
 	"\aKeyType\x12\x18\n" +
 	"\x14KEY_TYPE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05GROUP\x10\x01\x12\x0f\n" +

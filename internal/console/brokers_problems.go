@@ -23,7 +23,7 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 			list = append(list, t.brokerProblem(row, all))
 		}
 	}
-	failing := all.where(func(p *partition) bool { return !leaderless(p) && len(p.GetInSync()) < needed(p) })
+	failing := all.where(func(p *partition) bool { return !leaderless(p) && len(p.GetInSync()) < int(p.GetRequiredInSync()) })
 	if failing != nil {
 		list = append(list, t.failingCommits(failing))
 	}
@@ -72,7 +72,7 @@ func (t *brokerTable) neededWithout(down int32, all partitions) (nodes []int32) 
 func (t *brokerTable) failingCommits(failing partitions) notice {
 	why := " have too few in-sync replicas. "
 	if p := failing[0]; len(failing) == 1 {
-		why = fmt.Sprintf(" has %s and needs %d. ", english.Count(len(p.GetInSync()), "in-sync replica"), needed(p))
+		why = fmt.Sprintf(" has %s and needs %d. ", english.Count(len(p.GetInSync()), "in-sync replica"), p.GetRequiredInSync())
 	}
 	n := notice{Tone: warn, Lead: failing.contents() + " cannot commit.", Text: failing.names() + why + brokersAre(failing.collect(lagging), "out of sync")}
 	if url := cmp.Or(t.page.keysLink(groups, failing), t.page.keysLink(transactions, failing)); url != "" {

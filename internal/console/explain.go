@@ -168,12 +168,10 @@ func (s *explainScreen) facts(ctx context.Context, p *page, r *result) (facts []
 	}
 	switch {
 	case part == nil:
-	case part.MinInSync == nil:
+	case part.RequiredInSync == nil:
 		add("In sync", fmt.Sprintf("%d, minimum not known", len(part.GetInSync())))
-	case e.GetFinding() == commitsFail:
-		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), part.GetMinInSync()))
 	default:
-		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), needed(part)))
+		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), part.GetRequiredInSync()))
 	}
 	switch {
 	case part == nil || s.Kind == shares:

@@ -100,9 +100,6 @@ func leaderless(p *partition) bool { return p.Leader == nil }
 
 func lagging(p *partition) []int32 { return without(p.GetReplicas(), p.GetInSync()) }
 
-// needed returns how many replicas must be in sync for a commit, or 0 if that is not known.
-func needed(p *partition) int { return min(int(p.GetMinInSync()), len(p.GetReplicas())) }
-
 func without(nodes, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n int32) bool { return slices.Contains(others, n) })
 }

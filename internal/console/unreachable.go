@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -76,19 +75,10 @@ func (p *page) addAddresses(a *answer) *answer {
 	return a
 }
 
-// whatToCheck has advice by reason, for errors without advice of their own.
-var whatToCheck = map[string]string{
-	"TLS_FAILED":                 "Compare kafka.tls.* with the listener.",
-	"SASL_AUTHENTICATION_FAILED": "Compare kafka.sasl.* with the users of the listener.",
-	"NOT_A_KAFKA_BROKER":         "Check the port, and whether the listener needs TLS.",
-}
-
 func newAddressRow(b *coordsvcv1.Broker) addressRow {
 	row := addressRow{Address: address(b), Error: mark{warn, "No error yet"}, Check: "Check the load of the broker, firewalls and network policies."}
 	if e := b.GetLastError(); e != nil && !b.GetReachable() {
-		what, advice, _ := strings.Cut(strings.TrimPrefix(e.GetMessage(), row.Address+": "), "; ")
-		row.Error = mark{bad, sentence(what)}
-		row.Check = cmp.Or(sentence(advice), whatToCheck[e.GetReason()], row.Check)
+		row.Error, row.Check = mark{bad, sentence(e.GetCause())}, sentence(e.GetAdvice())
 		row.Tried = inWords(time.Since(e.GetTime().AsTime())) + " ago"
 	}
 	return row

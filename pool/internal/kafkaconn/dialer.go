@@ -147,9 +147,9 @@ func (d *Dialer) explainDial(err error) error {
 	var dns *net.DNSError
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise("no server listens at this address (%w); start the broker, or correct kafka.brokers", cause)
+		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct kafka.brokers")
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return Advise("this host name does not exist (%w); correct kafka.brokers, DNS, or advertised.listeners of the broker", cause)
+		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct kafka.brokers, DNS, or advertised.listeners of the broker")
 	default:
 		return cause
 	}

@@ -84,13 +84,34 @@ func KindOf(err error) ErrorKind {
 }
 
 // advisedError is an error whose text names the cause and says what to do.
-type advisedError struct{ error }
+type advisedError struct {
+	error
+	cause, advice string // the parts of the text
+}
 
 func (e *advisedError) Unwrap() error { return e.error }
 
-// Advise returns an error for which [Advised] reports true. The format should put the cause first and the advice
-// after a semicolon.
-func Advise(format string, args ...any) error { return &advisedError{fmt.Errorf(format, args...)} }
+// Advise returns an error for which [Advised] reports true. The advice may be empty if the cause shows what to do.
+func Advise(cause error, advice string) error {
+	if advice == "" {
+		return &advisedError{cause, cause.Error(), ""}
+	}
+	return &advisedError{fmt.Errorf("%w; %s", cause, advice), cause.Error(), advice}
+}
+
+// Parts returns the cause of the error of one broker without its address, and the advice if the error has some.
+func Parts(err error) (cause, advice string) {
+	var advised *advisedError
+	var e *Error
+	switch {
+	case Advised(err) && errors.As(err, &advised):
+		return advised.cause, advised.advice
+	case errors.As(err, &e):
+		return e.text(), ""
+	default:
+		return err.Error(), ""
+	}
+}
 
 // Advised reports whether the text of err names a specific cause and says what to do. General advice would only
 // distract from it.

@@ -99,13 +99,16 @@ func (f *frameReader) noFrame(size, limit int) error {
 	got := f.buf[f.r:f.w]
 	switch {
 	case got[0] == 0x15 && got[1] == 0x03:
-		return Advise("%w", frameErrorf("the listener requires TLS (it answers with a TLS alert%s); %s", alertName(got), f.switchTLS))
+		return Advise(frameErrorf("the listener requires TLS (it answers with a TLS alert%s)", alertName(got)), f.switchTLS)
 	case strings.HasPrefix(string(got), "HTTP"):
-		return Advise("%w", frameErrorf("this is an HTTP server and not a Kafka broker (it answers with %q); check the port in kafka.brokers", f.firstLine(got)))
+		return Advise(frameErrorf("this is an HTTP server and not a Kafka broker (it answers with %q)", f.firstLine(got)),
+			"check the port in kafka.brokers")
 	case isText(got):
-		return Advise("%w", frameErrorf("this is not a Kafka broker (it answers with the text %q); check the host and the port in kafka.brokers", f.firstLine(got)))
+		return Advise(frameErrorf("this is not a Kafka broker (it answers with the text %q)", f.firstLine(got)),
+			"check the host and the port in kafka.brokers")
 	case limit == maxFrameUnproven: // MySQL, for example, sends a binary greeting
-		return Advise("%w", frameErrorf("this is not a Kafka broker (it announces a response of %d bytes; the maximum is %d); check the host and the port in kafka.brokers", size, limit))
+		return Advise(frameErrorf("this is not a Kafka broker (it announces a response of %d bytes", size),
+			fmt.Sprintf("the maximum is %d); check the host and the port in kafka.brokers", limit))
 	case size < minFrame:
 		return frameErrorf("announces a frame of %d bytes; the minimum is %d", size, minFrame)
 	default:

@@ -155,7 +155,7 @@ func (n *negotiation) assume(ctx context.Context, c *Conn, known bool) error {
 	}
 	for _, silent := range n.silent {
 		if silent.respondsLate() {
-			return &Error{Kind: Timeout, Addr: c.addr, Op: "ApiVersions", Err: Advise("the broker is slow: it responded only after %s; check its load, or raise kafka.dial-timeout", c.cfg.DialTimeout)}
+			return &Error{Kind: Timeout, Addr: c.addr, Op: "ApiVersions", Err: Advise(fmt.Errorf("the broker is slow: it responded only after %s", c.cfg.DialTimeout), "check its load, or raise kafka.dial-timeout")}
 		}
 	}
 	return nil
@@ -187,11 +187,11 @@ func (n *negotiation) verdict(err error) error {
 	meaning := fmt.Errorf("%w (likely causes: the listener requires %s, the load balancer has no backend, or the server is not a Kafka broker)", all, n.d.missing())
 	switch all.CommonKind() {
 	case Timeout:
-		meaning = &advisedError{&printableError{all, "the server accepts connections but does not respond, so it is probably not a Kafka broker, or its listener requires " +
-			n.d.missing() + "; check " + n.d.cfg.settings()}}
+		meaning = Advise(&printableError{all, "the server accepts connections but does not respond, so it is probably not a Kafka broker, or its listener requires " +
+			n.d.missing()}, "check "+n.d.cfg.settings())
 	case Unreachable:
-		meaning = &advisedError{&printableError{all, "the server closes each connection instead of answering: its listener requires " +
-			n.d.missing() + ", it is a load balancer without a backend, or it is not a Kafka broker; check " + n.d.cfg.settings()}}
+		meaning = Advise(&printableError{all, "the server closes each connection instead of answering: its listener requires " +
+			n.d.missing() + ", it is a load balancer without a backend, or it is not a Kafka broker"}, "check "+n.d.cfg.settings())
 	default: // the last error says more
 	}
 	return &Error{Kind: last.Kind, Addr: n.d.addr, Op: "negotiate", Have: last.Have, Want: last.Want, Err: meaning}
@@ -217,7 +217,8 @@ func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Ver
 	}
 	ours, theirs := kafkawire.Supported(kafkawire.APIKeyFindCoordinator), c.versions.Offered(kafkawire.APIKeyFindCoordinator)
 	e := &Error{Kind: Unsupported, Addr: c.addr, Op: "negotiate", Have: theirs, Want: ours,
-		Err: Advise("the server offers no FindCoordinator, so it is probably a KRaft controller or a proxy; set kafka.brokers to the port of a broker")}
+		Err: Advise(errors.New("the server offers no FindCoordinator, so it is probably a KRaft controller or a proxy"),
+			"set kafka.brokers to the port of a broker")}
 	if theirs != NoVersions {
 		e.Op = "negotiate FindCoordinator"
 		_, e.Err = kafkawire.Negotiate(ours, theirs)

@@ -118,16 +118,16 @@ func (c *Conn) credential(ctx context.Context) (string, error) {
 		host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has checked it
 		message, err := sasl.Sign(ctx, host)
 		if err != nil {
-			return "", Advise("%w", asPrintable(err))
+			return "", Advise(asPrintable(err), "")
 		}
 		return message, nil
 	}
 	secret, err := sasl.Credential(ctx)
 	switch {
 	case err != nil:
-		return "", Advise("no credential to authenticate with: %w; check kafka.sasl.*", asPrintable(err))
+		return "", Advise(fmt.Errorf("no credential to authenticate with: %w", asPrintable(err)), "check kafka.sasl.*")
 	case secret == "":
-		return "", Advise("no credential to authenticate with: it is empty; check kafka.sasl.*")
+		return "", Advise(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
 	}
 	return secret, nil
 }
@@ -162,7 +162,7 @@ func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
 	if v < 0 {
-		return c.refused(Advise("the broker offers no SaslHandshake; kafka.sasl.* needs Kafka 0.10 or later"))
+		return c.refused(Advise(errors.New("the broker offers no SaslHandshake"), "kafka.sasl.* needs Kafka 0.10 or later"))
 	}
 	if c.versions.saslAuthenticate < 0 {
 		v = 0
@@ -176,13 +176,15 @@ func (s *saslExchange) handshake() error {
 	case kafkawire.ErrNone:
 		return nil
 	case kafkawire.ErrUnsupportedSaslMechanism:
-		return c.refused(Advise("the listener does not offer the mechanism %s; set kafka.sasl.mechanism to one that it offers: %s", s.mechanism, s.offered(resp.Mechanisms)))
+		return c.refused(Advise(fmt.Errorf("the listener does not offer the mechanism %s", s.mechanism),
+			"set kafka.sasl.mechanism to one that it offers: "+s.offered(resp.Mechanisms)))
 	case kafkawire.ErrIllegalSaslState:
 		if c.session.Mechanism != "" {
-			return c.refused(Advise("the session ended before coordsvc could renew it; make sessions (connections.max.reauth.ms) and tokens last longer"))
+			return c.refused(Advise(errors.New("the session ended before coordsvc could renew it"),
+				"make sessions (connections.max.reauth.ms) and tokens last longer"))
 		}
-		return c.refused(Advise("the listener does not authenticate by SASL, or not now (%s); use its SASL port, or %s",
-			resp.ErrorCode.Name(), c.cfg.switchSASL()))
+		return c.refused(Advise(fmt.Errorf("the listener does not authenticate by SASL, or not now (%s)", resp.ErrorCode.Name()),
+			"use its SASL port, or "+c.cfg.switchSASL()))
 	default:
 		return c.refused(&CodeError{resp.ErrorCode})
 	}
@@ -256,7 +258,7 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 		s.lifetime = lifetime(resp.SessionLifetimeMillis)
 		return append([]byte{}, resp.AuthBytes...), nil // the frame is valid only until the next one
 	case kafkawire.ErrSaslAuthenticationFailed:
-		return nil, s.c.refused(Advise("the broker refused the credentials (%s)%s; %s", s.mechanism, s.words(resp.ErrorMessage), s.credentialAdvice()))
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker refused the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.credentialAdvice()))
 	default:
 		return nil, s.c.refused(fmt.Errorf("%w%s", &CodeError{resp.ErrorCode}, s.words(resp.ErrorMessage)))
 	}
@@ -267,7 +269,8 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 func (s *saslExchange) sendBare(token []byte) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token)
 	if KindOf(err) == Unreachable {
-		return nil, s.c.refused(Advise("the broker closed the connection instead of answering, as Kafka before 1.0 does if it refuses the credentials (%s); %s", s.mechanism, s.credentialAdvice()))
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering, as Kafka before 1.0 does if it refuses the credentials (%s)", s.mechanism),
+			s.credentialAdvice()))
 	}
 	return answer, err
 }
@@ -297,7 +300,7 @@ func (s *saslExchange) withStatus(conv conversation, err error) error {
 	if !ok || bearer.status == "" || KindOf(err) != SASLFailed {
 		return err
 	}
-	return s.c.refused(Advise("the broker refused the token%s; %s", s.words(bearer.status), s.credentialAdvice()))
+	return s.c.refused(Advise(fmt.Errorf("the broker refused the token%s", s.words(bearer.status)), s.credentialAdvice()))
 }
 
 // refused breaks the connection after a failed authentication.

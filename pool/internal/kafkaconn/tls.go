@@ -32,7 +32,8 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 	case errors.Is(ctx.Err(), context.Canceled), errors.Is(err, net.ErrClosed) && ctx.Err() != nil:
 		return &Error{Kind: Closed, Addr: d.addr, Op: opTLS, Err: errClosed}
 	case isTimeout(err):
-		return &Error{Kind: Timeout, Addr: d.addr, Op: opTLS, Err: Advise("the server does not respond to the TLS handshake within %s, so its listener is probably plaintext; use its TLS port in kafka.brokers, or %s", d.cfg.DialTimeout, d.cfg.switchTLS())}
+		return &Error{Kind: Timeout, Addr: d.addr, Op: opTLS, Err: Advise(fmt.Errorf("the server does not respond to the TLS handshake within %s, so its listener is probably plaintext", d.cfg.DialTimeout),
+			"use its TLS port in kafka.brokers, or "+d.cfg.switchTLS())}
 	case isHangUp(err) && d.spokeTLS.Load():
 		return &Error{Kind: Unreachable, Addr: d.addr, Op: opTLS, Err: fmt.Errorf("the connection was lost during the handshake: %w", ioCause(d.addr, err))}
 	default:

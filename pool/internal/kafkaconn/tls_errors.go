@@ -18,16 +18,16 @@ import (
 // not say which certificate it is about, nor whether we sent one.
 type handshake struct {
 	serverName string
-	requested  bool   // the broker asked for a client certificate
-	configured bool   // we have one
-	sent       bool   // we sent it
-	unfit      string // why we did not send it
+	requested  bool      // the broker asked for a client certificate
+	configured bool      // we have one
+	sent       bool      // we sent it
+	unfit      diagnosis // why we did not send it
 }
 
 // observeHandshake changes cfg so that the handshake records what happens to our certificate.
 func observeHandshake(cfg *tls.Config) *handshake {
 	own, certificates := cfg.GetClientCertificate, cfg.Certificates
-	h := &handshake{serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: "GetClientCertificate returned none"}
+	h := &handshake{serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: diagnosis{cause: "GetClientCertificate returned none"}}
 	cfg.GetClientCertificate = func(request *tls.CertificateRequestInfo) (chosen *tls.Certificate, err error) {
 		if own != nil {
 			chosen, err = own(request)
@@ -48,12 +48,12 @@ func (h *handshake) choose(request *tls.CertificateRequestInfo, certificates []t
 		if err == nil {
 			return &certificates[i]
 		}
-		h.unfit = fmt.Sprintf("it does not fit the broker's request: %s", err)
+		h.unfit = diagnosis{cause: "it does not fit the broker's request: " + err.Error()}
 		anyIssuer := *request
 		anyIssuer.AcceptableCAs = nil
 		if anyIssuer.SupportsCertificate(&certificates[i]) == nil {
-			h.unfit = fmt.Sprintf("the broker accepts none of its issuers (%s), only %s; add the CA certificates between them to kafka.tls.cert-file, or use a certificate from an accepted CA",
-				quoted(issuers(certificates[i])), quoted(request.AcceptableCAs))
+			h.unfit = diagnosis{fmt.Sprintf("the broker accepts none of its issuers (%s), only %s", quoted(issuers(certificates[i])), quoted(request.AcceptableCAs)),
+				"add the CA certificates between them to kafka.tls.cert-file, or use a certificate from an accepted CA"}
 		}
 	}
 	return new(tls.Certificate)
@@ -99,27 +99,36 @@ func (h *handshake) explain(err error, switchTLS string) error {
 	err = asPrintable(err)
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && invalid.Cert != nil:
-		return Advise("%s: %w", explainValidity(invalid.Cert, sentByBroker(err)), err)
+		return explainValidity(invalid.Cert, sentByBroker(err)).of(err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
-		return Advise("the broker's certificate is not for servers (its extended key usage lacks serverAuth): %w", err)
+		return diagnosis{cause: "the broker's certificate is not for servers (its extended key usage lacks serverAuth)"}.of(err)
 	case errors.As(err, &unknown):
-		return Advise("%s: %w", explainUnknownCA(unknown.Cert), err)
+		return explainUnknownCA(unknown.Cert).of(err)
 	case errors.As(err, &name):
-		return Advise("%s: %w", explainName(name, h.serverName), err)
+		return explainName(name, h.serverName).of(err)
 	case errors.As(err, &noTLS):
-		return Advise("the listener does not speak TLS, it answered with something else; use its TLS port, or %s", switchTLS)
+		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "use its TLS port, or "+switchTLS)
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
-		return Advise("%s: %w", noCommonVersion, err)
+		return noCommonVersion.of(err)
 	case isHangUp(err):
-		return Advise("the broker closed the connection in place of an answer, as a plaintext listener does; use its TLS port, or %s", switchTLS)
+		return Advise(errors.New("the broker closed the connection in place of an answer, as a plaintext listener does"),
+			"use its TLS port, or "+switchTLS)
 	default:
 		return err
 	}
 }
 
-const noCommonVersion = "the broker supports only TLS versions older than 1.2; allow TLSv1.2 in its ssl.enabled.protocols"
+// A diagnosis explains an error of package tls in our words. The advice may be empty.
+type diagnosis struct{ cause, advice string }
+
+// of puts the text of err last, because it is long and hard to read.
+func (d diagnosis) of(err error) error {
+	return &advisedError{fmt.Errorf("%w: %w", Advise(errors.New(d.cause), d.advice), err), d.cause, d.advice}
+}
+
+var noCommonVersion = diagnosis{"the broker supports only TLS versions older than 1.2", "allow TLSv1.2 in its ssl.enabled.protocols"}
 
 // sentByBroker returns the certificates that the broker sent, its own first.
 func sentByBroker(err error) []*x509.Certificate {
@@ -132,7 +141,7 @@ func sentByBroker(err error) []*x509.Certificate {
 
 // explainValidity names the owner of a certificate that is not valid now. The chain is what
 // the broker sent. Root CAs, and CAs that are not in it, come from kafka.tls.ca-file.
-func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) string {
+func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(chain) > 0 && !cert.Equal(chain[0]) {
 		owner = fmt.Sprintf("the CA certificate %q, which the broker's certificate depends on,", Excerpt(cert.Subject.String()))
@@ -142,29 +151,31 @@ func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) string {
 		}
 	}
 	if time.Now().Before(cert.NotBefore) {
-		return fmt.Sprintf("%s is not valid before %s (is a clock wrong?)", owner, cert.NotBefore.UTC().Format(time.RFC3339))
+		return diagnosis{cause: fmt.Sprintf("%s is not valid before %s (is a clock wrong?)", owner, cert.NotBefore.UTC().Format(time.RFC3339))}
 	}
-	return fmt.Sprintf("%s has expired on %s; %s", owner, cert.NotAfter.UTC().Format(time.RFC3339), advice)
+	return diagnosis{fmt.Sprintf("%s has expired on %s", owner, cert.NotAfter.UTC().Format(time.RFC3339)), advice}
 }
 
-func explainUnknownCA(cert *x509.Certificate) string {
+func explainUnknownCA(cert *x509.Certificate) diagnosis {
 	switch {
 	case cert == nil:
-		return "the broker's certificate is signed by a CA that is not trusted here; add the CA to kafka.tls.ca-file"
+		return diagnosis{"the broker's certificate is signed by a CA that is not trusted here", "add the CA to kafka.tls.ca-file"}
 	case bytes.Equal(cert.RawIssuer, cert.RawSubject):
-		return fmt.Sprintf("the broker's certificate ends in a self-signed certificate that is not trusted here (%q); add that to kafka.tls.ca-file", Excerpt(cert.Subject.String()))
+		return diagnosis{fmt.Sprintf("the broker's certificate ends in a self-signed certificate that is not trusted here (%q)", Excerpt(cert.Subject.String())),
+			"add that to kafka.tls.ca-file"}
 	default:
-		return fmt.Sprintf("the broker's certificate is signed by a CA that is not trusted here (%q); add the CA to kafka.tls.ca-file, or let the broker send the certificates between", Excerpt(cert.Issuer.String()))
+		return diagnosis{fmt.Sprintf("the broker's certificate is signed by a CA that is not trusted here (%q)", Excerpt(cert.Issuer.String())),
+			"add the CA to kafka.tls.ca-file, or let the broker send the certificates between"}
 	}
 }
 
-func explainName(err x509.HostnameError, wanted string) string {
+func explainName(err x509.HostnameError, wanted string) diagnosis {
 	if cert := err.Certificate; cert != nil && len(cert.DNSNames)+len(cert.IPAddresses) == 0 {
-		return fmt.Sprintf("the broker's certificate has no host name as subject alternative name (SAN), and TLS ignores its common name %q; issue it again with the SAN %q",
-			Excerpt(cert.Subject.CommonName), wanted)
+		return diagnosis{fmt.Sprintf("the broker's certificate has no host name as subject alternative name (SAN), and TLS ignores its common name %q", Excerpt(cert.Subject.CommonName)),
+			fmt.Sprintf("issue it again with the SAN %q", wanted)}
 	}
-	return fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s); use a name that it has in kafka.brokers, or set kafka.tls.server-name",
-		wanted, certificateNames(err.Certificate))
+	return diagnosis{fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", wanted, certificateNames(err.Certificate)),
+		"use a name that it has in kafka.brokers, or set kafka.tls.server-name"}
 }
 
 // maxHostName is the limit of RFC 1035, section 2.3.4.
@@ -205,15 +216,15 @@ func (h *handshake) explainAlert(err error) error {
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 	switch {
 	case aboutRequest && h.sent:
-		return Advise("the broker refused our client certificate, that of kafka.tls.cert-file: %w", op.Err)
+		return diagnosis{cause: "the broker refused our client certificate, that of kafka.tls.cert-file"}.of(op.Err)
 	case aboutRequest && h.configured:
-		return Advise("we sent no client certificate, because %s: %w", h.unfit, op.Err)
+		return diagnosis{"we sent no client certificate, because " + h.unfit.cause, h.unfit.advice}.of(op.Err)
 	case aboutRequest:
-		return Advise("the broker wants a client certificate; set kafka.tls.cert-file and kafka.tls.key-file: %w", op.Err)
+		return diagnosis{"the broker wants a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.of(op.Err)
 	case strings.Contains(alert, "protocol version"):
-		return Advise("%s: %w", noCommonVersion, op.Err)
+		return noCommonVersion.of(op.Err)
 	case strings.Contains(alert, "handshake failure"):
-		return Advise("the broker and coordsvc have no cipher in common; allow an ECDHE cipher of TLS 1.2 or 1.3 in its ssl.cipher.suites: %w", op.Err)
+		return diagnosis{"the broker and coordsvc have no cipher in common", "allow an ECDHE cipher of TLS 1.2 or 1.3 in its ssl.cipher.suites"}.of(op.Err)
 	case op.Op == "local error":
 		return fmt.Errorf("cannot read the broker's data as TLS: %w", op.Err)
 	default:

@@ -87,9 +87,11 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 	case errors.Is(err, net.ErrClosed):
 		return c.fail(Closed, key, v, errClosed)
 	case isHangUp(err) && key == kafkawire.APIKeySaslAuthenticate:
-		return c.fail(Unreachable, key, v, Advise("the broker closed the connection during the authentication, so the credentials are probably wrong; check kafka.sasl.*"))
+		return c.fail(Unreachable, key, v, Advise(errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong"),
+			"check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
-		return c.fail(Unreachable, key, v, Advise("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions; %s", c.cfg.switchSASL()))
+		return c.fail(Unreachable, key, v, Advise(errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions"),
+			c.cfg.switchSASL()))
 	case errors.Is(err, io.EOF):
 		return c.fail(Unreachable, key, v, fmt.Errorf("the broker closed the connection instead of answering%s", c.partly()))
 	default:

@@ -106,10 +106,6 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
 	}
-	required := int(minInSync)
-	if p.capped {
-		required = min(required, len(p.Replicas))
-	}
 	left := without(p.order, stopping)
 	leader, fate = p.Leader, Stays
 	if slices.Contains(stopping, leader) {
@@ -121,10 +117,19 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 	switch {
 	case leader == kafkawire.NoNode, leader != p.Leader && slices.Contains(p.Offline, leader):
 		return leader, NoCoordinator
-	case len(left) < required:
+	case len(left) < p.Required(minInSync):
 		return leader, CommitsFail
 	}
 	return leader, fate
+}
+
+// Required returns how many replicas must be in sync for a commit. minInSync is the topic's
+// min.insync.replicas.
+func (p *Partition) Required(minInSync int32) int {
+	if p.capped {
+		return min(int(minInSync), len(p.Replicas))
+	}
+	return int(minInSync)
 }
 
 // Hosts reports whether one of the brokers has a replica of the partition.

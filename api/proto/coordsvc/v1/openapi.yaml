@@ -144,7 +144,7 @@ openapiOptions:
     - message: coordsvc.v1.BrokerError
       option:
         jsonSchema:
-          required: [reason, message, time]
+          required: [reason, message, time, cause, advice]
     - message: coordsvc.v1.VersionRange
       option:
         jsonSchema:
