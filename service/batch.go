@@ -126,39 +126,19 @@ func (b *batch) request(v kafkawire.Version) error {
 	if b.single {
 		perRequest = 1
 	}
-	reqs := make([]kafkawire.Request, 0, len(keys)/perRequest)
-	resps := make([]kafkawire.Response, 0, len(keys)/perRequest)
+	x := lookupExchange{lease: b.lease, keyType: b.p.keyType, received: b.received}
 	for some := range slices.Chunk(keys, perRequest) {
-		reqs = append(reqs, &kafkawire.FindCoordinatorRequest{KeyType: b.p.keyType, Keys: some})
-		resps = append(resps, &response{b: b, keys: some})
+		x.add(some)
 	}
-	exchanged := b.observe(len(reqs), v)
-	answered, err := b.lease.Exchange(timeLimit{b.trace, b.times.deadline}, reqs, resps, v, b.p.f.cfg.PipelineWindow)
+	exchanged := b.observe(len(x.requests), v)
+	answered, err := b.lease.Exchange(timeLimit{b.trace, b.times.deadline}, x.requests, x.responses, v, b.p.f.cfg.PipelineWindow)
 	exchanged(answered, err)
 	return err
-}
-
-// A response gives its results to the batch as soon as it is decoded: the next one may take long.
-type response struct {
-	kafkawire.FindCoordinatorResponse
-
-	b    *batch
-	keys []string
-}
-
-// Decode implements [kafkawire.Response].
-func (r *response) Decode(src []byte, v kafkawire.Version) error {
-	if err := r.DecodeFor(src, v, len(r.keys)); err != nil {
-		return err
-	}
-	r.b.received(match(r.keys, r.Coordinators, v, r.b.lease))
-	return nil
 }
 
 // received takes the results of one response. The last ones are delivered by finish, when
 // the connection is free for the next batch.
 func (b *batch) received(results []Result) {
-	doubtRefusals(b.lease, results)
 	for i := range results {
 		results[i].forPartition = b.forPartition
 	}

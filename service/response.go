@@ -11,6 +11,41 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
+// A lookupExchange has FindCoordinator requests for one connection, and reads their responses.
+type lookupExchange struct {
+	lease   *pool.Lease
+	keyType kafkawire.KeyType
+	// received gets the results of each response as soon as it is decoded, because the next one may take long.
+	received func([]Result)
+
+	requests  []kafkawire.Request
+	responses []kafkawire.Response
+}
+
+// add adds one request. Its keys must differ from each other.
+func (x *lookupExchange) add(keys []string) {
+	x.requests = append(x.requests, &kafkawire.FindCoordinatorRequest{KeyType: x.keyType, Keys: keys})
+	x.responses = append(x.responses, &response{x: x, keys: keys})
+}
+
+type response struct {
+	kafkawire.FindCoordinatorResponse
+
+	x    *lookupExchange
+	keys []string
+}
+
+// Decode implements [kafkawire.Response].
+func (r *response) Decode(src []byte, v kafkawire.Version) error {
+	if err := r.DecodeFor(src, v, len(r.keys)); err != nil {
+		return err
+	}
+	results := match(r.keys, r.Coordinators, v, r.x.lease)
+	doubtRefusals(r.x.lease, results)
+	r.x.received(results)
+	return nil
+}
+
 // match returns the result of each key. Apache Kafka answers in the order of the keys, but
 // other brokers may not, so rows are found by key. Before v4, the one row has no key.
 func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease) []Result {

@@ -3,23 +3,19 @@ package service
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // explain implements FindCoordinators for a request with explain.
 func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, req.GetTimeout())))
 	defer cancel()
-	all, err := s.inspector.Explain(ctx, t, req.GetKeys())
+	all, err := s.inspector.Explain(ctx, t, req.GetKeys(), s.finder.findOnce)
 	if errors.Is(err, kafkawire.ErrKeyType) {
 		return nil, statusOf(failure(ReasonUnsupportedKeyType, ""))
 	}
@@ -45,9 +41,7 @@ func explainedResult(key string, e *inspect.Explanation) Result {
 		r.Err = &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable)}
 	case e.Found == nil:
 		r.Err = failure(ReasonTopicMissing, "")
-	case e.Found.ErrorCode != kafkawire.ErrNone:
-		r.Err = &LookupError{Contract: ContractOfCode(e.Found.ErrorCode)}
-	default:
+	case !errors.As(e.Found.Err, &r.Err):
 		r.Coordinator = Coordinator{Host: e.Found.Host, NodeID: e.Found.NodeID, Port: e.Found.Port}
 	}
 	if e.Found != nil {
@@ -68,136 +62,4 @@ func explanationToProto(t kafkawire.KeyType, key string, e *inspect.Explanation)
 		m.Partition = partitionToProto(e.Topic, p, next, fate, 0)
 	}
 	return m
-}
-
-// words returns the message and the advice of a finding. name names the key.
-func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
-	topic := internalTopic(t)
-	var broker string
-	if e.Found != nil {
-		broker = english.Brokers([]int32{e.Found.NodeID})
-	}
-	switch e.Finding {
-	case inspect.BrokerStarting:
-		return "the brokers have just started and do not know the cluster yet.",
-			"Try again in some seconds. If this persists, check that the cluster has a controller."
-	case inspect.NotAllowed:
-		return fmt.Sprintf("Kafka does not allow coordsvc to see %s.", name), ""
-	case inspect.TopicCannotBeCreated:
-		setting := inspect.FactorSetting(t)
-		return fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d.", topic, e.Factor, setting, e.Brokers),
-			fmt.Sprintf("Start more brokers, or set %s to %d on every broker and restart them.", setting, e.Brokers)
-	case inspect.TopicMissing:
-		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),
-			"Start a client that uses the key. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
-	case inspect.NoLeader:
-		start := slices.Sorted(slices.Values(e.Partition.ToStart()))
-		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, cause(t, e)), "Start " + anyOf(start) + "."
-	case inspect.ListenerMissing:
-		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name),
-			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(e.Partition.ToStart()))
-	case inspect.PartitionsChanged:
-		returned := "no coordinator"
-		if e.Found.ErrorCode == kafkawire.ErrNone {
-			returned = broker
-		}
-		return fmt.Sprintf("Kafka returns %s for %s, but broker %d leads its partition. Somebody created %s or changed its number of partitions after the brokers started.", returned, name, e.Partition.Leader, topic),
-			"Restart the brokers one by one. They read the number of partitions only when they start."
-	case inspect.Unreachable:
-		if e.Trouble.NoAddress {
-			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
-				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
-		}
-		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text),
-			"Wait 20 seconds, until Kafka has noticed this and chosen another broker. If this persists, check that the cluster has a controller and that coordsvc can reach the broker."
-	case inspect.Loading:
-		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
-	case inspect.NotServing:
-		if e.Found.ErrorCode != kafkawire.ErrNone {
-			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), "Try again in some seconds. If this persists, check the partitions of " + topic + "."
-		}
-		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
-			"Try again in some seconds, because the coordinator may be moving. If this persists, the broker could not load the partition: check its log and restart it."
-	case inspect.CommitsFail:
-		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
-			commitsFailAdvice(e.Partition)
-	default:
-		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
-	}
-}
-
-// cause returns the cause of a finding without the name of the key.
-func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
-	switch e.Finding {
-	case inspect.Serving:
-		return ""
-	case inspect.NotAllowed:
-		return "The principal of coordsvc lacks a permission in Kafka."
-	case inspect.NoLeader:
-		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
-	case inspect.Unreachable:
-		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
-	case inspect.CommitsFail:
-		return fmt.Sprintf("The partition has %s and needs %d.", english.Count(len(e.Partition.InSync), "in-sync replica"), e.Partition.Required(e.Topic.MinInSync))
-	default:
-		message, _ := words(t, "the key", e)
-		return english.Capitalized(message)
-	}
-}
-
-func commitsFailAdvice(p *partitions.Partition) string {
-	lagging := slices.Sorted(slices.Values(p.Lagging()))
-	if len(lagging) == 0 {
-		return "Give the topic more replicas, or lower its min.insync.replicas."
-	}
-	if down := slices.DeleteFunc(slices.Clone(lagging), func(n int32) bool { return !slices.Contains(p.Offline, n) }); len(down) > 0 {
-		return "Start " + english.Brokers(down) + "."
-	}
-	return "Wait until " + english.Brokers(lagging) +
-		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
-}
-
-// whyNoLeader says what the partition waits for.
-func whyNoLeader(start, inSync []int32) string {
-	who := english.Capitalized(english.Brokers(start))
-	switch {
-	case len(start) > 1 && len(inSync) > 0:
-		return who + " have the only in-sync replicas and are down."
-	case len(start) > 1:
-		return who + " are down, and no other replica is complete."
-	case len(inSync) > 0:
-		return who + " has the only in-sync replica and is down."
-	default:
-		return who + " is down, and no other replica is complete."
-	}
-}
-
-// anyOf returns "broker 2", or "one of brokers 2 and 3".
-func anyOf(nodes []int32) string {
-	if len(nodes) > 1 {
-		return "one of " + english.Brokers(nodes)
-	}
-	return english.Brokers(nodes)
-}
-
-// missingACL returns the advice and the command for a finding NOT_ALLOWED.
-func missingACL(t kafkawire.KeyType, key string, e *inspect.Explanation) (advice, command string) {
-	permission, operation := "DESCRIBE", "Describe"
-	resource, option := "TOPIC "+internalTopic(t), "--topic "+internalTopic(t)
-	switch {
-	case e.Found == nil:
-	case e.Found.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
-		permission, operation = "CLUSTER_ACTION", "ClusterAction"
-		resource, option = "CLUSTER", "--cluster"
-	case t == kafkawire.KeyTypeTransaction:
-		resource, option = "TRANSACTIONAL_ID "+quoteKey(key), "--transactional-id "+shell.Quote(key)
-	default:
-		resource, option = "GROUP "+quoteKey(key), "--group "+shell.Quote(key)
-	}
-	server := "BROKER:9092"
-	if e.Found != nil {
-		server = e.Found.Addr
-	}
-	return fmt.Sprintf("Grant coordsvc's principal %s on %s.", permission, resource),
-		fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --add --allow-principal User:coordsvc --operation %s %s", server, operation, option)
 }

@@ -51,7 +51,7 @@ func TestEveryFindingHasWords(t *testing.T) {
 	p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
 	for _, finding := range []inspect.Finding{
 		inspect.BrokerStarting, inspect.NotAllowed, inspect.TopicCannotBeCreated, inspect.TopicMissing, inspect.NoLeader, inspect.ListenerMissing,
-		inspect.PartitionsChanged, inspect.Unreachable, inspect.Loading, inspect.NotServing, inspect.CommitsFail, inspect.Serving,
+		inspect.InvalidAnswer, inspect.PartitionsChanged, inspect.Unreachable, inspect.Loading, inspect.NotServing, inspect.CommitsFail, inspect.Serving,
 	} {
 		got := explanationToProto(kafkawire.KeyTypeTransaction, "tx", &inspect.Explanation{
 			Finding: finding, Topic: &inspect.Topic{Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},

@@ -700,12 +700,13 @@ type Explanation struct {
 	//   - `NOT_ALLOWED`: Kafka does not allow coordsvc to see the key or the internal topic.
 	//   - `TOPIC_CANNOT_BE_CREATED`: the internal topic needs more brokers than are running.
 	//   - `TOPIC_MISSING`: the internal topic does not exist.
+	//   - `INVALID_ANSWER`: Kafka's response lacks the key, or has no usable address for it.
 	//   - `NO_LEADER`: the key's partition has no leader.
 	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
 	//   - `PARTITIONS_CHANGED`: the brokers use an outdated number of partitions.
 	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc may not use its address.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
-	//   - `NOT_SERVING`: the coordinator refuses the key.
+	//   - `NOT_SERVING`: the coordinator refuses the key, or the lookup has another error.
 	//   - `COMMITS_FAIL`: the coordinator serves the key, but cannot store anything.
 	//   - `SERVING`: everything works.
 	Finding string `protobuf:"bytes,1,opt,name=finding,proto3" json:"finding,omitempty"`

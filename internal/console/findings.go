@@ -28,6 +28,7 @@ var findings = []finding{
 	{"BROKER_STARTING", mark{warn, "Starting"}, "", " has no coordinator yet", " have no coordinator yet"},
 	{notAllowed, mark{locked, "Not allowed"}, "coordsvc is not allowed to see ", "", ""},
 	{unreachable, mark{bad, "No response"}, "coordsvc cannot reach the coordinator of ", "", ""},
+	{"INVALID_ANSWER", mark{bad, "Invalid response"}, "Kafka sends an invalid response for ", "", ""},
 	{"PARTITIONS_CHANGED", mark{bad, "Wrong broker"}, "Kafka names the wrong coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},

@@ -19,7 +19,7 @@ const (
 
 // anyBroker calls ask with a connection to any broker. If ask fails, it tries another
 // broker, because the first one may be starting or stopping. If ask is slow, it runs a second
-// time meanwhile, and the first success counts.
+// time meanwhile, and the first success counts. An error comes with the last value of ask.
 func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(context.Context, *pool.Lease) (T, error)) (T, error) {
 	type result struct {
 		value T

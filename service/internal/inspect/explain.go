@@ -16,11 +16,21 @@ import (
 type Finding string
 
 // The findings, in the order in which they are checked. The first one that is true counts.
+//
+// To add a finding:
+//
+//  1. Name it here and in Explanation.finding of coordinators.proto.
+//  2. Return it from compare if Metadata and the lookup show it, or from probeFinding if only
+//     the coordinator does.
+//  3. Give it a message and advice in service/rpc_explain_words.go.
+//  4. The console says that the key "is not served". For another headline, add a row to
+//     internal/console/findings.go.
 const (
 	BrokerStarting       Finding = "BROKER_STARTING"
 	NotAllowed           Finding = "NOT_ALLOWED"
 	TopicCannotBeCreated Finding = "TOPIC_CANNOT_BE_CREATED"
 	TopicMissing         Finding = "TOPIC_MISSING"
+	InvalidAnswer        Finding = "INVALID_ANSWER"
 	NoLeader             Finding = "NO_LEADER"
 	ListenerMissing      Finding = "LISTENER_MISSING"
 	PartitionsChanged    Finding = "PARTITIONS_CHANGED"
@@ -65,9 +75,9 @@ const (
 // Explain finds out whether each key has a coordinator that serves it, and if not, why.
 // It creates no internal topic. The error wraps [kafkawire.ErrKeyType] if the brokers do not
 // support the key type.
-func (i *Inspector) Explain(ctx context.Context, t kafkawire.KeyType, keys []string) ([]Explanation, error) {
+func (i *Inspector) Explain(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Explanation, error) {
 	for attempt := 1; ; attempt++ {
-		all, err := i.explain(ctx, t, keys)
+		all, err := i.explain(ctx, t, keys, lookUp)
 		settled := !slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding == PartitionsChanged })
 		if err != nil || settled || attempt == settleAttempts || pause(ctx, settlePause) != nil {
 			return all, err
@@ -75,7 +85,7 @@ func (i *Inspector) Explain(ctx context.Context, t kafkawire.KeyType, keys []str
 	}
 }
 
-func (i *Inspector) explain(ctx context.Context, t kafkawire.KeyType, keys []string) ([]Explanation, error) {
+func (i *Inspector) explain(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Explanation, error) {
 	all := make([]Explanation, len(keys))
 	view, err := i.View(ctx, t)
 	if errors.Is(err, errStarting) {
@@ -91,13 +101,13 @@ func (i *Inspector) explain(ctx context.Context, t kafkawire.KeyType, keys []str
 		}
 		return fill(all, i.explainMissing(ctx, view, topic)), nil
 	}
-	found, err := i.find(ctx, t, keys)
+	found, err := i.find(ctx, t, keys, lookUp)
 	if err != nil {
 		return nil, err
 	}
 	for n, key := range keys {
 		all[n] = Explanation{Topic: topic, Partition: topic.Of(key), Found: &found[n]}
-		all[n].Finding = compare(all[n].Partition, found[n].Coordinator)
+		all[n].Finding = compare(all[n].Partition, &found[n])
 	}
 	i.probeAll(ctx, t, keys, all)
 	return all, nil
@@ -112,10 +122,12 @@ func fill(all []Explanation, e Explanation) []Explanation {
 
 // compare returns the finding that follows from the key's partition and from what Kafka
 // returned for the key, or "" if the coordinator must be asked. The partition may be nil.
-func compare(p *partitions.Partition, c kafkawire.Coordinator) Finding {
+func compare(p *partitions.Partition, c *Found) Finding {
 	switch {
 	case denied(c.ErrorCode), c.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
 		return NotAllowed
+	case c.Err != nil && c.ErrorCode == kafkawire.ErrNone:
+		return InvalidAnswer
 	case p == nil && c.ErrorCode != kafkawire.ErrNone:
 		return NotServing
 	case p == nil:
@@ -124,6 +136,8 @@ func compare(p *partitions.Partition, c kafkawire.Coordinator) Finding {
 		return ListenerMissing
 	case p.Leader == kafkawire.NoNode:
 		return NoLeader
+	case c.ErrorCode != kafkawire.ErrNone && c.ErrorCode != kafkawire.ErrCoordinatorNotAvailable:
+		return NotServing // another number of partitions does not cause this error
 	case c.ErrorCode != kafkawire.ErrNone, c.NodeID != p.Leader:
 		return PartitionsChanged
 	default:

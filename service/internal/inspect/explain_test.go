@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,6 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
+
+// lookUp trusts the response. The tests of package service cover invalid ones.
+func lookUp(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) (found []Found, err error) {
+	var resp kafkawire.FindCoordinatorResponse
+	err = lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: keys}, &resp)
+	for _, c := range resp.Coordinators {
+		found = append(found, Found{Coordinator: c})
+	}
+	return found, err
+}
 
 // lead makes lookups return the leaders of the key's partitions.
 func (s *script) lead(t *testing.T, i *Inspector) {
@@ -65,7 +76,7 @@ func TestFindings(t *testing.T) {
 			i := s.inspector(t)
 			s.lead(t, i)
 			change(s)
-			all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1", "g1"})
+			all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1", "g1"}, lookUp)
 			require.NoError(t, err)
 			require.Len(t, all, 2)
 			require.Equal(t, want, all[0].Finding)
@@ -101,7 +112,7 @@ func TestEmptyTransactionalID(t *testing.T) {
 			r.Reply(&kafkawire.DescribeTransactionsResponse{Transactions: []kafkawire.DescribedTransaction{described}})
 		})
 	}
-	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeTransaction, []string{"", "polygenelubricants"})
+	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeTransaction, []string{"", "polygenelubricants"}, lookUp)
 	require.NoError(t, err)
 	for _, e := range all {
 		require.EqualValues(t, 0, e.Partition.Index)
@@ -119,7 +130,7 @@ func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
 	for _, stub := range s.stubs {
 		stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
 	}
-	all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
+	all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
 	require.NoError(t, err)
 	require.Equal(t, Serving, all[0].Finding)
 }
@@ -135,7 +146,7 @@ func TestFencedBrokersCanGetReplicas(t *testing.T) {
 			r.Reply(&kafkawire.DescribeClusterResponse{Brokers: make([]kafkawire.ClusterBroker, 4)})
 		})
 	}
-	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
+	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
 	require.NoError(t, err)
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
@@ -163,7 +174,7 @@ func TestUnsupportedKeyType(t *testing.T) {
 		s.offer(stub, kafkawire.APIKeyFindCoordinator, 3)
 	}
 	i := s.inspector(t)
-	_, err := i.Explain(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"})
+	_, err := i.Explain(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"}, lookUp)
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
 	_, err = i.TopicExists(t.Context(), kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0")
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
@@ -175,7 +186,7 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0])})
 	require.NoError(t, err)
 	defer cluster.Close(t.Context())
-	all, err := New(cluster).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
+	all, err := New(cluster).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
 	require.NoError(t, err)
 	require.Equal(t, Unreachable, all[0].Finding)
 	require.True(t, all[0].Trouble.NoAddress)

@@ -2,7 +2,8 @@ package inspect
 
 import (
 	"context"
-	"fmt"
+	"errors"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -13,54 +14,30 @@ type Found struct {
 	kafkawire.Coordinator
 	Version kafkawire.Version
 	Addr    string // of the broker that responded
+	// Err says why the key has no coordinator. Without an ErrorCode, the response was invalid.
+	Err error
+	// Doubtful means that Err may concern only this broker or connection.
+	Doubtful bool
 }
 
-const keysPerLookup = 500
+// LookUp looks up keys once on a connection, and returns one result for each. The error wraps
+// [kafkawire.ErrKeyType] if the broker does not support the key type.
+type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]Found, error)
 
-// find looks up the keys once, at any broker. Unlike the Finder, it does not retry an
-// error code, because the code is a symptom here. The internal topic must exist. The error
-// wraps [kafkawire.ErrKeyType] if the brokers do not support the key type.
-func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string) ([]Found, error) {
-	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
-		v, err := lease.Version(kafkawire.APIKeyFindCoordinator)
-		if err != nil {
-			return nil, err
+var errDoubtful = errors.New("another broker may have better results")
+
+// find looks up the keys at any broker. If all attempts have doubtful results, the last one counts.
+// The internal topic must exist.
+func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
+	found, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
+		found, err := lookUp(ctx, lease, t, keys)
+		if slices.ContainsFunc(found, func(f Found) bool { return f.Doubtful }) {
+			err = errDoubtful
 		}
-		return findAt(ctx, lease, v, t, keys)
+		return found, err
 	})
-}
-
-func findAt(ctx context.Context, lease *pool.Lease, v kafkawire.Version, t kafkawire.KeyType, keys []string) ([]Found, error) {
-	perRequest := keysPerLookup
-	if v < kafkawire.FirstBatched {
-		perRequest = 1
-	}
-	var reqs []kafkawire.Request
-	var resps []kafkawire.Response
-	for start := 0; start < len(keys); start += perRequest {
-		reqs = append(reqs, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: keys[start:min(start+perRequest, len(keys))]})
-		resps = append(resps, new(kafkawire.FindCoordinatorResponse))
-	}
-	const window = 32
-	if _, err := lease.Exchange(ctx, reqs, resps, v, window); err != nil {
+	if found == nil {
 		return nil, err
-	}
-	byKey := make(map[string]kafkawire.Coordinator, len(keys))
-	for i, resp := range resps {
-		for _, c := range resp.(*kafkawire.FindCoordinatorResponse).Coordinators {
-			if v < kafkawire.FirstBatched {
-				c.Key = keys[i]
-			}
-			byKey[c.Key] = c
-		}
-	}
-	found := make([]Found, len(keys))
-	for i, key := range keys {
-		c, ok := byKey[key]
-		if !ok {
-			return nil, fmt.Errorf("%s returned no result for a key", lease.Addr())
-		}
-		found[i] = Found{Coordinator: c, Version: v, Addr: lease.Addr()}
 	}
 	return found, nil
 }

@@ -1,0 +1,75 @@
+package service
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// findOnce looks up the keys on one connection. Unlike Find, it does not retry an error, because
+// explain needs the error as a symptom. It implements [inspect.LookUp].
+func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
+	perRequest := f.cfg.ChunkKeys
+	if lease.FindCoordinatorVersion() < kafkawire.FirstBatched {
+		perRequest = 1
+	}
+	distinct := slices.Compact(slices.Sorted(slices.Values(keys)))
+	results, err := f.exchangeOnce(ctx, lease, t, splitKeys(distinct, perRequest))
+	if err != nil {
+		return nil, err
+	}
+	dropLostSession(lease, results)
+	found, brokers := make([]inspect.Found, len(keys)), f.cluster.Known()
+	for i, key := range keys {
+		at, _ := slices.BinarySearch(distinct, key)
+		found[i] = foundOf(&results[at], brokers)
+	}
+	return found, nil
+}
+
+// splitKeys returns the keys of each request, with the same limits as a batch.
+func splitKeys(keys []string, perRequest int) (requests [][]string) {
+	start, bytes := 0, 0
+	for i, key := range keys {
+		if bytes += len(key); i+1-start == perRequest || bytes >= maxBatchBytes || i+1 == len(keys) {
+			requests = append(requests, keys[start:i+1])
+			start, bytes = i+1, 0
+		}
+	}
+	return requests
+}
+
+// exchangeOnce returns the results of all requests, in the order of their keys.
+func (f *Finder) exchangeOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, requests [][]string) ([]Result, error) {
+	var byRequest [][]Result
+	x := lookupExchange{lease: lease, keyType: t, received: func(results []Result) { byRequest = append(byRequest, results) }}
+	for _, keys := range requests {
+		x.add(keys)
+	}
+	_, err := lease.Exchange(ctx, x.requests, x.responses, lease.FindCoordinatorVersion(), f.cfg.PipelineWindow)
+	if err != nil {
+		return nil, err
+	}
+	for i, keys := range requests {
+		if oneKeyMayHaveFailedAll(byRequest[i]) {
+			if byRequest[i], err = f.exchangeOnce(ctx, lease, t, splitKeys(keys, 1)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return slices.Concat(byRequest...), nil
+}
+
+func foundOf(r *Result, brokers int) inspect.Found {
+	found := inspect.Found{Version: r.APIVersion, Addr: r.AnsweredBy}
+	if r.Err == nil {
+		found.NodeID, found.Host, found.Port = r.Coordinator.NodeID, r.Coordinator.Host, r.Coordinator.Port
+		return found
+	}
+	found.NodeID, found.ErrorCode, found.Err = kafkawire.NoNode, r.Err.Code, r.Err
+	found.Doubtful = !r.Err.Kafka || secondOpinions(r.Err, brokers) > 0
+	return found
+}

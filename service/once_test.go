@@ -1,0 +1,58 @@
+package service
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// explainWith explains keys at one broker, whose responses to lookups pass through alter.
+func explainWith(t *testing.T, keys []string, alter func(*kafkawire.FindCoordinatorResponse)) (outcomes []string) {
+	t.Helper()
+	s, stub := serviceOver(t, kafkawire.MetadataTopic{
+		Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}},
+	})
+	s.finder.cfg.ChunkKeys = 2
+	stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+		resp := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
+		if len(resp.Coordinators) > 2 {
+			t.Errorf("a request has %d keys, more than ChunkKeys", len(resp.Coordinators))
+		}
+		alter(resp)
+		r.Reply(resp)
+	})
+	resp, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: keys, Explain: true})
+	require.NoError(t, err)
+	for _, r := range resp.GetResults() {
+		outcomes = append(outcomes, strings.TrimSpace(r.GetExplanation().GetFinding()+" "+r.GetError().GetReason()))
+	}
+	return outcomes
+}
+
+func TestExplainMatchesRowsByKey(t *testing.T) {
+	got := explainWith(t, []string{"lost", "b", "a", "b", "c"}, func(resp *kafkawire.FindCoordinatorResponse) {
+		slices.Reverse(resp.Coordinators)
+		resp.Coordinators = slices.DeleteFunc(resp.Coordinators, func(c kafkawire.Coordinator) bool { return c.Key == "lost" })
+	})
+	require.Equal(t, []string{"INVALID_ANSWER NOT_IN_ANSWER", "SERVING", "SERVING", "SERVING", "SERVING"}, got)
+}
+
+func TestExplainRetriesAnInvalidResponse(t *testing.T) {
+	var once sync.Once
+	got := explainWith(t, []string{"a"}, func(resp *kafkawire.FindCoordinatorResponse) {
+		once.Do(func() { resp.Coordinators[0].Port = -1 })
+	})
+	require.Equal(t, []string{"SERVING"}, got)
+}
+
+func TestSplitKeysLimitsBytes(t *testing.T) {
+	half := strings.Repeat("k", maxBatchBytes/2)
+	require.Equal(t, [][]string{{half, half}, {"a", "b", "c"}, {"d"}}, splitKeys([]string{half, half, "a", "b", "c", "d"}, 3))
+}
