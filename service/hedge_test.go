@@ -75,6 +75,8 @@ func TestLateAnswerIsNotForThoseWhoCameLater(t *testing.T) {
 				})
 				time.Sleep(2700 * time.Millisecond) // its key waits to be asked once more, for the one connection
 				require.Len(t, r.lookups(), 1)
+				// An immediate second response could overtake the delivery of the first one.
+				r.on(kafkatest.After(time.Millisecond, kafkatest.Default))
 				results := r.find(5*time.Second, "key")
 				r.found(results)
 				require.NotEqualValues(t, 7, results[0].Coordinator.NodeID)
