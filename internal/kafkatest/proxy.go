@@ -20,7 +20,6 @@ type Proxy struct {
 	mu       sync.Mutex
 	open     map[net.Conn]struct{}
 	requests map[kafkawire.APIKey]int
-	conns    int
 }
 
 // NewProxy starts a proxy for the broker at target. It stops at the end of the test.
@@ -46,13 +45,6 @@ func (p *Proxy) Requests(key kafkawire.APIKey) int {
 	return p.requests[key]
 }
 
-// Connections is how many connections were made through the proxy.
-func (p *Proxy) Connections() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.conns
-}
-
 // Forget starts counting requests anew.
 func (p *Proxy) Forget() {
 	p.mu.Lock()
@@ -73,7 +65,6 @@ func (p *Proxy) accept() {
 		}
 		p.mu.Lock()
 		p.open[client], p.open[broker] = struct{}{}, struct{}{}
-		p.conns++
 		p.mu.Unlock()
 		p.work.Go(func() { p.forward(broker, client, p.count); p.close(client, broker) })
 		p.work.Go(func() { p.forward(client, broker, nil); p.close(client, broker) })

@@ -35,7 +35,6 @@ type Server struct {
 	URL     string // the issuer
 	storage *storage.Storage
 	asked   atomic.Int64
-	broken  atomic.Bool
 
 	mu      sync.Mutex
 	publish func(Key) []Key // nil: the provider's own response
@@ -55,10 +54,6 @@ func Start(t testing.TB) *Server {
 		switch r.URL.Path {
 		case tokenPath:
 			s.asked.Add(1)
-			if s.broken.Load() {
-				http.Error(w, "out of order", http.StatusServiceUnavailable)
-				return
-			}
 		case keysPath:
 			if s.changedKeys(w, provider, r) {
 				return
@@ -79,9 +74,6 @@ func (s *Server) Keys() string { return s.URL + keysPath }
 
 // Asked returns the number of requests for a token.
 func (s *Server) Asked() int { return int(s.asked.Load()) }
-
-// Break makes the token endpoint fail, or work again.
-func (s *Server) Break(broken bool) { s.broken.Store(broken) }
 
 // Publish changes the keys that the provider publishes. change gets its own key.
 func (s *Server) Publish(change func(own Key) []Key) {
