@@ -36,7 +36,7 @@ linters:
     - wastedassign
   settings:
     # The rooms, and the one direction imports take:
-    # cmd -> internal/server -> service -> pool -> kafkawire.
+    # cmd -> internal/app -> internal/server -> service -> verdict -> inspect -> pool -> kafkawire.
     depguard:
       rules:
         kafkawire:
@@ -72,6 +72,17 @@ linters:
           deny:
             - {pkg: google.golang.org, desc: "the Finder has its own plain types"}
             - {pkg: github.com/coordsvc/coordsvc/api, desc: "the Finder has its own plain types"}
+        verdict:
+          files: ["**/service/internal/verdict/*.go", "!$test"]
+          deny:
+            - {pkg: context, desc: "rules do no I/O; read the fact in package inspect"}
+            - {pkg: github.com/coordsvc/coordsvc/pool, desc: "rules do no I/O; read the fact in package inspect"}
+            - {pkg: github.com/coordsvc/coordsvc/api, desc: "service/rpc_ok_to_stop.go translates the report"}
+        cmd:
+          files: ["**/cmd/coordsvc/*.go", "!$test"]
+          deny:
+            - {pkg: github.com/coordsvc/coordsvc/pool, desc: "commands ask through the interface in client.go"}
+            - {pkg: github.com/coordsvc/coordsvc/internal/server, desc: "internal/app builds the service"}
         server:
           files: ["**/internal/server/*.go", "!$test"]
           deny:

@@ -41,7 +41,7 @@ func (s *CoordinatorService) ListKeys(ctx context.Context, req *coordsvcv1.ListK
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
 	defer cancel()
-	keys, notSeen, err := s.inspector.ListKeys(ctx, keyType, req.GetNodeIds(), req.GetPartitions())
+	keys, gaps, err := s.inspector.ListKeys(ctx, keyType, req.GetNodeIds(), req.GetPartitions())
 	var wrongBrokers *inspect.WrongBrokersError
 	var wrongPartition *inspect.WrongPartitionError
 	switch {
@@ -58,7 +58,8 @@ func (s *CoordinatorService) ListKeys(ctx context.Context, req *coordsvcv1.ListK
 		return nil, inspectionFailure(err)
 	}
 	page, last := pageOf(keys, after, int(cmp.Or(req.GetPageSize(), defaultPageSize)))
-	resp := &coordsvcv1.ListKeysResponse{NotSeen: notSeen, TotalSize: uint32(len(keys))}
+	resp := &coordsvcv1.ListKeysResponse{TotalSize: uint32(len(keys))}
+	resp.Gaps, resp.NotSeen = gapsToProto(gaps)
 	if last != nil {
 		resp.NextPageToken = pageToken(req, *last)
 	}

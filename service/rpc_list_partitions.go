@@ -10,6 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/verdict"
 )
 
 // ListPartitions implements the RPC of that name.
@@ -35,31 +36,30 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		judged = view.Brokers
 	}
 	survey := s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, judged)
-	resp := &coordsvcv1.ListPartitionsResponse{NotSeen: view.NotSeen}
+	resp, gaps := new(coordsvcv1.ListPartitionsResponse), view.Gaps
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		count := survey.Counts[topic.KeyType]
-		resp.NotSeen = slices.Concat(resp.NotSeen, count.NotSeen, topic.Leaderless(func(*partitions.Partition) bool { return true }))
+		gaps = slices.Concat(gaps, count.Gaps, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			next, fate := p.IfStopped([]int32{p.Leader}, topic.MinInSync)
 			resp.Partitions = append(resp.Partitions, partitionToProto(topic, p, next, fate, count.Keys[p.Index]))
 		}
 	}
-	if judged != nil {
-		for _, report := range inspect.StopEach(view, survey) {
-			resp.Brokers = append(resp.Brokers, runningBrokerToProto(report, survey))
-		}
+	resp.Gaps, resp.NotSeen = gapsToProto(gaps)
+	for _, node := range judged {
+		resp.Brokers = append(resp.Brokers, runningBroker(node, view, survey))
 	}
 	return resp, nil
 }
 
-func runningBrokerToProto(r *inspect.StopReport, survey *inspect.Survey) *coordsvcv1.RunningBroker {
-	lost, failing := sum(r, partitions.NoCoordinator), sum(r, partitions.CommitsFail)
+func runningBroker(node int32, view *inspect.View, survey *inspect.Survey) *coordsvcv1.RunningBroker {
+	r := verdict.NewStop(view, []int32{node}).Judge(survey)
+	atRisk := r.Partitions.WithFate(partitions.NoCoordinator, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
-		NodeId: r.Stopping[0], Verdict: coordsvcv1.OkToStopResponse_Verdict(r.Verdict), WorstFate: coordsvcv1.Fate_STAYS,
-		NoResponse:   survey.Silent[r.Stopping[0]],
-		GroupsAtRisk: uint32(lost.groups + failing.groups), TransactionalIdsAtRisk: uint32(lost.transactions + failing.transactions),
+		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS, NoResponse: survey.Silent[node],
+		GroupsAtRisk: atRisk.Keys(kafkawire.KeyTypeGroup), TransactionalIdsAtRisk: atRisk.Keys(kafkawire.KeyTypeTransaction),
 	}
 	for i := range r.Partitions {
 		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))

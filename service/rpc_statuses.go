@@ -31,6 +31,7 @@ const maxViolations = 50
 type violations struct {
 	named []*errdetails.BadRequest_FieldViolation
 	count int
+	cause string // for ErrorInfo, if programs must recognize the mistake
 }
 
 func (v *violations) add(field, description string) {
@@ -51,6 +52,9 @@ func (v *violations) status() error {
 	}
 	info := &errdetails.ErrorInfo{Reason: "INVALID_ARGUMENT", Domain: Domain,
 		Metadata: map[string]string{"violations": strconv.Itoa(v.count)}}
+	if v.cause != "" {
+		info.Metadata["cause"] = v.cause
+	}
 	return newStatus(codes.InvalidArgument, message, info, &errdetails.BadRequest{FieldViolations: v.named})
 }
 

@@ -33,8 +33,8 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	require.Contains(t, text, "__consumer_offsets does not exist yet")
 	if len(cluster.Brokers()) > 1 {
 		code, text = o.run("ok-to-stop", "2")
-		require.Equal(t, 1, code, text)
-		require.Contains(t, text, "the cluster has no internal topic yet")
+		require.Equal(t, 0, code, text)
+		require.Contains(t, text, "It is safe to stop broker 2: the cluster has no internal topic yet")
 	}
 	console := serve(t, cluster.Bootstrap())
 	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")

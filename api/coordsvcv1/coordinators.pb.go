@@ -1671,7 +1671,9 @@ type ListPartitionsResponse struct {
 	NotSeen []string `protobuf:"bytes,2,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
 	// The brokers that Kafka lists as running, by node id. Empty if the request has a
 	// `key_type`, because a verdict needs the partitions of all types.
-	Brokers       []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	Brokers []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	// The entries of `not_seen` as fields, in the same order.
+	Gaps          []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1727,6 +1729,13 @@ func (x *ListPartitionsResponse) GetBrokers() []*RunningBroker {
 	return nil
 }
 
+func (x *ListPartitionsResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
 // RunningBroker says what happens if one broker stops alone. OkToStop has the details.
 type RunningBroker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1744,7 +1753,9 @@ type RunningBroker struct {
 	// in the partitions that it leads. `not_seen` says why.
 	NotCounted []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
 	// Why the broker did not respond during this call. Empty if it did.
-	NoResponse    string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
+	NoResponse string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
+	// The reasons against the stop, as in OkToStopResponse.
+	Reasons       []*StopReason `protobuf:"bytes,8,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1826,6 +1837,13 @@ func (x *RunningBroker) GetNoResponse() string {
 		return x.NoResponse
 	}
 	return ""
+}
+
+func (x *RunningBroker) GetReasons() []*StopReason {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
 }
 
 // ListKeysRequest selects keys.
@@ -1942,7 +1960,9 @@ type ListKeysResponse struct {
 	// list is complete.
 	NotSeen []string `protobuf:"bytes,3,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
 	// The number of keys on all pages, including those that the policy of coordsvc hides.
-	TotalSize     uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
+	TotalSize uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
+	// The entries of `not_seen` as fields, in the same order.
+	Gaps          []*Gap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2003,6 +2023,13 @@ func (x *ListKeysResponse) GetTotalSize() uint32 {
 		return x.TotalSize
 	}
 	return 0
+}
+
+func (x *ListKeysResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
 }
 
 // CoordinatedKey is a group or a transactional id that exists.
@@ -2169,7 +2196,20 @@ type OkToStopResponse struct {
 	Partitions []*KeyPartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Facts that coordsvc could not see, with the permission that shows them. Hidden keys only
 	// make the numbers too low.
-	NotSeen       []string `protobuf:"bytes,5,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	NotSeen []string `protobuf:"bytes,5,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	// The entries of `not_seen` as fields, in the same order.
+	Gaps []*Gap `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// The reasons against the stop, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst ones give
+	// `verdict`, `message` and `advice`. Empty if the verdict is SAFE.
+	Reasons []*StopReason `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// The partitions, grouped by what happens to them. The worst fate comes first.
+	Outcomes []*StopOutcome `protobuf:"bytes,8,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
+	// The part of `message` that follows the verdict, in lower case and without a period.
+	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Whether waiting helps against all reasons. False if the verdict is SAFE.
+	WaitingHelps bool `protobuf:"varint,10,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	// The brokers that the verdict is about, sorted and each once. Example: `[2]`.
+	NodeIds       []int32 `protobuf:"varint,11,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2239,6 +2279,404 @@ func (x *OkToStopResponse) GetNotSeen() []string {
 	return nil
 }
 
+func (x *OkToStopResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetReasons() []*StopReason {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetOutcomes() []*StopOutcome {
+	if x != nil {
+		return x.Outcomes
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *OkToStopResponse) GetWaitingHelps() bool {
+	if x != nil {
+		return x.WaitingHelps
+	}
+	return false
+}
+
+func (x *OkToStopResponse) GetNodeIds() []int32 {
+	if x != nil {
+		return x.NodeIds
+	}
+	return nil
+}
+
+// StopReason is one objection to stopping brokers.
+type StopReason struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable name for programs. Later releases can add names, so decide by `verdict`.
+	// Example: `COMMITS_FAIL`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The verdict if this were the only reason. Never SAFE.
+	Verdict OkToStopResponse_Verdict `protobuf:"varint,2,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
+	// What is wrong, in lower case and without a period.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// What to wait for, or what to fix, in whole sentences.
+	Advice string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The node ids of the brokers to wait for or to check, if there are any.
+	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
+	// Whether the reason can disappear once all brokers run and have caught up.
+	WaitingHelps  bool `protobuf:"varint,6,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopReason) Reset() {
+	*x = StopReason{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopReason) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopReason) ProtoMessage() {}
+
+func (x *StopReason) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopReason.ProtoReflect.Descriptor instead.
+func (*StopReason) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *StopReason) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StopReason) GetVerdict() OkToStopResponse_Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return OkToStopResponse_VERDICT_UNSPECIFIED
+}
+
+func (x *StopReason) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *StopReason) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *StopReason) GetBrokers() []int32 {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+func (x *StopReason) GetWaitingHelps() bool {
+	if x != nil {
+		return x.WaitingHelps
+	}
+	return false
+}
+
+// StopOutcome has the partitions to which the same happens if brokers stop.
+type StopOutcome struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What happens to the partitions.
+	Fate Fate `protobuf:"varint,1,opt,name=fate,proto3,enum=coordsvc.v1.Fate" json:"fate,omitempty"`
+	// The node id of the broker that takes over. Absent unless the fate is MOVES. Example: `3`.
+	NextLeader *int32 `protobuf:"varint,2,opt,name=next_leader,json=nextLeader,proto3,oneof" json:"next_leader,omitempty"`
+	// Why the partitions fail. Empty if they do not, or if their causes differ.
+	// Example: `only broker 2 is in sync`.
+	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The partitions, each as its topic, a dash and its number. Example: `["__consumer_offsets-43"]`.
+	Partitions []string `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	// How many groups the partitions hold.
+	Groups uint32 `protobuf:"varint,5,opt,name=groups,proto3" json:"groups,omitempty"`
+	// How many transactional ids the partitions hold.
+	TransactionalIds uint32 `protobuf:"varint,6,opt,name=transactional_ids,json=transactionalIds,proto3" json:"transactional_ids,omitempty"`
+	// The types of keys whose number may be too low. coordsvc counts no keys if the fate is STAYS.
+	// For other fates, `gaps` says why.
+	NotCounted    []KeyType `protobuf:"varint,7,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopOutcome) Reset() {
+	*x = StopOutcome{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopOutcome) ProtoMessage() {}
+
+func (x *StopOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopOutcome.ProtoReflect.Descriptor instead.
+func (*StopOutcome) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *StopOutcome) GetFate() Fate {
+	if x != nil {
+		return x.Fate
+	}
+	return Fate_FATE_UNSPECIFIED
+}
+
+func (x *StopOutcome) GetNextLeader() int32 {
+	if x != nil && x.NextLeader != nil {
+		return *x.NextLeader
+	}
+	return 0
+}
+
+func (x *StopOutcome) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *StopOutcome) GetPartitions() []string {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *StopOutcome) GetGroups() uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
+func (x *StopOutcome) GetTransactionalIds() uint32 {
+	if x != nil {
+		return x.TransactionalIds
+	}
+	return 0
+}
+
+func (x *StopOutcome) GetNotCounted() []KeyType {
+	if x != nil {
+		return x.NotCounted
+	}
+	return nil
+}
+
+// Gap is a fact that coordsvc could not see.
+type Gap struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable name for programs. Later releases can add names.
+	//
+	//   - `PARTITIONS`: the partitions of an internal topic.
+	//   - `MIN_IN_SYNC`: `min.insync.replicas` of an internal topic.
+	//   - `NEXT_LEADERS`: which brokers would take over.
+	//   - `KEYS`: some keys, or their partitions. Lists and numbers of keys may be incomplete.
+	//   - `BROKER`: whether a broker works.
+	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The fact, for people. Example: `groups of broker 2`.
+	Fact string `protobuf:"bytes,2,opt,name=fact,proto3" json:"fact,omitempty"`
+	// Why coordsvc could not see it, or what shows it. Example: `still loading`.
+	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The type of keys that the gap concerns. Not set if it concerns all types.
+	KeyType KeyType `protobuf:"varint,4,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
+	// The node ids of the brokers that the gap concerns. Empty if it is not limited to some.
+	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
+	// The permission that shows the fact. Absent if no permission in Kafka helps.
+	MissingAcl    *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Gap) Reset() {
+	*x = Gap{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Gap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Gap) ProtoMessage() {}
+
+func (x *Gap) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Gap.ProtoReflect.Descriptor instead.
+func (*Gap) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Gap) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Gap) GetFact() string {
+	if x != nil {
+		return x.Fact
+	}
+	return ""
+}
+
+func (x *Gap) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Gap) GetKeyType() KeyType {
+	if x != nil {
+		return x.KeyType
+	}
+	return KeyType_KEY_TYPE_UNSPECIFIED
+}
+
+func (x *Gap) GetBrokers() []int32 {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+func (x *Gap) GetMissingAcl() *Acl {
+	if x != nil {
+		return x.MissingAcl
+	}
+	return nil
+}
+
+// Acl is a permission in Kafka.
+type Acl struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Kafka's name of the operation. Example: `DESCRIBE_CONFIGS`.
+	Operation string `protobuf:"bytes,1,opt,name=operation,proto3" json:"operation,omitempty"`
+	// `CLUSTER`, `TOPIC`, `GROUP` or `TRANSACTIONAL_ID`.
+	ResourceType string `protobuf:"bytes,2,opt,name=resource_type,json=resourceType,proto3" json:"resource_type,omitempty"`
+	// The name of the resource, or `*` for all. Empty for the cluster. Example: `__consumer_offsets`.
+	ResourceName  string `protobuf:"bytes,3,opt,name=resource_name,json=resourceName,proto3" json:"resource_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Acl) Reset() {
+	*x = Acl{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Acl) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Acl) ProtoMessage() {}
+
+func (x *Acl) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Acl.ProtoReflect.Descriptor instead.
+func (*Acl) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Acl) GetOperation() string {
+	if x != nil {
+		return x.Operation
+	}
+	return ""
+}
+
+func (x *Acl) GetResourceType() string {
+	if x != nil {
+		return x.ResourceType
+	}
+	return ""
+}
+
+func (x *Acl) GetResourceName() string {
+	if x != nil {
+		return x.ResourceName
+	}
+	return ""
+}
+
 // KeyPartition is a partition of an internal topic, in which Kafka stores keys.
 type KeyPartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2280,7 +2718,7 @@ type KeyPartition struct {
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2730,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2743,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -2501,13 +2939,14 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x15ListPartitionsRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xa4\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xca\x01\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
 	"partitions\x12\x19\n" +
 	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\x124\n" +
-	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\"\xd4\x02\n" +
+	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\x12$\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\x87\x03\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -2518,7 +2957,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vnot_counted\x18\x06 \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
 	"notCounted\x12\x1f\n" +
 	"\vno_response\x18\a \x01(\tR\n" +
-	"noResponse\"\x88\x02\n" +
+	"noResponse\x121\n" +
+	"\areasons\x18\b \x03(\v2\x17.coordsvc.v1.StopReasonR\areasons\"\x88\x02\n" +
 	"\x0fListKeysRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x19\n" +
 	"\bnode_ids\x18\x02 \x03(\x05R\anodeIds\x123\n" +
@@ -2529,13 +2969,14 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\tpage_size\x18\x05 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x06 \x01(\tR\tpageToken\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xa5\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xcb\x01\n" +
 	"\x10ListKeysResponse\x12/\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1b.coordsvc.v1.CoordinatedKeyR\x04keys\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x19\n" +
 	"\bnot_seen\x18\x03 \x03(\tR\anotSeen\x12\x1d\n" +
 	"\n" +
-	"total_size\x18\x04 \x01(\rR\ttotalSize\"\x83\x01\n" +
+	"total_size\x18\x04 \x01(\rR\ttotalSize\x12$\n" +
+	"\x04gaps\x18\x05 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\x83\x01\n" +
 	"\x0eCoordinatedKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
@@ -2545,7 +2986,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x0fOkToStopRequest\x12\x19\n" +
 	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xae\x02\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x93\x04\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -2553,13 +2994,53 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x04 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
 	"partitions\x12\x19\n" +
-	"\bnot_seen\x18\x05 \x03(\tR\anotSeen\"Q\n" +
+	"\bnot_seen\x18\x05 \x03(\tR\anotSeen\x12$\n" +
+	"\x04gaps\x18\x06 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x121\n" +
+	"\areasons\x18\a \x03(\v2\x17.coordsvc.v1.StopReasonR\areasons\x124\n" +
+	"\boutcomes\x18\b \x03(\v2\x18.coordsvc.v1.StopOutcomeR\boutcomes\x12\x14\n" +
+	"\x05cause\x18\t \x01(\tR\x05cause\x12#\n" +
+	"\rwaiting_helps\x18\n" +
+	" \x01(\bR\fwaitingHelps\x12\x19\n" +
+	"\bnode_ids\x18\v \x03(\x05R\anodeIds\"Q\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SAFE\x10\x01\x12\b\n" +
 	"\x04WAIT\x10\x02\x12\f\n" +
 	"\bNOT_SAFE\x10\x03\x12\v\n" +
-	"\aUNKNOWN\x10\x04\"\xfd\x03\n" +
+	"\aUNKNOWN\x10\x04\"\xd2\x01\n" +
+	"\n" +
+	"StopReason\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
+	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06advice\x18\x04 \x01(\tR\x06advice\x12\x18\n" +
+	"\abrokers\x18\x05 \x03(\x05R\abrokers\x12#\n" +
+	"\rwaiting_helps\x18\x06 \x01(\bR\fwaitingHelps\"\x9c\x02\n" +
+	"\vStopOutcome\x12%\n" +
+	"\x04fate\x18\x01 \x01(\x0e2\x11.coordsvc.v1.FateR\x04fate\x12$\n" +
+	"\vnext_leader\x18\x02 \x01(\x05H\x00R\n" +
+	"nextLeader\x88\x01\x01\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x04 \x03(\tR\n" +
+	"partitions\x12\x16\n" +
+	"\x06groups\x18\x05 \x01(\rR\x06groups\x12+\n" +
+	"\x11transactional_ids\x18\x06 \x01(\rR\x10transactionalIds\x125\n" +
+	"\vnot_counted\x18\a \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
+	"notCountedB\x0e\n" +
+	"\f_next_leader\"\xc1\x01\n" +
+	"\x03Gap\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04fact\x18\x02 \x01(\tR\x04fact\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12/\n" +
+	"\bkey_type\x18\x04 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x18\n" +
+	"\abrokers\x18\x05 \x03(\x05R\abrokers\x121\n" +
+	"\vmissing_acl\x18\x06 \x01(\v2\x10.coordsvc.v1.AclR\n" +
+	"missingAcl\"m\n" +
+	"\x03Acl\x12\x1c\n" +
+	"\toperation\x18\x01 \x01(\tR\toperation\x12#\n" +
+	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x12#\n" +
+	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\xfd\x03\n" +
 	"\fKeyPartition\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -2619,7 +3100,7 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 }
 
 var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
@@ -2650,21 +3131,25 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*CoordinatedKey)(nil),           // 26: coordsvc.v1.CoordinatedKey
 	(*OkToStopRequest)(nil),          // 27: coordsvc.v1.OkToStopRequest
 	(*OkToStopResponse)(nil),         // 28: coordsvc.v1.OkToStopResponse
-	(*KeyPartition)(nil),             // 29: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 30: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 31: google.protobuf.Timestamp
+	(*StopReason)(nil),               // 29: coordsvc.v1.StopReason
+	(*StopOutcome)(nil),              // 30: coordsvc.v1.StopOutcome
+	(*Gap)(nil),                      // 31: coordsvc.v1.Gap
+	(*Acl)(nil),                      // 32: coordsvc.v1.Acl
+	(*KeyPartition)(nil),             // 33: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 34: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 35: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	34, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
 	8,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	34, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
 	8,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
 	10, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
 	11, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
 	9,  // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	29, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	33, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
 	14, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
 	14, // 11: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
 	19, // 12: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
@@ -2672,46 +3157,57 @@ var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	1,  // 14: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
 	18, // 15: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
 	18, // 16: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	30, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	31, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	34, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	35, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
 	17, // 19: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	31, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	35, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
 	19, // 21: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	31, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	35, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
 	0,  // 23: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	29, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	34, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	33, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
 	23, // 26: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	3,  // 27: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	2,  // 28: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 29: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 30: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	30, // 31: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	26, // 32: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	30, // 33: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	3,  // 34: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	29, // 35: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	0,  // 36: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	2,  // 37: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	4,  // 38: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	6,  // 39: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	12, // 40: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	21, // 41: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	27, // 42: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	24, // 43: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	15, // 44: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	5,  // 45: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	7,  // 46: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	13, // 47: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	22, // 48: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	28, // 49: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	25, // 50: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	16, // 51: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	45, // [45:52] is the sub-list for method output_type
-	38, // [38:45] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	31, // 27: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	3,  // 28: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	2,  // 29: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 30: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	29, // 31: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	0,  // 32: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	34, // 33: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	26, // 34: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	31, // 35: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	34, // 36: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	3,  // 37: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	33, // 38: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	31, // 39: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	29, // 40: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	30, // 41: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	3,  // 42: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	2,  // 43: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 44: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 45: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	32, // 46: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 47: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	2,  // 48: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	4,  // 49: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	6,  // 50: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	12, // 51: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	21, // 52: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	27, // 53: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	24, // 54: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	15, // 55: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	5,  // 56: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	7,  // 57: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	13, // 58: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	22, // 59: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	28, // 60: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	25, // 61: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	16, // 62: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	56, // [56:63] is the sub-list for method output_type
+	49, // [49:56] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -2724,14 +3220,15 @@ func file_coordsvc_v1_coordinators_proto_init() {
 		(*CoordinatorResult_Error)(nil),
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[25].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[26].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   26,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

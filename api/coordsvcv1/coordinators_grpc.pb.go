@@ -78,10 +78,10 @@ type CoordinatorServiceClient interface {
 	// before the stop.
 	//
 	// The call fails with INVALID_ARGUMENT if a broker is unknown or already down, or if no
-	// other broker would remain. The message names the running brokers.
+	// other broker would remain. The message names the running brokers. If none would remain, the
+	// metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
 	//
-	// If the cluster has no internal topic yet, any broker may stop, and the call fails with
-	// INTERNAL_TOPIC_MISSING.
+	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
 	OkToStop(ctx context.Context, in *OkToStopRequest, opts ...grpc.CallOption) (*OkToStopResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.
@@ -218,10 +218,10 @@ type CoordinatorServiceServer interface {
 	// before the stop.
 	//
 	// The call fails with INVALID_ARGUMENT if a broker is unknown or already down, or if no
-	// other broker would remain. The message names the running brokers.
+	// other broker would remain. The message names the running brokers. If none would remain, the
+	// metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
 	//
-	// If the cluster has no internal topic yet, any broker may stop, and the call fails with
-	// INTERNAL_TOPIC_MISSING.
+	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
 	OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"text/tabwriter"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -73,6 +74,11 @@ func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKey
 		for _, what := range page.GetNotSeen() {
 			if !slices.Contains(all.NotSeen, what) {
 				all.NotSeen = append(all.NotSeen, what)
+			}
+		}
+		for _, gap := range page.GetGaps() {
+			if !slices.ContainsFunc(all.Gaps, func(known *coordsvcv1.Gap) bool { return proto.Equal(known, gap) }) {
+				all.Gaps = append(all.Gaps, gap)
 			}
 		}
 		if req.PageToken = page.GetNextPageToken(); req.GetPageToken() == "" {

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 )
 
 type okToStopCmd struct {
@@ -71,7 +72,7 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if c.Output == "json" {
 		err = printJSON(inv.out, resp)
 	} else {
-		err = printStop(inv.out, c.Brokers, resp)
+		err = printStop(inv.out, resp)
 		printNotSeen(inv.err, resp.GetNotSeen())
 	}
 	if err != nil {
@@ -130,77 +131,58 @@ func (g *stopGate) wait(ctx context.Context, limit time.Duration) (*coordsvcv1.O
 	}
 }
 
-func printStop(w io.Writer, brokers []int32, resp *coordsvcv1.OkToStopResponse) error {
-	fmt.Fprintln(w, displayText(resp.GetMessage()))
+func printStop(w io.Writer, resp *coordsvcv1.OkToStopResponse) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprintln(out, displayText(resp.GetMessage()))
 	if resp.GetAdvice() != "" {
-		fmt.Fprintln(w, displayText(resp.GetAdvice()))
+		fmt.Fprintln(out, displayText(resp.GetAdvice()))
 	}
-	rows := stopRows(resp.GetPartitions())
-	if len(rows) == 0 {
-		return nil
-	}
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	noun, verb := "BROKER", "STOPS"
-	if len(brokers) > 1 {
-		noun, verb = "BROKERS", "STOP"
-	}
-	fmt.Fprintf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t\n", noun, nodesText(brokers), verb)
-	for _, r := range rows {
-		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%s\n", r.what, len(r.partitions), r.groups, r.transactions, r.names())
-	}
-	return table.Flush()
-}
-
-// A stopRow counts partitions that have the same fate and the same next leader.
-type stopRow struct {
-	what                 string
-	fate                 coordsvcv1.Fate
-	next                 int32
-	partitions           []string
-	groups, transactions uint32
-}
-
-// stopRows returns the worst fate first.
-func stopRows(partitions []*coordsvcv1.KeyPartition) []*stopRow {
-	rows := map[string]*stopRow{}
-	for _, p := range partitions {
-		var what string
-		switch p.GetFate() {
-		case coordsvcv1.Fate_NO_COORDINATOR:
-			what = "NO COORDINATOR"
-		case coordsvcv1.Fate_COMMITS_FAIL:
-			what = "COMMITS FAIL"
-		case coordsvcv1.Fate_MOVES:
-			what = fmt.Sprintf("broker %d takes over", p.GetNextLeader())
-		default:
-			what = "no change"
-		}
-		r := rows[what]
-		if r == nil {
-			r = &stopRow{what: what, fate: p.GetFate(), next: p.GetNextLeader()}
-			rows[what] = r
-		}
-		r.partitions = append(r.partitions, fmt.Sprintf("%s-%d", p.GetTopic(), p.GetPartition()))
-		if p.GetKeyType() == coordsvcv1.KeyType_TRANSACTION {
-			r.transactions += p.GetKeys()
-		} else {
-			r.groups += p.GetKeys()
+	for _, reason := range resp.GetReasons() {
+		if reason.GetVerdict() != resp.GetVerdict() { // the message has the others
+			fmt.Fprintln(out, "Also: "+displayText(reason.GetMessage())+".")
 		}
 	}
-	return slices.SortedFunc(maps.Values(rows), func(a, b *stopRow) int {
-		return cmp.Or(-cmp.Compare(a.fate, b.fate), cmp.Compare(a.next, b.next))
-	})
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if nodes := resp.GetNodeIds(); len(resp.GetOutcomes()) > 0 {
+		fmt.Fprintf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t\n",
+			english.Form(len(nodes), "BROKER", "BROKERS"), nodesText(nodes), english.Form(len(nodes), "STOPS", "STOP"))
+	}
+	for _, o := range resp.GetOutcomes() {
+		what, names := outcomeTexts(o)
+		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\n", what, len(o.GetPartitions()),
+			keysText(o, coordsvcv1.KeyType_GROUP, o.GetGroups()), keysText(o, coordsvcv1.KeyType_TRANSACTION, o.GetTransactionalIds()), displayText(names))
+	}
+	return cmp.Or(table.Flush(), out.Flush())
 }
 
-// names lists the partitions for which something fails.
-func (r *stopRow) names() string {
-	const most = 3
-	if r.fate != coordsvcv1.Fate_NO_COORDINATOR && r.fate != coordsvcv1.Fate_COMMITS_FAIL {
-		return ""
+// outcomeTexts returns what happens, and the first partitions if they fail.
+func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
+	const maxNames = 3
+	all := o.GetPartitions()
+	names = strings.Join(all[:min(maxNames, len(all))], ", ")
+	if more := len(all) - maxNames; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
 	}
-	text := strings.Join(r.partitions[:min(most, len(r.partitions))], ", ")
-	if more := len(r.partitions) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
+	switch o.GetFate() {
+	case coordsvcv1.Fate_NO_COORDINATOR:
+		return "NO COORDINATOR", names
+	case coordsvcv1.Fate_COMMITS_FAIL:
+		return "COMMITS FAIL", names
+	case coordsvcv1.Fate_MOVES:
+		return fmt.Sprintf("broker %d takes over", o.GetNextLeader()), ""
+	default:
+		return "no change", ""
 	}
-	return text
+}
+
+// keysText returns the number of keys of a type, and marks it if it may be too low.
+func keysText(o *coordsvcv1.StopOutcome, t coordsvcv1.KeyType, n uint32) string {
+	switch {
+	case !slices.Contains(o.GetNotCounted(), t):
+		return fmt.Sprint(n)
+	case n == 0:
+		return none
+	default:
+		return fmt.Sprintf("%d+", n)
+	}
 }

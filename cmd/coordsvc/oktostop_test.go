@@ -85,13 +85,13 @@ func exitCode(err error) int {
 
 func TestStopTable(t *testing.T) {
 	next := int32(3)
-	at := func(partition int32, fate coordsvcv1.Fate, keys uint32) *coordsvcv1.KeyPartition {
-		return &coordsvcv1.KeyPartition{KeyType: coordsvcv1.KeyType_GROUP, Topic: "__consumer_offsets", Partition: partition, Fate: fate, Keys: keys, NextLeader: &next}
-	}
+	groups := []coordsvcv1.KeyType{coordsvcv1.KeyType_GROUP}
 	var out bytes.Buffer
-	require.NoError(t, printStop(&out, []int32{2}, &coordsvcv1.OkToStopResponse{
-		Message: "Not safe to stop broker 2.", Advice: "Wait.", Partitions: []*coordsvcv1.KeyPartition{
-			at(0, coordsvcv1.Fate_MOVES, 10), at(1, coordsvcv1.Fate_NO_COORDINATOR, 51), at(2, coordsvcv1.Fate_MOVES, 5), at(3, coordsvcv1.Fate_STAYS, 0),
+	require.NoError(t, printStop(&out, &coordsvcv1.OkToStopResponse{
+		NodeIds: []int32{2}, Message: "Not safe to stop broker 2.", Advice: "Wait.", Outcomes: []*coordsvcv1.StopOutcome{
+			{Fate: coordsvcv1.Fate_NO_COORDINATOR, Partitions: []string{"__consumer_offsets-1"}, Groups: 51},
+			{Fate: coordsvcv1.Fate_MOVES, NextLeader: &next, Partitions: make([]string, 2), Groups: 15, NotCounted: groups},
+			{Fate: coordsvcv1.Fate_STAYS, Partitions: make([]string, 1), NotCounted: groups},
 		}}))
 	lines := strings.Split(out.String(), "\n")
 	for i := range lines {
@@ -103,8 +103,8 @@ func TestStopTable(t *testing.T) {
 		"",
 		"IF BROKER 2 STOPS    PARTITIONS  GROUPS  TRANSACTIONAL IDS",
 		"NO COORDINATOR       1           51      0                  __consumer_offsets-1",
-		"broker 3 takes over  2           15      0",
-		"no change            1           0       0",
+		"broker 3 takes over  2           15+     0",
+		"no change            1           -       0",
 		"",
 	}, lines)
 }

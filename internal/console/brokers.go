@@ -103,7 +103,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices: append(table.problems(resp.GetPartitions()), p.notSeen(resp.GetNotSeen())...),
+		Notices: append(table.problems(resp.GetPartitions()), p.notSeen(resp.GetGaps())...),
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[s.sort].compare)
 	return a, nil
@@ -227,7 +227,7 @@ func (t *brokerTable) headline() string {
 func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string {
 	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.Shares[0].Keys
 	switch {
-	case total == 0 && len(resp.GetNotSeen()) > 0:
+	case total == 0 && len(resp.GetGaps()) > 0:
 		return "coordsvc cannot tell how many groups each broker coordinates."
 	case total == 0:
 		return "The cluster has no groups yet."

@@ -192,7 +192,7 @@ func (s *explainScreen) listedFacts(ctx context.Context, p *page, index int32) [
 	list, err := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{
 		Cluster: p.Cluster.GetName(), KeyType: s.Kind.Type, Partitions: []int32{index}, PageSize: largestPage, Timeout: durationpb.New(listTimeout),
 	})
-	incomplete := err != nil || len(list.GetNotSeen()) > 0
+	incomplete := err != nil || len(list.GetGaps()) > 0
 	state := "Does not exist"
 	if incomplete || list.GetNextPageToken() != "" {
 		state = "not known"

@@ -49,7 +49,7 @@ func (e *refusalError) GRPCStatus() *status.Status {
 // failure returns the answer for any error.
 func (p *page) failure(err error) *answer {
 	s, info := status.Convert(err), detail[errdetails.ErrorInfo](err)
-	cause := info.GetMetadata()["cause"]
+	cause := causeOf(err)
 	a := &answer{
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
 		Headline: say(cmp.Or(failureHeadlines[cause], failureHeadlines[info.GetReason()], failureHeadlines[s.Code().String()], "coordsvc has no answer")),
@@ -91,6 +91,8 @@ func detail[T any](err error) *T {
 func violations(err error) []*errdetails.BadRequest_FieldViolation {
 	return detail[errdetails.BadRequest](err).GetFieldViolations()
 }
+
+func causeOf(err error) string { return detail[errdetails.ErrorInfo](err).GetMetadata()["cause"] }
 
 func topicMissing(err error) bool {
 	return detail[errdetails.ErrorInfo](err).GetReason() == "INTERNAL_TOPIC_MISSING"

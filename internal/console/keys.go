@@ -88,7 +88,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
-	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetNotSeen())}
+	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetGaps())}
 	resp.Keys = s.turnTo(p, a, resp)
 	a.Copies = s.copies(p, resp)
 	if len(resp.GetKeys()) > 0 {
@@ -131,7 +131,7 @@ func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysRespons
 }
 
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
-	switch n, complete := int(resp.GetTotalSize()), len(resp.GetNotSeen()) == 0; {
+	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0; {
 	case n == 0 && complete:
 		return "No " + s.Kind.Noun + "s"
 	case n == 0:

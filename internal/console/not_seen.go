@@ -1,45 +1,29 @@
 package console
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
-// missingPermission finds the type and the name of the resource in an entry of not_seen.
-var missingPermission = regexp.MustCompile(`grant coordsvc DESCRIBE(?:_CONFIGS)? on (CLUSTER|TOPIC|GROUP|TRANSACTIONAL_ID)( \S+)?`)
-
-// A gap has the facts that coordsvc could not see for the same reason.
-type gap struct {
-	why       string
-	facts     []string
-	resources []string // arguments of kafka-acls.sh, if a permission is missing
-}
-
-// notSeen returns a notice for each reason in not_seen, with the command if an ACL is missing.
-func (p *page) notSeen(entries []string) (notices []notice) {
-	var gaps []gap
-	for _, entry := range entries {
-		next := p.readGap(entry)
-		switch i := slices.IndexFunc(gaps, func(g gap) bool { return g.why == next.why }); {
-		case i < 0:
-			gaps = append(gaps, next)
-		case !slices.Contains(gaps[i].facts, next.facts[0]):
-			gaps[i].facts = append(gaps[i].facts, next.facts...)
-			if next.why == grantTopics {
-				gaps[i].resources = append(gaps[i].resources, next.resources...)
-			}
+// notSeen returns one notice for the gaps that the same change closes.
+func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
+	var remedies []string
+	byRemedy := map[string][]*coordsvcv1.Gap{}
+	for _, gap := range gaps {
+		remedy := gap.GetCause()
+		if gap.GetMissingAcl().GetResourceType() == "TOPIC" && p.brokersManageACLs() {
+			remedy = grantTopics
 		}
+		remedies, byRemedy[remedy] = appendNew(remedies, remedy), append(byRemedy[remedy], gap)
 	}
-	for _, g := range gaps {
-		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(g.facts) + ". " + sentence(g.why)}
-		if g.why == grantTopics {
-			g.resources = append([]string{"--operation", "DescribeConfigs"}, g.resources...)
-		}
-		if g.resources != nil {
-			n.Tone, n.Command = locked, p.grant("Describe", g.resources...)
+	for _, remedy := range remedies {
+		same := byRemedy[remedy]
+		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
+		if same[0].GetMissingAcl() != nil && p.brokersManageACLs() {
+			n.Tone, n.Command = locked, p.grantMissing(same)
 		}
 		notices = append(notices, n)
 	}
@@ -49,15 +33,44 @@ func (p *page) notSeen(entries []string) (notices []notice) {
 // grantTopics names both permissions, because a verdict needs both.
 const grantTopics = "grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each topic, even if it does not exist yet"
 
-// readGap reads an entry of not_seen, which is "fact: reason".
-func (p *page) readGap(entry string) (g gap) {
-	fact, why, _ := strings.Cut(entry, ": ")
-	if m := missingPermission.FindStringSubmatch(why); m != nil && p.brokersManageACLs() {
-		g.resources = strings.Fields("--" + strings.ReplaceAll(strings.ToLower(m[1]), "_", "-") + m[2])
-		if m[1] == "TOPIC" {
-			fact, why = strings.TrimSuffix(fact, ", if it exists"), grantTopics
+func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
+	for _, gap := range gaps {
+		fact := gap.GetFact()
+		if acl := gap.GetMissingAcl(); acl != nil && gap.GetKind() == "PARTITIONS" { // shorter, for a list of topics
+			fact = "the partitions of " + acl.GetResourceName()
 		}
+		facts = appendNew(facts, fact)
 	}
-	g.why, g.facts = why, []string{fact}
-	return g
+	return facts
+}
+
+// grantMissing returns the command for gaps that lack the same ACL, or ACLs on topics.
+func (p *page) grantMissing(gaps []*coordsvcv1.Gap) string {
+	acl := gaps[0].GetMissingAcl()
+	option := "--" + strings.ReplaceAll(strings.ToLower(acl.GetResourceType()), "_", "-")
+	var operation string // DESCRIBE_CONFIGS is DescribeConfigs
+	for word := range strings.SplitSeq(strings.ToLower(acl.GetOperation()), "_") {
+		operation += english.Capitalized(word)
+	}
+	switch acl.GetResourceType() {
+	case "CLUSTER":
+		return p.grant(operation, option)
+	case "TOPIC":
+		args := []string{"--operation", "DescribeConfigs"}
+		for _, gap := range gaps {
+			if topic := gap.GetMissingAcl().GetResourceName(); !slices.Contains(args, topic) {
+				args = append(args, option, topic)
+			}
+		}
+		return p.grant("Describe", args...)
+	default:
+		return p.grant(operation, option, acl.GetResourceName())
+	}
+}
+
+func appendNew(list []string, text string) []string {
+	if slices.Contains(list, text) {
+		return list
+	}
+	return append(list, text)
 }

@@ -57,11 +57,11 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
-			"NOT SAFE to stop broker 2 52 groups would lose their coordinator. 99 groups could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --wait 10m",
+			"NOT SAFE to stop broker 2 52 groups in 1 partition would have no coordinator, and 99 groups in 2 partitions could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --wait 10m",
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
-		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator.", "Start broker 2 Wait until replicas", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator,", "Start broker 2 Wait until replicas", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},

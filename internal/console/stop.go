@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/grpc/status"
 
@@ -82,12 +81,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		Headline: say(" to stop " + nameBrokers(nodes)),
 		Copies:   &copies{"ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp},
 	}
-	if topicMissing(err) {
-		a.Tone, a.Verdict, a.Cause = good, "SAFE", "The cluster has no internal topic yet, so no broker coordinates a key."
-		a.Stop = new(stopEffects)
-		return a, nil
-	}
-	if violations(err) != nil && s.stopsAll(ctx, p) { // the API refuses this question, but the answer is clear
+	if causeOf(err) == "NO_BROKER_REMAINS" {
 		a.Tone, a.Verdict, a.Cause = bad, "NOT SAFE", "No broker would remain, so no key would have a coordinator."
 		a.Links = []link{{"All groups", p.Link("keys")}, {"All brokers", p.Link("brokers")}}
 		return a, nil
@@ -96,78 +90,45 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return nil, withHeadline(err, english.Capitalized(nameBrokers(nodes))+" cannot be stopped")
 	}
 	all := partitions(resp.GetPartitions())
-	s.setVerdict(p, a, resp)
-	a.Stop = &stopEffects{Flow: newFlow(p, nodes, all, resp.GetNotSeen()), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil}
-	notSeen := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
-	a.Notices = p.notSeen(slices.Concat(resp.GetNotSeen(), notSeen))
+	p.showVerdict(a, resp)
+	a.Stop = &stopEffects{Flow: newFlow(p, resp), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil}
+	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
+	a.Notices = append(a.Notices, p.notSeen(slices.Concat(resp.GetGaps(), gaps))...)
 	return a, nil
 }
 
-// stopsAll reports whether the question names every running broker.
-func (s *stopScreen) stopsAll(ctx context.Context, p *page) bool {
-	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName()})
-	return err == nil && !slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool {
-		return !slices.Contains(s.req.GetNodeIds(), b.GetNodeId())
-	})
-}
-
-func (s *stopScreen) setVerdict(p *page, a *answer, resp *coordsvcv1.OkToStopResponse) {
-	nodes, all := s.req.GetNodeIds(), partitions(resp.GetPartitions())
+// showVerdict adds the verdict with its reasons and its advice.
+func (p *page) showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse) {
+	nodes := resp.GetNodeIds()
 	wait := p.command("ok-to-stop", decimals(nodes), "--wait", "10m")
-	a.Cause, a.Fix = effect(all), adviceBox(resp.GetAdvice())
+	a.Cause, a.Fix = sentence(resp.GetCause()), adviceBox(resp.GetAdvice())
 	switch resp.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		them := english.Form(len(nodes), "it", "them")
 		a.Tone, a.Verdict = good, "SAFE"
-		a.Fix = &fix{Title: "Stop " + them + " now", Command: wait,
-			Text: english.Form(len(nodes), "Its", "Their") + " partitions are in sync, and no coordinator is loading. In a script, run this before you stop " + them + ":"}
-		return
+		a.Fix = &fix{Title: "Stop " + them + " now", Text: "In a script, run this before you stop " + them + ":", Command: wait}
 	case coordsvcv1.OkToStopResponse_WAIT:
 		a.Tone, a.Verdict = warn, "SAFE, BUT WAIT"
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		a.Tone, a.Verdict = bad, "NOT SAFE"
-		if len(all.collect(lagging)) == 0 { // waiting does not help
-			return
-		}
 	default:
 		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameBrokers(nodes)+" may stop")
-		a.Cause, a.Fix = "The verdict depends on facts that coordsvc could not see.", nil
-		return
 	}
-	a.Fix.Command = wait
-	a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameBrokers(nodes) + ":"
-}
-
-// effect says what the stop does to the keys.
-func effect(all partitions) string {
-	var losses []string
-	lost := all.withFate(coordsvcv1.Fate_NO_COORDINATOR)
-	if before := lost.where(leaderless); before != nil {
-		losses = append(losses, before.contents()+" already "+english.Form(len(before), "has", "have")+" no coordinator.")
+	if resp.GetWaitingHelps() {
+		a.Fix.Command = wait
+		a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameBrokers(nodes) + ":"
 	}
-	if lost = slices.DeleteFunc(lost, leaderless); len(lost) > 0 {
-		losses = append(losses, lost.contents()+" would lose "+english.Form(cmp.Or(lost.keys(), len(lost)), "its", "their")+" coordinator.")
+	for _, reason := range resp.GetReasons() {
+		if reason.GetVerdict() != resp.GetVerdict() { // the cause has the others
+			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Also:", Text: reason.GetMessage() + "."})
+		}
 	}
-	if failing := all.withFate(coordsvcv1.Fate_COMMITS_FAIL); failing != nil {
-		losses = append(losses, failing.contents()+" could not commit.")
-	}
-	if losses != nil {
-		return strings.Join(losses, " ")
-	}
-	if moving := all.withFate(coordsvcv1.Fate_MOVES); moving != nil {
-		return moving.contents() + " will move to " + nameBrokers(nextLeaders(moving)) + " and keep working."
-	}
-	return "No coordinator changes."
-}
-
-func nextLeaders(moving partitions) []int32 {
-	return moving.collect(func(p *partition) []int32 { return []int32{p.GetNextLeader()} })
 }
 
 const shownAtRisk = 8
 
 // addKeysAtRisk adds the first groups in the partitions, active ones first.
-func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) (notSeen []string) {
+func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partitions) []*coordsvcv1.Gap {
 	for _, kind := range listedKinds {
 		if n := atRisk.of(kind).keys(); n > 0 {
 			e.AllKeys = append(e.AllKeys, link{english.Form(n, "The ", "All ") + kind.count(n), p.keysLink(kind, atRisk)})
@@ -178,7 +139,7 @@ func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partiti
 	}
 	list, err := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), Partitions: atRisk.indexes(), PageSize: largestPage})
 	if err != nil {
-		return []string{"the names of the groups at risk: " + status.Convert(err).Message()}
+		return []*coordsvcv1.Gap{{Fact: "the names of the groups at risk", Cause: status.Convert(err).Message()}}
 	}
 	lost := atRisk.withFate(coordsvcv1.Fate_NO_COORDINATOR).indexes()
 	for _, key := range list.GetKeys() {
@@ -193,5 +154,5 @@ func (e *stopEffects) addKeysAtRisk(ctx context.Context, p *page, atRisk partiti
 		return cmp.Or(idle[a.State]-idle[b.State], severity[b.Fate.Tone]-severity[a.Fate.Tone])
 	})
 	e.AtRisk = e.AtRisk[:min(len(e.AtRisk), shownAtRisk)]
-	return list.GetNotSeen()
+	return list.GetGaps()
 }

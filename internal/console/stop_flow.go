@@ -2,7 +2,7 @@ package console
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -32,58 +32,51 @@ const (
 	minThickness, maxThickness = 3, 40
 )
 
-// newFlow returns the rows worst first, or nil if the brokers have no partitions.
-func newFlow(p *page, nodes []int32, all partitions, notSeen []string) *flow {
-	if len(all) == 0 {
+// newFlow returns a row for each outcome, or nil if the brokers have no partitions.
+func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
+	if len(resp.GetOutcomes()) == 0 {
 		return nil
 	}
+	nodes := resp.GetNodeIds()
 	f := &flow{Who: english.Form(len(nodes), "Broker "+decimal(nodes[0]), english.Count(len(nodes), "broker")), Verb: english.Form(len(nodes), "stops", "stop")}
-	add := func(what mark, list partitions, note string) {
-		if list == nil {
-			return
+	byName := map[string]*partition{}
+	for _, part := range resp.GetPartitions() {
+		byName[part.GetTopic()+"-"+decimal(part.GetPartition())] = part
+	}
+	for _, o := range resp.GetOutcomes() {
+		var list partitions
+		for _, name := range o.GetPartitions() {
+			list = append(list, byName[name])
 		}
-		count := func(kind *keyKind) link {
-			incomplete := list.of(kind) != nil && strings.Contains(strings.Join(notSeen, " "), kind.Noun+"s ")
-			return link{atLeast(list.of(kind).keys(), incomplete), p.keysLink(kind, list)}
-		}
-		row := flowRow{What: what, Note: note, Partitions: len(list), led: list.ledBy(nodes...)}
-		if what.Tone != fine { // the API does not count the keys that stay
-			row.Groups, row.Transactions = count(groups), count(transactions)
-		}
+		row := newFlowRow(p, o, list)
+		row.led = list.ledBy(nodes...)
 		f.Rows = append(f.Rows, row)
 	}
-	lost, failing, moving := all.withFate(coordsvcv1.Fate_NO_COORDINATOR), all.withFate(coordsvcv1.Fate_COMMITS_FAIL), all.withFate(coordsvcv1.Fate_MOVES)
-	add(mark{bad, "No coordinator left"}, lost, lost.names()+commonReason(lost, nodes))
-	add(mark{warn, "Commits fail"}, failing, failing.names()+commonReason(failing, nodes))
-	for _, next := range nextLeaders(moving) {
-		list := moving.where(func(p *partition) bool { return p.GetNextLeader() == next })
-		add(mark{moves, fmt.Sprintf("Broker %d takes over", next)}, list, list.names())
-	}
-	add(mark{fine, "Nothing changes"}, all.withFate(coordsvcv1.Fate_STAYS), "Other brokers lead these partitions.")
 	f.drawRibbons()
 	return f
 }
 
-// commonReason says why the partitions fail, after a colon. It returns "" if they have different reasons.
-func commonReason(list partitions, stopping []int32) (common string) {
-	for _, p := range list {
-		var reason string
-		switch left := without(p.GetInSync(), stopping); {
-		case leaderless(p):
-			reason = ": no leader now"
-		case p.GetFate() == coordsvcv1.Fate_COMMITS_FAIL:
-			reason = fmt.Sprintf(": %d left in sync, %d needed", len(left), p.GetMinInSync())
-		case len(left) == 0:
-			reason = ": only " + nameBrokers(distinct(p.GetInSync())) + english.Form(len(p.GetInSync()), " is", " are") + " in sync"
-		default:
-			reason = ": the next leader lacks the listener"
-		}
-		if common != "" && reason != common {
-			return ""
-		}
-		common = reason
+func newFlowRow(p *page, o *coordsvcv1.StopOutcome, list partitions) flowRow {
+	row := flowRow{Note: list.names(), Partitions: len(list)}
+	switch o.GetFate() {
+	case coordsvcv1.Fate_NO_COORDINATOR:
+		row.What = mark{bad, "No coordinator left"}
+	case coordsvcv1.Fate_COMMITS_FAIL:
+		row.What = mark{warn, "Commits fail"}
+	case coordsvcv1.Fate_MOVES:
+		row.What = mark{moves, fmt.Sprintf("Broker %d takes over", o.GetNextLeader())}
+	default: // the API does not count the keys that stay
+		row.What, row.Note = mark{fine, "Nothing changes"}, "Other brokers lead these partitions."
+		return row
 	}
-	return common
+	if o.GetCause() != "" {
+		row.Note += ": " + o.GetCause()
+	}
+	count := func(kind *keyKind, n uint32) link {
+		return link{atLeast(int(n), slices.Contains(o.GetNotCounted(), kind.Type)), p.keysLink(kind, list)}
+	}
+	row.Groups, row.Transactions = count(groups, o.GetGroups()), count(transactions, o.GetTransactionalIds())
+	return row
 }
 
 func (f *flow) drawRibbons() {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,7 +103,11 @@ func (a *access) hideKeys(caller auth.Caller, cluster string, keyType coordsvcv1
 		list.Keys[i] = nil
 	}
 	list.Keys = slices.DeleteFunc(list.Keys, func(key *coordsvcv1.CoordinatedKey) bool { return key == nil })
-	list.NotSeen = append(list.NotSeen, english.Count(len(refused.Denied), "key")+" of this page: the policy of coordsvc does not allow this caller to look them up")
+	gap := &coordsvcv1.Gap{
+		Kind: "POLICY", KeyType: cmp.Or(keyType, coordsvcv1.KeyType_GROUP),
+		Fact: english.Count(len(refused.Denied), "key") + " of this page", Cause: "the policy of coordsvc does not allow this caller to look them up",
+	}
+	list.Gaps, list.NotSeen = append(list.Gaps, gap), append(list.NotSeen, gap.GetFact()+": "+gap.GetCause())
 }
 
 // isOpen reports whether a method needs no authentication.

@@ -1,21 +1,32 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A Count has the number of keys in the partitions of one topic that some brokers lead.
 type Count struct {
 	// Keys is the number of keys by the index of the partition.
 	Keys map[int32]uint32
-	// Incomplete are the brokers whose keys are not all counted, and NotSeen says why.
+	// Incomplete are the brokers whose keys are not all counted, and Gaps say why.
 	Incomplete []int32
-	NotSeen    []string
+	Gaps       []Gap
 
 	loading []int32
+}
+
+// Covers reports whether Keys has all keys of a partition whose leader got a request.
+func (c *Count) Covers(p *partitions.Partition) bool {
+	return p.Leader != kafkawire.NoNode && !slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Brokers == nil || slices.Contains(g.Brokers, p.Leader) })
 }
 
 // count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
@@ -30,7 +41,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 		case !Listable(topic.KeyType):
 		case len(nodes) > 0:
 			wait.Go(func() { *count = i.countTopic(ctx, view, topic, nodes) })
-		case topic.State != Missing && topic.Size() == 0: // view.NotSeen says why
+		case topic.State != Missing && topic.Size() == 0: // view.Gaps say why
 			count.Incomplete = view.Brokers
 		}
 	}
@@ -40,18 +51,87 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32) (c Count) {
 	all := i.Keys(ctx, view, topic, nodes)
-	c.Keys, c.NotSeen = topic.Count(all)
-	if why := i.HiddenKeys(ctx, view, topic); why != "" {
-		c.NotSeen = append(c.NotSeen, why)
-	}
+	c.Keys, c.Gaps = topic.Count(all)
+	c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
 	for _, of := range all {
-		if of.Incomplete == "" {
+		if of.Incomplete == (Cause{}) {
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
-		if of.Incomplete == stillLoading {
+		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}
 	}
 	return c
+}
+
+// Count returns the number of keys in each partition of the topic, by its index. The
+// keys come from brokers that lead partitions of the topic. The gaps say which keys are
+// not in these numbers.
+func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
+	keys = make(map[int32]uint32, len(t.Partitions))
+	incomplete := map[Cause][]int32{}
+	for _, of := range all {
+		if of.Incomplete != (Cause{}) {
+			incomplete[of.Incomplete] = append(incomplete[of.Incomplete], of.Node)
+		}
+		elsewhere := 0
+		for i := range of.List {
+			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
+				keys[p.Index]++
+			} else if t.Size() > 0 {
+				elsewhere++
+			}
+		}
+		if elsewhere > 0 {
+			gaps = append(gaps, Gap{
+				Kind: GapKeys, Topic: t, Brokers: []int32{of.Node},
+				Fact:  fmt.Sprintf("the partitions of %d %s of broker %d", elsewhere, Plural(t.KeyType), of.Node),
+				Cause: Cause{Text: "it does not lead the partitions that their names belong to; leaders are moving, or the number of partitions changed after the brokers started"},
+			})
+		}
+	}
+	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
+		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))
+	}
+	return keys, gaps
+}
+
+// Leaderless says that no broker lists the keys of the chosen partitions without a leader. A
+// broker that starts is running before it leads its partitions. It returns nil if all have one.
+func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
+	count := 0
+	for i := range t.Partitions {
+		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
+			count++
+		}
+	}
+	if count == 0 || !Listable(t.KeyType) {
+		return nil
+	}
+	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), Cause{Text: "no broker lists them"})}
+}
+
+// HiddenKeys says whether ACLs may hide keys of the topic from coordsvc, and what to do
+// about it. It returns nil if they hide none.
+func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []Gap {
+	switch {
+	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
+		return nil
+	case topic.KeyType == kafkawire.KeyTypeGroup:
+		return []Gap{topic.keysGap("that ACLs may hide", missing(describeCluster))}
+	}
+	// No permission on the cluster shows all transactional ids. But if coordsvc may
+	// describe an id that nobody has heard of, it may describe all. Every broker checks
+	// the permission, whether it coordinates the id or not.
+	code, err := i.Probe(ctx, topic.KeyType, "coordsvc-probe", view.Brokers[0])
+	if err != nil || !denied(code) {
+		return nil
+	}
+	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
+}
+
+// keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.
+func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
+	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + which, Cause: cause, Topic: t, Brokers: brokers}
 }

@@ -1,11 +1,13 @@
 // Package inspect reads what a Kafka cluster knows about the partitions behind keys,
 // and which keys are in them. It sends requests that never create a topic.
 //
-//	view.go    partitions, and the settings and permissions that matter for them
-//	keys.go    groups and transactional ids of one broker
-//	count.go   the number of keys in each partition
-//	survey.go  which brokers respond, and which are loading
-//	shared.go  concurrent calls share one list of keys
+//	view.go     partitions, and the settings and permissions that matter for them
+//	keys.go     groups and transactional ids of one broker
+//	count.go    the number of keys in each partition
+//	survey.go   which brokers respond, and which are loading
+//	explain.go  the findings of explain
+//	gap.go      facts that coordsvc could not see
+//	shared.go   concurrent calls share one list of keys
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".

@@ -157,7 +157,7 @@ func (s *script) view(t *testing.T) (*Inspector, *View) {
 func TestView(t *testing.T) {
 	_, view := newScript(t).view(t)
 	require.Equal(t, []int32{1, 2, 3}, view.Brokers)
-	require.Empty(t, view.NotSeen)
+	require.Empty(t, view.Gaps)
 	require.True(t, view.SeesAllGroups)
 	require.Equal(t, []TopicState{Present, Missing}, []TopicState{view.Topics[0].State, view.Topics[1].State})
 	require.EqualValues(t, 3, view.Topics[0].Size())
@@ -205,7 +205,7 @@ func TestNotSeen(t *testing.T) {
 			s := newScript(t)
 			c.change(s)
 			_, view := s.view(t)
-			require.Equal(t, c.want, view.NotSeen)
+			require.Equal(t, c.want, texts(view.Gaps))
 		})
 	}
 }
@@ -226,7 +226,15 @@ func (s *script) count(t *testing.T, i *Inspector, view *View, timeout time.Dura
 	defer cancel()
 	topic := &view.Topics[0]
 	view.began = time.Now() // as if for a new call
-	return topic.Count(i.Keys(ctx, view, topic, topic.Leaders()))
+	keys, gaps := topic.Count(i.Keys(ctx, view, topic, topic.Leaders()))
+	return keys, texts(gaps)
+}
+
+func texts(gaps []Gap) (list []string) {
+	for _, gap := range gaps {
+		list = append(list, gap.String())
+	}
+	return list
 }
 
 func TestCountKeys(t *testing.T) {
@@ -334,7 +342,7 @@ func TestTenCallsCostOneList(t *testing.T) {
 	results := make(chan error, calls)
 	for range calls {
 		go func() {
-			_, err := i.OkToStop(t.Context(), []int32{2})
+			_, err := survey(t, i, 2)
 			results <- err
 		}()
 	}

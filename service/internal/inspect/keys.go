@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -27,8 +25,8 @@ type Key struct {
 type Keys struct {
 	Node int32
 	List []Key
-	// Incomplete says why the list may lack keys. It is "" if the list is complete.
-	Incomplete string
+	// Incomplete says why the list may lack keys. It is zero if the list is complete.
+	Incomplete Cause
 }
 
 // Listable reports whether Kafka can list the keys of a type.
@@ -49,9 +47,6 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	return all
 }
 
-// stillLoading is the reason for an incomplete list that disappears by itself.
-const stillLoading = "still loading"
-
 // loadingPause is the time between two requests to a broker that loads its keys.
 const loadingPause = 250 * time.Millisecond
 
@@ -64,10 +59,13 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 	for {
 		l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, began, func() (*keyList, error) { return i.list(topic.KeyType, node) })
 		switch {
-		case err != nil && ctx.Err() != nil && keys.Incomplete != "":
+		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
 		case err != nil:
-			keys.Incomplete = reason(err)
+			keys.Incomplete = Cause{Text: reason(err)}
+			return keys
+		case l.denied:
+			keys.Incomplete = missing(describeCluster)
 			return keys
 		case l.loading:
 			keys.List, keys.Incomplete = l.keys, stillLoading
@@ -78,7 +76,7 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 			if keys.Incomplete, final = i.doubtEmpty(ctx, topic, node); final {
 				return keys
 			}
-			if keys.Incomplete == "" {
+			if keys.Incomplete == (Cause{}) {
 				verified = true
 				began = time.Now()
 				continue
@@ -92,19 +90,21 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 }
 
 // doubtEmpty checks whether a broker that returned an empty list serves the partitions
-// that it leads. It returns why the list may be wrong, or "". If final is true, another
+// that it leads. It returns why the list may be wrong, if it may. If final is true, another
 // attempt gives the same result.
-func (i *Inspector) doubtEmpty(ctx context.Context, topic *Topic, node int32) (why string, final bool) {
+func (i *Inspector) doubtEmpty(ctx context.Context, topic *Topic, node int32) (why Cause, final bool) {
 	code, err := i.probeLeader(ctx, topic, node)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
-		return "the list is empty, and this release does not show whether the broker is still starting", true
+		return Cause{Text: "the list is empty, and this release does not show whether the broker is still starting"}, true
 	case err != nil:
-		return reason(err), false
+		return Cause{Text: reason(err)}, false
 	case served(code):
-		return "", false
+		return Cause{}, false
 	case denied(code):
-		return "the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on " + everything(topic.KeyType), true
+		why = missing(describeAll(topic.KeyType))
+		why.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
+		return why, true
 	default:
 		return stillLoading, false
 	}
@@ -192,7 +192,7 @@ func newList(keys []Key, code kafkawire.ErrorCode) (*keyList, error) {
 	case kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrCoordinatorNotAvailable:
 		return &keyList{keys: keys, loading: true}, nil
 	case kafkawire.ErrClusterAuthorizationFailed: // up to Kafka 2.0
-		return nil, errors.New("grant coordsvc DESCRIBE on CLUSTER")
+		return &keyList{denied: true}, nil
 	default:
 		return nil, fmt.Errorf("the broker returned %s: %s", code.Name(), code.Meaning())
 	}
@@ -258,76 +258,6 @@ func served(code kafkawire.ErrorCode) bool {
 
 func denied(code kafkawire.ErrorCode) bool {
 	return code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
-}
-
-// Count returns the number of keys in each partition of the topic, by its index. The
-// keys come from brokers that lead partitions of the topic. notSeen says which keys are
-// not in these numbers.
-func (t *Topic) Count(all []Keys) (keys map[int32]uint32, notSeen []string) {
-	keys = make(map[int32]uint32, len(t.Partitions))
-	incomplete := map[string][]int32{}
-	for _, of := range all {
-		if of.Incomplete != "" {
-			incomplete[of.Incomplete] = append(incomplete[of.Incomplete], of.Node)
-		}
-		elsewhere := 0
-		for i := range of.List {
-			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
-				keys[p.Index]++
-			} else if t.Size() > 0 {
-				elsewhere++
-			}
-		}
-		if elsewhere > 0 {
-			notSeen = append(notSeen, fmt.Sprintf("the partitions of %d %s of broker %d: it does not lead the partitions that their names belong to; leaders are moving, or the number of partitions changed after the brokers started", elsewhere, Plural(t.KeyType), of.Node))
-		}
-	}
-	for _, why := range slices.Sorted(maps.Keys(incomplete)) {
-		notSeen = append(notSeen, fmt.Sprintf("%s of %s: %s", Plural(t.KeyType), english.Brokers(incomplete[why]), why))
-	}
-	return keys, notSeen
-}
-
-// Leaderless says that no broker lists the keys of the chosen partitions without a leader. A
-// broker that starts is running before it leads its partitions. It returns nil if all have one.
-func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) (notSeen []string) {
-	count := 0
-	for i := range t.Partitions {
-		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
-			count++
-		}
-	}
-	if count == 0 || !Listable(t.KeyType) {
-		return nil
-	}
-	return []string{fmt.Sprintf("%s in %s of %s without a leader: no broker lists them", Plural(t.KeyType), english.Count(count, "partition"), t.Name)}
-}
-
-// HiddenKeys says whether ACLs may hide keys of the topic from coordsvc, and what to do
-// about it. It returns "" if they hide none.
-func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) string {
-	switch {
-	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
-		return ""
-	case topic.KeyType == kafkawire.KeyTypeGroup:
-		return "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"
-	}
-	// No permission on the cluster shows all transactional ids. But if coordsvc may
-	// describe an id that nobody has heard of, it may describe all. Every broker checks
-	// the permission, whether it coordinates the id or not.
-	code, err := i.Probe(ctx, topic.KeyType, "coordsvc-probe", view.Brokers[0])
-	if err != nil || !denied(code) {
-		return ""
-	}
-	return "transactional ids that ACLs may hide: grant coordsvc DESCRIBE on " + everything(topic.KeyType)
-}
-
-// everything names the ACL resource of all keys of a type.
-func everything(t kafkawire.KeyType) string {
-	if t == kafkawire.KeyTypeTransaction {
-		return "TRANSACTIONAL_ID *"
-	}
-	return "GROUP *"
 }
 
 func decimal(node int32) string { return strconv.Itoa(int(node)) }

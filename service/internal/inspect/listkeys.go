@@ -22,7 +22,7 @@ type PlacedKey struct {
 // ListKeys lists the groups or transactional ids of a cluster, each once. Brokers and indexes
 // of partitions select keys, and empty lists select all. It returns a [*WrongBrokersError] for
 // a broker that is not running, a [*WrongPartitionError], or [ErrNoTopic].
-func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (keys []PlacedKey, notSeen []string, err error) {
+func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (keys []PlacedKey, gaps []Gap, err error) {
 	view, err := i.View(ctx, t)
 	if err != nil {
 		return nil, nil, err
@@ -42,21 +42,14 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 		}
 	}
 	all := i.Keys(ctx, view, topic, topic.coordinators(view, brokers, indexes))
-	_, notSeen = topic.Count(all)
-	notSeen = slices.Concat(view.NotSeen, notSeen)
+	_, gaps = topic.Count(all)
+	gaps = slices.Concat(view.Gaps, gaps)
 	if len(brokers) == 0 {
-		notSeen = append(notSeen, topic.Leaderless(func(p *partitions.Partition) bool { return len(indexes) == 0 || slices.Contains(indexes, p.Index) })...)
+		gaps = append(gaps, topic.Leaderless(func(p *partitions.Partition) bool { return len(indexes) == 0 || slices.Contains(indexes, p.Index) })...)
 	}
-	if why := i.HiddenKeys(ctx, view, topic); why != "" {
-		notSeen = append(notSeen, why)
-	}
-	return topic.place(all, indexes), notSeen, nil
+	gaps = append(gaps, i.HiddenKeys(ctx, view, topic)...)
+	return topic.place(all, indexes), gaps, nil
 }
-
-// A WrongPartitionError says that a topic does not have a partition.
-type WrongPartitionError struct{ Problem string }
-
-func (e *WrongPartitionError) Error() string { return e.Problem }
 
 // coordinators returns the brokers that may coordinate the selected keys.
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {

@@ -42,5 +42,5 @@ func TestListKeys(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, keys, 3)
 	require.EqualValues(t, -1, keys[0].Partition)
-	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, notSeen)
+	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, texts(notSeen))
 }

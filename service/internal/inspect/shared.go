@@ -20,6 +20,7 @@ type listID struct {
 type keyList struct {
 	keys    []Key
 	loading bool // the broker has not loaded all keys yet
+	denied  bool // coordsvc may not list keys
 }
 
 // lists makes concurrent calls share requests, because the list of a busy broker has

@@ -15,8 +15,8 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Silent has the error of each broker that did not respond.
 	Silent map[int32]string
-
-	loading []int32
+	// Loading are the brokers that have not loaded all of their keys.
+	Loading []int32
 }
 
 // Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond
@@ -34,7 +34,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		if err != nil {
 			s.Silent[node] = reason(err)
 		} else if l.loading {
-			s.loading = append(s.loading, node)
+			s.Loading = append(s.Loading, node)
 		}
 	}
 	var listing []int32 // these brokers list their groups, which shows whether they are loading
@@ -55,7 +55,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	}
 	wait.Wait()
 	for _, count := range s.Counts {
-		s.loading = append(s.loading, count.loading...)
+		s.Loading = append(s.Loading, count.loading...)
 	}
 	return s
 }

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,8 +17,8 @@ type View struct {
 	// Brokers are the node ids of the running brokers, sorted.
 	Brokers []int32
 	Topics  []Topic
-	// NotSeen names facts that coordsvc could not see, and the permission that shows them.
-	NotSeen []string
+	// Gaps are the facts that the view lacks. Each kind needs a rule in package verdict.
+	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
@@ -147,14 +146,15 @@ func newView(m *kafkawire.MetadataResponse, v kafkawire.Version, types []kafkawi
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
 	}
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
-		view.NotSeen = append(view.NotSeen, "the next leaders: the cluster has no controller now, so no leader can move")
+		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "the next leaders", Cause: Cause{Text: "the cluster has no controller now, so no leader can move"}})
 	}
 	for i := range m.Brokers {
 		view.Brokers = append(view.Brokers, m.Brokers[i].NodeID)
 	}
 	slices.Sort(view.Brokers)
 	if view.Redpanda {
-		view.NotSeen = append(view.NotSeen, "the partitions behind keys: this cluster is Redpanda, which assigns keys to partitions by rules of its own")
+		view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions behind keys",
+			Cause: Cause{Text: "this cluster is Redpanda, which assigns keys to partitions by rules of its own"}})
 	}
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
@@ -248,9 +248,12 @@ func (view *View) reportHidden() {
 		t := &view.Topics[i]
 		switch {
 		case t.State == Hidden:
-			view.NotSeen = append(view.NotSeen, fmt.Sprintf("the partitions of %s, if it exists: grant coordsvc DESCRIBE on TOPIC %s", t.Name, t.Name))
+			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
+			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})
 		case t.State == Present && t.MinInSync == 0:
-			view.NotSeen = append(view.NotSeen, fmt.Sprintf("%s of %s: grant coordsvc DESCRIBE_CONFIGS on TOPIC %s (Kafka before 0.11 does not return it)", minInSyncSetting, t.Name, t.Name))
+			cause := missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
+			cause.Text += " (Kafka before 0.11 does not return it)"
+			view.Gaps = append(view.Gaps, Gap{Kind: GapMinInSync, Fact: minInSyncSetting + " of " + t.Name, Cause: cause, Topic: t})
 		}
 	}
 }

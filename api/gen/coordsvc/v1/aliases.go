@@ -186,6 +186,22 @@ type (
 )
 
 type (
+	StopReason = client.StopReason
+)
+
+type (
+	StopOutcome = client.StopOutcome
+)
+
+type (
+	Gap = client.Gap
+)
+
+type (
+	Acl = client.Acl
+)
+
+type (
 	KeyPartition = client.KeyPartition
 )
 

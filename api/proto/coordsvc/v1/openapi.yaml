@@ -112,15 +112,15 @@ openapiOptions:
     - message: coordsvc.v1.ListPartitionsResponse
       option:
         jsonSchema:
-          required: [partitions, notSeen, brokers]
+          required: [partitions, notSeen, brokers, gaps]
     - message: coordsvc.v1.RunningBroker
       option:
         jsonSchema:
-          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted, noResponse]
+          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted, noResponse, reasons]
     - message: coordsvc.v1.ListKeysResponse
       option:
         jsonSchema:
-          required: [keys, nextPageToken, notSeen, totalSize]
+          required: [keys, nextPageToken, notSeen, totalSize, gaps]
     - message: coordsvc.v1.CoordinatedKey
       option:
         jsonSchema:
@@ -128,7 +128,23 @@ openapiOptions:
     - message: coordsvc.v1.OkToStopResponse
       option:
         jsonSchema:
-          required: [verdict, message, advice, partitions, notSeen]
+          required: [verdict, message, advice, partitions, notSeen, gaps, reasons, outcomes, cause, waitingHelps, nodeIds]
+    - message: coordsvc.v1.StopReason
+      option:
+        jsonSchema:
+          required: [name, verdict, message, advice, brokers, waitingHelps]
+    - message: coordsvc.v1.StopOutcome
+      option:
+        jsonSchema:
+          required: [fate, cause, partitions, groups, transactionalIds, notCounted]
+    - message: coordsvc.v1.Gap
+      option:
+        jsonSchema:
+          required: [kind, fact, cause, keyType, brokers]
+    - message: coordsvc.v1.Acl
+      option:
+        jsonSchema:
+          required: [operation, resourceType, resourceName]
     - message: coordsvc.v1.KeyPartition
       option:
         jsonSchema:

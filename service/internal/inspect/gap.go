@@ -1,0 +1,60 @@
+package inspect
+
+import (
+	"strings"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A Gap is a fact that coordsvc could not see.
+type Gap struct {
+	Kind GapKind
+	// Fact names the fact, such as "groups of broker 2".
+	Fact  string
+	Cause Cause
+	// Topic and Brokers are nil if the gap is not limited to some of them.
+	Topic   *Topic
+	Brokers []int32
+}
+
+// String returns the entry of not_seen.
+func (g Gap) String() string { return g.Fact + ": " + g.Cause.Text }
+
+// A GapKind is a value of Gap.kind in the API, which describes them.
+type GapKind string
+
+// The kinds of gaps.
+const (
+	GapPartitions  GapKind = "PARTITIONS"
+	GapMinInSync   GapKind = "MIN_IN_SYNC"
+	GapNextLeaders GapKind = "NEXT_LEADERS"
+	GapKeys        GapKind = "KEYS"
+	GapBroker      GapKind = "BROKER"
+)
+
+// A Cause says why coordsvc could not see a fact. The zero value means that it could.
+type Cause struct {
+	Text       string
+	MissingACL ACL // zero if no ACL helps
+
+	loading bool // the broker is still loading its keys
+}
+
+var stillLoading = Cause{Text: "still loading", loading: true}
+
+// An ACL is a permission in Kafka's words. The resource type CLUSTER has no name.
+type ACL struct{ Operation, ResourceType, ResourceName string }
+
+var describeCluster = ACL{Operation: "DESCRIBE", ResourceType: "CLUSTER"}
+
+// describeAll returns the ACL that shows all keys of a type.
+func describeAll(t kafkawire.KeyType) ACL {
+	if t == kafkawire.KeyTypeTransaction {
+		return ACL{"DESCRIBE", "TRANSACTIONAL_ID", "*"}
+	}
+	return ACL{"DESCRIBE", "GROUP", "*"}
+}
+
+func missing(acl ACL) Cause {
+	return Cause{Text: strings.TrimSpace("grant coordsvc " + acl.Operation + " on " + acl.ResourceType + " " + acl.ResourceName), MissingACL: acl}
+}

@@ -1,0 +1,139 @@
+package inspect
+
+import (
+	"fmt"
+	"maps"
+	"runtime"
+	"runtime/metrics"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// survey checks all brokers, and counts the groups of some.
+func survey(t *testing.T, i *Inspector, counted ...int32) (*Survey, error) {
+	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
+	if err != nil {
+		return nil, err
+	}
+	return i.Survey(t.Context(), view, func(*Topic) []int32 { return counted }, view.Brokers), nil
+}
+
+func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
+	s := newScript(t)
+	s.groups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
+	s.serves(s.stubs[1])
+	s.stubs[2].Down()
+	got, err := survey(t, s.inspector(t), 2)
+	require.NoError(t, err)
+	require.Equal(t, []int32{1}, got.Loading)
+	require.Equal(t, []int32{3}, slices.Collect(maps.Keys(got.Silent)))
+}
+
+// A broker runs before it leads its partitions. Until then, nobody knows how many groups they have.
+func TestBrokerThatStarts(t *testing.T) {
+	s := newScript(t)
+	p := &s.topics[1].Partitions[1]
+	p.Leader, p.Replicas, p.ISR = kafkawire.NoNode, []int32{2}, []int32{2}
+	for _, stub := range s.stubs {
+		s.serves(stub)
+	}
+	i := s.inspector(t)
+	const want = "groups in 1 partition of __consumer_offsets without a leader: no broker lists them"
+	_, notSeen, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	require.NoError(t, err)
+	require.Contains(t, texts(notSeen), want)
+	_, notSeen, err = i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, []int32{0})
+	require.NoError(t, err)
+	require.NotContains(t, texts(notSeen), want)
+}
+
+func TestCheckRunning(t *testing.T) {
+	_, view := newScript(t).view(t)
+	require.NoError(t, view.CheckRunning([]int32{3, 1}))
+	require.EqualError(t, view.CheckRunning([]int32{1, 7}), "the cluster has no broker 7; running brokers: 1, 2 and 3")
+	view.Brokers = []int32{1, 2}
+	require.EqualError(t, view.CheckRunning([]int32{3}), "broker 3 is already down; running brokers: 1 and 2")
+}
+
+func TestHiddenKeysNameTheirACL(t *testing.T) {
+	s := newScript(t)
+	s.operations = 1 << 3
+	s.groups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
+	got, err := survey(t, s.inspector(t), 2)
+	require.NoError(t, err)
+	require.Empty(t, got.Silent)
+	gaps := got.Counts[kafkawire.KeyTypeGroup].Gaps
+	require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, texts(gaps))
+	for _, gap := range gaps {
+		require.Equal(t, ACL{"DESCRIBE", "CLUSTER", ""}, gap.Cause.MissingACL)
+	}
+}
+
+// A cluster with 100,000 groups is normal.
+func TestManyGroups(t *testing.T) {
+	const groups = 100_000
+	s := newScriptOf(t, 6)
+	i := s.inspector(t)
+	_, view := s.view(t)
+	listed := make(map[int32][]string)
+	for n := range groups {
+		name := fmt.Sprintf("a-group-with-28-characters-%06d", n)
+		at := view.Topics[0].Of(name).Index
+		listed[at] = append(listed[at], name)
+	}
+	for n, stub := range s.stubs {
+		s.groups(stub, kafkawire.ErrNone, listed[int32(n)]...)
+	}
+
+	const limit = 3 * time.Second
+	took := limit
+	for attempt := 0; took >= limit && attempt < 3; attempt++ { // other programs may use the processors
+		peak, began := watchHeap(t), time.Now()
+		r, err := survey(t, i, view.Brokers...)
+		took = time.Since(began)
+		above := peak()
+		require.NoError(t, err)
+		for index := range int32(6) {
+			require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
+		}
+		t.Logf("%d groups: %v, %d MiB above idle", groups, took, above>>20)
+		require.Less(t, above, uint64(100<<20), "with the memory of the scripted brokers")
+	}
+	require.Less(t, took, limit)
+
+	keys, _, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	require.NoError(t, err)
+	require.Len(t, keys, groups)
+}
+
+// watchHeap samples the heap, with garbage that is not free yet, until the test calls the
+// returned function. That returns the highest sample above the first one.
+func watchHeap(t *testing.T) func() uint64 {
+	t.Helper()
+	sample := func() uint64 {
+		heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+		metrics.Read(heap)
+		return heap[0].Value.Uint64()
+	}
+	runtime.GC()
+	idle := sample()
+	stop, highest := make(chan struct{}), make(chan uint64)
+	go func() {
+		peak := idle
+		for {
+			peak = max(peak, sample())
+			select {
+			case <-stop:
+				highest <- peak - idle
+				return
+			case <-time.After(time.Millisecond):
+			}
+		}
+	}()
+	return func() uint64 { close(stop); return <-highest }
+}

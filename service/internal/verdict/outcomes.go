@@ -1,0 +1,60 @@
+package verdict
+
+import (
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// An Outcome has the partitions to which the same happens.
+type Outcome struct {
+	Fate partitions.Fate
+	// NextLeader takes over, if the fate is Moves.
+	NextLeader int32
+	// Cause says why the partitions fail. It is "" if they do not, or if their causes differ.
+	Cause      string
+	Partitions Partitions
+}
+
+// outcomes returns the worst fate first.
+func (s *Stop) outcomes() []Outcome {
+	var all []Outcome
+	for _, fate := range []partitions.Fate{partitions.NoCoordinator, partitions.CommitsFail} {
+		failing := s.Partitions.WithFate(fate)
+		all = append(all, Outcome{Fate: fate, Cause: s.commonCause(failing), Partitions: failing})
+	}
+	moving := s.Partitions.WithFate(partitions.Moves)
+	for _, next := range moving.brokers(func(p Partition) []int32 { return []int32{p.NextLeader} }) {
+		taken := filter(moving, func(p Partition) bool { return p.NextLeader == next })
+		all = append(all, Outcome{Fate: partitions.Moves, NextLeader: next, Partitions: taken})
+	}
+	all = append(all, Outcome{Fate: partitions.Stays, Partitions: s.Partitions.WithFate(partitions.Stays)})
+	return filter(all, func(o Outcome) bool { return o.Partitions != nil })
+}
+
+func (s *Stop) commonCause(failing Partitions) (common string) {
+	for _, p := range failing {
+		cause := s.causeOf(p)
+		if common != "" && cause != common {
+			return ""
+		}
+		common = cause
+	}
+	return common
+}
+
+func (s *Stop) causeOf(p Partition) string {
+	switch {
+	case p.Hidden:
+		return "the leader lacks the listener"
+	case p.lacksListener():
+		return "the next leader lacks the listener"
+	case p.leaderless():
+		return "no leader now"
+	case p.Fate == partitions.CommitsFail:
+		return fmt.Sprintf("%d left in sync, %d needed", len(s.remaining(p.InSync)), p.needed())
+	default:
+		return "only " + english.Brokers(distinct(p.InSync)) + english.Form(len(p.InSync), " is", " are") + " in sync"
+	}
+}

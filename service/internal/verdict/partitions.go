@@ -1,0 +1,90 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A Partition is a partition of an internal topic, and what the stop does to it.
+type Partition struct {
+	*partitions.Partition
+	Topic *inspect.Topic
+
+	// NextLeader is the leader after the stop, or [kafkawire.NoNode].
+	NextLeader int32
+	Fate       partitions.Fate
+	// Keys is the number of keys. It is 0 if nothing changes for them.
+	Keys uint32
+
+	counted bool // Keys is complete
+}
+
+func (p Partition) leaderless() bool { return p.Leader == kafkawire.NoNode }
+
+// needed returns how many in-sync replicas the partition needs to serve its keys.
+func (p Partition) needed() int { return max(1, p.Required(p.Topic.MinInSync)) }
+
+// lacksListener reports whether the leader, now or after the stop, lacks the listener of coordsvc.
+func (p Partition) lacksListener() bool {
+	return p.Hidden || p.Fate == partitions.NoCoordinator && p.NextLeader != kafkawire.NoNode
+}
+
+// Partitions are sorted by key type, then by number.
+type Partitions []Partition
+
+// WithFate returns the partitions with one of the fates, or nil.
+func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
+	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
+}
+
+// Keys returns the number of keys of a type.
+func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
+	for _, p := range list {
+		if p.Topic.KeyType == t {
+			n += p.Keys
+		}
+	}
+	return n
+}
+
+// NotCounted returns the types for which Keys may be too low.
+func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
+	for _, p := range list {
+		if !p.counted && inspect.Listable(p.Topic.KeyType) {
+			types = append(types, p.Topic.KeyType)
+		}
+	}
+	return distinct(types)
+}
+
+// brokers returns the node ids that of returns for any partition, sorted.
+func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
+	for _, p := range list {
+		nodes = append(nodes, of(p)...)
+	}
+	return distinct(nodes)
+}
+
+// String returns "51 groups and 3 transactional ids in 2 partitions". It omits a number that is 0.
+func (list Partitions) String() string {
+	var keys []string
+	add := func(t kafkawire.KeyType, noun string) {
+		switch n := int(list.Keys(t)); {
+		case n == 0:
+		case slices.Contains(list.NotCounted(), t):
+			keys = append(keys, "at least "+english.Count(n, noun))
+		default:
+			keys = append(keys, english.Count(n, noun))
+		}
+	}
+	add(kafkawire.KeyTypeGroup, "group")
+	add(kafkawire.KeyTypeTransaction, "transactional id")
+	if keys == nil {
+		return english.Count(len(list), "partition")
+	}
+	return english.And(keys) + " in " + english.Count(len(list), "partition")
+}

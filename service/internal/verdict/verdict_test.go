@@ -1,0 +1,156 @@
+package verdict
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A cluster has three brokers and three partitions. Broker n leads partition n-1, which has 500 n groups.
+type cluster struct {
+	view   inspect.View
+	survey inspect.Survey
+	parts  []kafkawire.MetadataPartition
+}
+
+type change func(*cluster)
+
+func judge(brokers []int32, changes ...change) *Report {
+	c := &cluster{
+		view:   inspect.View{Brokers: []int32{1, 2, 3}, Topics: []inspect.Topic{{Name: "__consumer_offsets", MinInSync: 2}}},
+		survey: inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {Keys: map[int32]uint32{0: 500, 1: 1000, 2: 1500}}}},
+	}
+	for i, replicas := range [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}} {
+		c.parts = append(c.parts, kafkawire.MetadataPartition{Partition: int32(i), Leader: replicas[0], Replicas: replicas, ISR: replicas})
+	}
+	for _, apply := range changes {
+		apply(c)
+	}
+	c.view.Topics[0].Partitions, _ = partitions.Read(&kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{{Partitions: c.parts}}}, 12, "")
+	return NewStop(&c.view, brokers).Judge(&c.survey)
+}
+
+func inSync(partition int, nodes ...int32) change {
+	return func(c *cluster) { c.parts[partition].ISR = nodes }
+}
+
+func replicas(partition int, nodes ...int32) change {
+	return func(c *cluster) { c.parts[partition].Replicas, c.parts[partition].ISR = nodes, nodes }
+}
+
+func minInSync(n int32) change { return func(c *cluster) { c.view.Topics[0].MinInSync = n } }
+
+func notSeen(kind inspect.GapKind) change {
+	return func(c *cluster) { c.view.Gaps = []inspect.Gap{{Kind: kind, Topic: &c.view.Topics[0]}} }
+}
+
+func oneLoads(c *cluster)      { c.survey.Loading = []int32{1} }
+func threeIsSilent(c *cluster) { c.survey.Silent = map[int32]string{3: "connection refused"} }
+func noTopic(c *cluster)       { c.view.Topics[0].State, c.parts = inspect.Missing, nil }
+
+func lastReplicaIsDown(c *cluster) {
+	c.parts[2].Leader, c.parts[2].ISR, c.parts[2].OfflineReplicas = kafkawire.NoNode, []int32{3}, []int32{3}
+	delete(c.survey.Counts[kafkawire.KeyTypeGroup].Keys, 2)
+}
+
+func hideGroups(c *cluster) {
+	c.survey.Counts[kafkawire.KeyTypeGroup].Gaps = []inspect.Gap{{Kind: inspect.GapKeys}}
+}
+
+func TestRules(t *testing.T) {
+	const tooFew = " Waiting does not help, because too few replicas would remain."
+	const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, because "
+	two := []int32{2}
+	for name, c := range map[string]struct {
+		got             *Report
+		verdict         Verdict
+		reasons         string
+		waitingHelps    bool
+		message, advice string
+	}{
+		"everything works": {judge([]int32{2, 2}), Safe, "", false,
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
+		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
+			"It is safe to stop broker 2: no coordinator changes.", ""},
+		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
+			"It is safe to stop broker 2: at least 1,000 groups in 1 partition will get another coordinator.", ""},
+		"no topic": {judge(two, noTopic), Safe, "", false,
+			"It is safe to stop broker 2: the cluster has no internal topic yet, so no broker coordinates a key.", ""},
+		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
+			unknown + "the cluster has no controller now, so no leader can move.", "Wait until the cluster has elected a controller."},
+		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
+			"Not safe to stop broker 2: no broker would remain.", "Start another broker first."},
+		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
+			"Wait before you stop broker 2: replicas on broker 3 are not in sync, and broker 1 is still loading keys.",
+			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has loaded its keys."},
+		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
+			unknown + "there is no response from broker 3, which Kafka lists as running.",
+			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT REPLICAS_LAGGING", true,
+			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"Wait until replicas on brokers 1 and 3 are back in sync."},
+		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2)), NotSafe, "COMMITS_FAIL REPLICAS_LAGGING", false,
+			"Not safe to stop brokers 2 and 3: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time." + tooFew},
+		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", false,
+			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"Give the internal topics more replicas." + tooFew},
+		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
+			"Not safe to stop broker 2: 500 groups in 1 partition could not commit.",
+			"Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew},
+		"no leader": {judge(two, lastReplicaIsDown), NotSafe, "NO_LEADER REPLICAS_LAGGING", true,
+			"Not safe to stop broker 2: 1 partition already has no coordinator.", "Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync."},
+		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
+			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			"Add the listener that coordsvc uses to broker 3, or connect coordsvc to a listener that every broker has."},
+		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
+			unknown + "the partitions of __consumer_offsets are not visible.",
+			"Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each internal topic, even if it does not exist yet."},
+		"hidden setting": {judge(two, minInSync(0), notSeen(inspect.GapMinInSync)), Unknown, "MIN_IN_SYNC_NOT_SEEN", false,
+			unknown + "min.insync.replicas of __consumer_offsets is not visible.",
+			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic. Kafka before 0.11 does not return this setting."},
+		"Redpanda": {judge(two, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
+			unknown + "this cluster is Redpanda, which assigns keys to partitions by rules of its own.", "Check the cluster with the tools of Redpanda."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			require.Equal(t, c.verdict, c.got.Verdict)
+			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
+			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
+			require.Equal(t, c.message, c.got.Message)
+			require.Equal(t, c.advice, c.got.Advice)
+		})
+	}
+}
+
+func TestOutcomes(t *testing.T) {
+	type row struct {
+		fate            partitions.Fate
+		next            int32
+		cause, contents string
+		counted         bool
+	}
+	rows := func(changes ...change) (list []row) {
+		for _, o := range judge([]int32{2}, changes...).Outcomes {
+			list = append(list, row{o.Fate, o.NextLeader, o.Cause, o.Partitions.String(), o.Partitions.NotCounted() == nil})
+		}
+		return list
+	}
+	require.Equal(t, []row{
+		{partitions.NoCoordinator, 0, "no leader now", "1 partition", false},
+		{partitions.CommitsFail, 0, "1 left in sync, 2 needed", "500 groups in 1 partition", true},
+		{partitions.Moves, 3, "", "1,000 groups in 1 partition", true},
+	}, rows(inSync(0, 1, 2), lastReplicaIsDown))
+	require.Equal(t, []row{
+		{partitions.NoCoordinator, 0, "", "at least 1,000 groups in 2 partitions", false},
+		{partitions.Stays, 0, "", "1 partition", false},
+	}, rows(inSync(1, 2), lastReplicaIsDown))
+}
+
+func TestGaps(t *testing.T) {
+	require.Equal(t, "[groups in 1 partition of __consumer_offsets without a leader: no broker lists them whether broker 3 works: connection refused]",
+		fmt.Sprint(judge([]int32{2}, lastReplicaIsDown, threeIsSilent).Gaps))
+}

@@ -1,0 +1,21 @@
+package service
+
+import (
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// gapsToProto returns the fields gaps and not_seen of a response.
+func gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {
+	for _, g := range gaps {
+		m := &coordsvcv1.Gap{Kind: string(g.Kind), Fact: g.Fact, Cause: g.Cause.Text, Brokers: g.Brokers}
+		if g.Topic != nil {
+			m.KeyType = keyTypeToProto(g.Topic.KeyType)
+		}
+		if acl := g.Cause.MissingACL; acl != (inspect.ACL{}) {
+			m.MissingAcl = &coordsvcv1.Acl{Operation: acl.Operation, ResourceType: acl.ResourceType, ResourceName: acl.ResourceName}
+		}
+		list, notSeen = append(list, m), append(notSeen, g.String())
+	}
+	return list, notSeen
+}
