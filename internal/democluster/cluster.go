@@ -1,5 +1,5 @@
-// Package democluster plays a Kafka cluster in this process, for coordsvc demo and for the tests
-// of the console. It has internal topics, groups and transactional ids, but stores no records.
+// Package democluster plays a Kafka cluster in this process, for coordsvc demo and for tests.
+// It has internal topics, groups and transactional ids, but stores no records.
 // It answers only the requests that coordsvc sends.
 package democluster
 
@@ -48,7 +48,11 @@ func Start(layout Layout) (*Cluster, error) {
 			return nil, err
 		}
 		context.AfterFunc(ctx, func() { listener.Close() })
-		listeners[node] = listener
+		if slices.Contains(layout.Crashed, node) {
+			listener.Close()
+		} else {
+			listeners[node] = listener
+		}
 		host, digits, _ := net.SplitHostPort(listener.Addr().String())
 		port, _ := strconv.Atoi(digits)
 		c.addrs = append(c.addrs, listener.Addr().String())
@@ -60,7 +64,7 @@ func Start(layout Layout) (*Cluster, error) {
 	return c, nil
 }
 
-// Addrs returns the addresses of the running brokers.
+// Addrs returns the addresses of the brokers that are not down.
 func (c *Cluster) Addrs() []string { return c.addrs }
 
 // Close closes all listeners and connections, and waits for that.

@@ -17,6 +17,8 @@ type Layout struct {
 	Groups, TransactionalIDs []string
 	// Down are the brokers that do not run.
 	Down []int32
+	// Crashed are the brokers that refuse connections, although the others still list them.
+	Crashed []int32
 	// Lagging has the replicas that are not in sync, by partition of __consumer_offsets.
 	Lagging map[int32][]int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.

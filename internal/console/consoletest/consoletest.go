@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -49,46 +48,21 @@ type scene struct {
 	layout democluster.Layout
 }
 
-func (s *Site) scenes() []scene {
-	groups, ids := democluster.Names(2386), democluster.Names(540)
-	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}}
-	return []scene{
-		{"prod-eu", democluster.Layout{Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging}},
-		{"prod-us", democluster.Layout{Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit}},
-		{"staging", democluster.Layout{Brokers: 3, Groups: append(democluster.Names(20), Hostile...), Alter: s.delay}},
-		{"outage", democluster.Layout{Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit}},
-		{"healing", democluster.Layout{Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}}},
-		{"empty", democluster.Layout{Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)}},
-		{"hidden", democluster.Layout{Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)}},
-		{"crashed", democluster.Layout{Brokers: 3, Groups: groups}},
-		{"gone", democluster.Layout{Brokers: 3, Down: []int32{1, 2, 3}}},
+func (s *Site) scenes() (scenes []scene) {
+	for _, name := range []string{"prod-eu", "prod-us", "staging", "outage", "healing", "empty", "hidden", "crashed", "gone"} {
+		layout := democluster.Scene(name)
+		if name == "staging" {
+			layout.Groups, layout.Alter = append(layout.Groups, Hostile...), s.delay
+		}
+		scenes = append(scenes, scene{name, layout})
 	}
+	return scenes
 }
 
 func (s *Site) delay(_ int32, resp kafkawire.Response) {
 	if _, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
 		s.Slow.Lock()
 		defer s.Slow.Unlock()
-	}
-}
-
-func denyAudit(_ int32, resp kafkawire.Response) {
-	if found, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
-		for i, c := range found.Coordinators {
-			if strings.HasPrefix(c.Key, "audit") {
-				found.Coordinators[i] = kafkawire.Coordinator{Key: c.Key, NodeID: kafkawire.NoNode, ErrorCode: kafkawire.ErrGroupAuthorizationFailed}
-			}
-		}
-	}
-}
-
-func failTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
-	return func(_ int32, resp kafkawire.Response) {
-		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
-			for i := range m.Topics {
-				m.Topics[i] = kafkawire.MetadataTopic{Name: m.Topics[i].Name, ErrorCode: code}
-			}
-		}
 	}
 }
 
@@ -135,13 +109,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 	s.layout.Alter = s.listUntil(&stopped)
 	brokers, err := democluster.Start(s.layout)
 	require.NoError(t, err)
-	dial := func(ctx context.Context, protocol, to string) (net.Conn, error) {
-		if s.name == "crashed" && to == s.addr(2) { // Kafka still lists the broker
-			return nil, syscall.ECONNREFUSED
-		}
-		return network.DialContext(ctx, protocol, to)
-	}
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{s.addr(1), s.addr(3)}, DiscoverBrokers: true, Dial: dial})
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{s.addr(1), s.addr(3)}, DiscoverBrokers: true, Dial: network.DialContext})
 	require.NoError(t, err)
 	cluster.Start()
 	finder := service.NewFinder(cluster, service.FinderConfig{})

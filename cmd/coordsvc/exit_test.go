@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// exitCodes has commands for each scene of package democluster. The numbers are written out,
+// because scripts depend on them.
+var exitCodes = map[string]map[string]int{
+	"staging": {
+		"lookup orders": 0, "lookup -t share orders": 2,
+		"explain orders": 0, "explain -t share orders": 2,
+		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2,
+		"brokers": 0, "brokers --timeout=0s": 2,
+		"clusters": 0, "clusters --cluster=other": 2,
+		"partitions": 0, "partitions -t topic": 2,
+		"keys": 0, "keys --broker=7": 2,
+		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s": 1, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
+		"config": 0, "config --log-level=loud": 2,
+	},
+	"outage": {"lookup audit-trail": 1, "explain billing-daily": 1, "brokers": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s": 1},
+	"empty":  {"keys": 1, "lookup --read-only orders": 1},
+	"gone": {
+		"lookup --timeout=500ms orders": 3, "explain --timeout=500ms orders": 3, "brokers": 3, "clusters": 3, "partitions --timeout=500ms": 3,
+		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s": 3,
+	},
+}
+
+func TestExitCodes(t *testing.T) {
+	for scene, commands := range exitCodes {
+		t.Run(scene, func(t *testing.T) {
+			t.Parallel()
+			s := startStage(t, scene)
+			for command, want := range commands {
+				got := s.run(t, wordsOf(command)...)
+				require.Equal(t, want, got.code, "%s: %v", command, got)
+			}
+		})
+	}
+}
+
+func TestCtrlCEndsEveryQuestion(t *testing.T) {
+	s := startStage(t, "gone")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m"} {
+		args := append(wordsOf("coordsvc "+command), s.brokers)
+		require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil), command)
+	}
+}
+
+// A new command, or a new exit code in its help, needs a row in exitCodes.
+func TestEveryExitCodeOfTheHelpIsTested(t *testing.T) {
+	tested := map[string]bool{
+		"clusters 1": true, "watch 130": true, // TestClustersAtTheTerminal and TestCtrlCEndsEveryQuestion
+		"healthcheck 0": true, "healthcheck 1": true, "healthcheck 2": true, // TestHealthcheck and TestWrongUsage
+	}
+	for _, commands := range exitCodes {
+		for command, code := range commands {
+			tested[wordsOf(command)[0]+" "+strconv.Itoa(code)] = true
+		}
+	}
+	commands := regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) +[A-Z]`).FindAllStringSubmatch(coordsvc(t, "--help").out, -1)
+	require.NotEmpty(t, commands)
+	for _, command := range commands {
+		_, codes, _ := strings.Cut(coordsvc(t, command[1], "--help").out, "Exit codes")
+		codes, _, _ = strings.Cut(codes, "\n\n")
+		for _, code := range regexp.MustCompile(`[:;]\s+(\d+)\s`).FindAllStringSubmatch(codes, -1) {
+			require.Contains(t, tested, command[1]+" "+code[1])
+		}
+	}
+}

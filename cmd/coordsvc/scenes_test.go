@@ -1,0 +1,212 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// A sceneRow has a question about a scene of package democluster, and its right answer.
+type sceneRow struct {
+	command string
+	// decision is the verdict with the names of its reasons, the findings, the results of a lookup,
+	// or the reason of an error.
+	decision string
+	exit     int
+	// terminal and console are texts that they must show, besides all reasons of the API.
+	terminal, console string
+}
+
+var scenes = map[string][]sceneRow{
+	"staging": {
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2: 9 groups in 51 partitions", "SAFE to stop broker 2"},
+		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
+		{"ok-to-stop 1 2", "NOT_SAFE COMMITS_FAIL", exitFailed, "Stop fewer brokers", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain", "NOT SAFE to stop brokers 1, 2 and 3"},
+		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
+		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
+		{"explain orders,payments", "SERVING", exitOK, "has several columns", "has several columns"},
+		{"lookup orders,payments", "found", exitOK, "has several columns", "has several columns"},
+		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "Broker 1 coordinates (empty key)"},
+	},
+	"prod-eu": {
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
+		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "cannot store its offsets", "1 group cannot commit"},
+	},
+	"healing": {
+		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, "Wait before you stop broker 2", "WAIT to stop broker 2"},
+		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Wait until replicas on broker 2", "NOT SAFE to stop broker 3"},
+	},
+	"outage": {
+		{"ok-to-stop 1", "NOT_SAFE NO_LEADER NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
+		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "broker 2 is already down", "Broker 2 is already down"},
+		{"explain billing-daily", "NO_LEADER", exitFailed, "Start broker 2.", "billing-daily has no coordinator"},
+		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail", "--group audit-trail"},
+		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "GROUP_AUTHORIZATION_FAILED", "not allowed to see 1 group"},
+	},
+	"crashed": {
+		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "does not respond", "cannot reach the coordinator of billing-daily"},
+	},
+	"empty": {
+		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no internal topic yet", "SAFE to stop broker 2"},
+		{"explain orders", "TOPIC_MISSING", exitFailed, "__consumer_offsets does not exist", "orders has no coordinator yet"},
+	},
+	"hidden": {
+		{"ok-to-stop 2", "UNKNOWN PARTITIONS_NOT_SEEN", exitFailed, "grant coordsvc DESCRIBE on TOPIC __consumer_offsets", "--topic __consumer_offsets"},
+	},
+	"no-controller": {
+		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --wait 10m"},
+	},
+	"old-single": {
+		{"explain orders", "COMMITS_FAIL", exitFailed, "is 1, and 2 are needed", "has 1 in-sync replica and needs 2"},
+		{"partitions", "150 of 150 cannot commit", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
+	},
+	"no-address": {
+		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
+		{"explain orders", "INVALID_ANSWER", exitFailed, "no usable coordinator", "Kafka sends an invalid response for orders"},
+	},
+	"poisoned": {
+		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, "poison  INVALID_REQUEST", "1 of 2 groups"},
+		{"explain orders poison", "SERVING NOT_SERVING", exitFailed, "Correct the key.", "Correct the key."},
+	},
+	"gone": {
+		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},
+		{"explain orders", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},
+	},
+}
+
+// TestScenes asks the API, the terminal and the console the same question.
+func TestScenes(t *testing.T) {
+	for name, rows := range scenes {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startStage(t, name)
+			s.serve(t)
+			for _, row := range rows {
+				t.Run(row.command, func(t *testing.T) { s.compare(t, row) })
+			}
+		})
+	}
+}
+
+func (s *stage) compare(t *testing.T, row sceneRow) {
+	words := wordsOf(row.command)
+	q := questions[words[0]]
+	query := q.query(words[1:])
+
+	resp := q.response()
+	decision, reasons := s.call(t, q.route+query, resp), []string(nil)
+	if decision == "" {
+		decision, reasons = q.decide(resp)
+	}
+	require.Equal(t, row.decision, decision, "the API")
+
+	terminal := s.run(t, words...)
+	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
+	shows(t, "the terminal", terminal.out+terminal.err, append(reasons, row.terminal))
+	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
+
+	if row.exit <= exitFailed && words[0] != "watch" {
+		terminal = s.run(t, append(words, "-o", "json")...)
+		require.Equal(t, row.exit, terminal.code, "-o json: %v", terminal)
+		printed, _ := q.decide(unmarshal(t, terminal.out, q.response()))
+		require.Equal(t, row.decision, printed, "-o json")
+	}
+	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 {
+		s.compareWithAllBrokers(t, stop)
+	}
+}
+
+// compareWithAllBrokers checks that the list of all brokers has the same verdict for one of them.
+func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopResponse) {
+	var list coordsvcv1.ListPartitionsResponse
+	require.Empty(t, s.call(t, "/v1/partitions", &list))
+	i := slices.IndexFunc(list.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return b.GetNodeId() == stop.GetNodeIds()[0] })
+	want, wantReasons := decideStop(stop)
+	got, gotReasons := decideStop(&coordsvcv1.OkToStopResponse{Verdict: list.GetBrokers()[i].GetVerdict(), Reasons: list.GetBrokers()[i].GetReasons()})
+	require.Equal(t, append(wantReasons, want), append(gotReasons, got), "ListPartitions")
+
+	short := map[string]string{"SAFE": "Safe", "WAIT": "Safe, but wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
+	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short+"[^,]", s.page(t, "brokers")+" ")
+}
+
+// shows ignores the letter case, because a reason may begin a sentence.
+func shows(t *testing.T, who, output string, texts []string) {
+	t.Helper()
+	for _, text := range texts {
+		require.Contains(t, strings.ToLower(output), strings.ToLower(text), who)
+	}
+}
+
+// A question has the counterparts of a command.
+type question struct {
+	route, screen string
+	parameter     string // for each argument
+	response      func() proto.Message
+	// decide returns the decision, and the reasons that terminal and console must show.
+	decide func(proto.Message) (string, []string)
+}
+
+func newQuestion[T any, M interface {
+	*T
+	proto.Message
+}](route, screen, parameter string, decide func(M) (string, []string)) question {
+	return question{route, screen, parameter, func() proto.Message { return M(new(T)) }, func(m proto.Message) (string, []string) { return decide(m.(M)) }}
+}
+
+var questions = map[string]question{
+	"ok-to-stop": newQuestion("/v1/brokers:okToStop?", "ok-to-stop?", "nodeIds", decideStop),
+	"explain":    newQuestion("/v1/coordinators?explain=true&", "lookup?", "keys", decideKeys),
+	"lookup":     newQuestion("/v1/coordinators?", "lookup?", "keys", decideKeys),
+	"watch":      newQuestion("/v1/coordinators?readOnly=true&", "lookup?", "keys", decideKeys),
+	"partitions": newQuestion("/v1/partitions?", "brokers?", "", decidePartitions),
+}
+
+// query has the arguments, and of the flags only --timeout.
+func (q question) query(args []string) string {
+	query := url.Values{}
+	for _, arg := range args {
+		if timeout, ok := strings.CutPrefix(arg, "--timeout="); ok {
+			query.Set("timeout", timeout)
+		} else if !strings.HasPrefix(arg, "--") {
+			query.Add(q.parameter, arg)
+		}
+	}
+	return query.Encode()
+}
+
+func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, reasons []string) {
+	decision = resp.GetVerdict().String()
+	for _, reason := range resp.GetReasons() {
+		decision, reasons = decision+" "+reason.GetName(), append(reasons, reason.GetMessage())
+	}
+	return decision, reasons
+}
+
+func decideKeys(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ []string) {
+	var results []string
+	for _, r := range resp.GetResults() {
+		results = append(results, cmp.Or(r.GetExplanation().GetFinding(), r.GetError().GetReason(), "found"))
+	}
+	return strings.Join(results, " "), nil
+}
+
+func decidePartitions(resp *coordsvcv1.ListPartitionsResponse) (decision string, _ []string) {
+	failing := 0
+	for _, p := range resp.GetPartitions() {
+		if len(p.GetInSync()) < int(p.GetRequiredInSync()) {
+			failing++
+		}
+	}
+	return fmt.Sprintf("%d of %d cannot commit", failing, len(resp.GetPartitions())), nil
+}

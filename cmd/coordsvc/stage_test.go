@@ -1,0 +1,94 @@
+package main
+
+import (
+	"encoding/json"
+	"html"
+	"net"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+)
+
+// A stage plays a scene of package democluster until the end of the test.
+type stage struct {
+	brokers string // the flag
+	url     string // of the REST port, after serve
+}
+
+func startStage(t *testing.T, scene string) *stage {
+	t.Helper()
+	layout := democluster.Scene(scene)
+	var addrs []string // no other test gets the port of a broker that is down
+	for range layout.Brokers {
+		addrs = append(addrs, kafkatest.ReserveAddr(t))
+	}
+	layout.Listen = func(node int32) (net.Listener, error) { return net.Listen("tcp", addrs[node-1]) }
+	cluster, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	return &stage{brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
+}
+
+func (s *stage) serve(t *testing.T) {
+	t.Helper()
+	b := start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
+	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
+}
+
+// wordsOf splits a command at its blanks. "" is the empty word.
+func wordsOf(command string) []string {
+	return strings.Split(strings.ReplaceAll(command, `""`, ""), " ")
+}
+
+func (s *stage) run(t *testing.T, words ...string) outcome {
+	t.Helper()
+	return coordsvc(t, append([]string{words[0], s.brokers}, words[1:]...)...)
+}
+
+// call fills resp and returns "". If the call fails, it returns the reason and its cause.
+func (s *stage) call(t *testing.T, path string, resp proto.Message) string {
+	t.Helper()
+	status, body := get(t, s.url+path)
+	if status == http.StatusOK {
+		unmarshal(t, body, resp)
+		return ""
+	}
+	var failed struct {
+		Details []struct {
+			Reason   string
+			Metadata struct{ Cause string }
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(body), &failed), body)
+	return strings.TrimSpace(failed.Details[0].Reason + " " + failed.Details[0].Metadata.Cause)
+}
+
+func unmarshal(t *testing.T, text string, m proto.Message) proto.Message {
+	t.Helper()
+	require.NoError(t, protojson.Unmarshal([]byte(text), m), text)
+	return m
+}
+
+var (
+	// copyAs matches the hidden response of the API, which has every reason.
+	copyAs    = regexp.MustCompile(`(?s)<details name="copy">.*?</details>`)
+	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
+	anyTag    = regexp.MustCompile(`<[^>]*>`)
+)
+
+// page returns the words on a page of the console.
+func (s *stage) page(t *testing.T, path string) string {
+	t.Helper()
+	_, page := get(t, s.url+"/console/"+path)
+	page = anyTag.ReplaceAllString(inlineTag.ReplaceAllString(copyAs.ReplaceAllString(page, ""), ""), " ")
+	return strings.Join(strings.Fields(html.UnescapeString(page)), " ")
+}

@@ -1,0 +1,96 @@
+package democluster
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// Scene returns a cluster in a state that tests ask about. It panics for an unknown name.
+// cmd/coordsvc/scenes_test.go has the right answers for the scenes.
+func Scene(name string) Layout {
+	groups, ids := Names(2386), Names(540)
+	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
+	layout, ok := map[string]Layout{
+		"staging":       {Brokers: 3, Groups: Names(20)},
+		"prod-eu":       {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging},
+		"prod-us":       {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
+		"outage":        {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
+		"healing":       {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}},
+		"empty":         {Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)},
+		"hidden":        {Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)},
+		"crashed":       {Brokers: 3, Groups: groups, Crashed: []int32{2}},
+		"gone":          {Brokers: 3, Down: []int32{1, 2, 3}},
+		"no-controller": {Brokers: 3, Groups: Names(20), Alter: dropController},
+		"old-single":    {Brokers: 1, Groups: Names(20), Alter: offerMetadataV9},
+		"no-address":    {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
+		"poisoned":      {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
+	}[name]
+	if !ok {
+		panic("democluster: there is no scene " + name)
+	}
+	return layout
+}
+
+// coordinators returns the rows of a FindCoordinator response, or nil for other responses.
+func coordinators(resp kafkawire.Response) []kafkawire.Coordinator {
+	if found, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
+		return found.Coordinators
+	}
+	return nil
+}
+
+func fail(row *kafkawire.Coordinator, code kafkawire.ErrorCode) {
+	*row = kafkawire.Coordinator{Key: row.Key, NodeID: kafkawire.NoNode, ErrorCode: code}
+}
+
+func denyAudit(_ int32, resp kafkawire.Response) {
+	rows := coordinators(resp)
+	for i := range rows {
+		if strings.HasPrefix(rows[i].Key, "audit") {
+			fail(&rows[i], kafkawire.ErrGroupAuthorizationFailed)
+		}
+	}
+}
+
+// failRequestsWithPoison fails all keys of a request that has the key "poison".
+func failRequestsWithPoison(_ int32, resp kafkawire.Response) {
+	rows := coordinators(resp)
+	if slices.ContainsFunc(rows, func(row kafkawire.Coordinator) bool { return row.Key == "poison" }) {
+		for i := range rows {
+			fail(&rows[i], kafkawire.ErrInvalidRequest)
+		}
+	}
+}
+
+func dropAddresses(_ int32, resp kafkawire.Response) {
+	rows := coordinators(resp)
+	for i := range rows {
+		rows[i].Host, rows[i].Port = "", -1
+	}
+}
+
+func failTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
+	return func(_ int32, resp kafkawire.Response) {
+		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+			for i := range m.Topics {
+				m.Topics[i] = kafkawire.MetadataTopic{Name: m.Topics[i].Name, ErrorCode: code}
+			}
+		}
+	}
+}
+
+func dropController(_ int32, resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.ControllerID = kafkawire.NoNode
+	}
+}
+
+// offerMetadataV9 plays Kafka 2.7, which requires min.insync.replicas even of a partition with fewer replicas.
+func offerMetadataV9(_ int32, resp kafkawire.Response) {
+	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
+		offered.APIs[i].Max = 9
+	}
+}
