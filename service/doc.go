@@ -1,5 +1,6 @@
-// Package service implements the RPCs. The Finder looks up keys, reasons.go has the error
-// contract, and internal/inspect has the partitions behind the keys.
+// Package service implements the RPCs, in the files rpc_*.go. The other files are the Finder,
+// which looks up keys, and reasons.go with the error contract. internal/inspect reads the
+// partitions behind the keys, and internal/verdict decides whether brokers may stop.
 //
 // The path of a key from [Finder.Find] to its result:
 //
@@ -22,5 +23,5 @@
 // partition. If the brokers have no authorizer, the other keys get the result of their
 // partition (by_partition.go).
 //
-// The files of the Finder import neither gRPC nor protobuf. A linter rule lists the others.
+// The files of the Finder import neither gRPC nor protobuf. A linter rule checks this.
 package service

@@ -22,12 +22,14 @@
 //
 //  1. api/proto/coordsvc/v1: describe the RPC in coordinators.proto and its REST path in
 //     http.yaml. openapi.yaml lists the fields that a response always has. Run "make generate".
-//  2. service: implement the method in a file of its own, as list_keys.go does, and name the
-//     file in the rule "finder" of .golangci.yml.
-//  3. inProcess (inprocess.go): add the method, so that REST can call it.
-//  4. authorize (authstep.go): decide who may call it. Until then it is refused.
+//  2. service: implement the method of CoordinatorService in a file rpc_NAME.go, as
+//     rpc_list_keys.go does.
+//  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
+//  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
+//  5. authorize (authstep.go): decide who may call it. Until then it is refused.
+//  6. If a command needs the RPC, add it to the interface client in cmd/coordsvc/client.go.
 //
-// The compiler reports a missing step 3, and a test a missing step 4. The fields of a request
+// The compiler reports a missing step 3 or 4, and a test a missing step 5. The fields of a request
 // are read from its query or JSON body by their types in the .proto. A message inside a request
 // is not read, except Duration.
 //
