@@ -302,12 +302,12 @@ func TestOddBrokersHaveNames(t *testing.T) {
 // The same on real sockets, many at a time, and then nothing may be left.
 func TestOddBrokersOnSockets(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes ten seconds")
+		t.Skip("takes five seconds")
 	}
 	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down() // from here on the runtime keeps a descriptor of its own
 	before := descriptors(t)
 	t.Run("all", func(t *testing.T) {
-		const atOnce = 24
+		const atOnce = 64
 		turns := make(chan struct{}, atOnce)
 		var wg sync.WaitGroup
 		for i, broker := range kafkatest.OddBrokers() {
@@ -351,7 +351,7 @@ func TestHostileAnswersCostLittle(t *testing.T) {
 		}
 		t.Run(broker.Name, func(t *testing.T) {
 			peak := measureHeap(func() {
-				require.NoError(t, tryAlone(t, sockets(), &kafkatest.OddBrokers()[i]))
+				synctest.Test(t, func(t *testing.T) { require.NoError(t, tryAlone(t, simulation(), &kafkatest.OddBrokers()[i])) })
 			})
 			t.Logf("peak of the heap: %.1f MiB", float64(peak)/(1<<20))
 			require.Less(t, peak, uint64(costliest))

@@ -80,6 +80,7 @@ func (a *attacker) read() {
 // is left of it: the server answers, and has no goroutine, no descriptor and no call
 // more than before.
 func TestAttacks(t *testing.T) {
+	t.Parallel()
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs(), "--admin-pprof", "--log-level", "info")
 	service.ready(t)

@@ -69,6 +69,7 @@ func TestKafkaClusters(t *testing.T) {
 
 // One cluster is down, and one responds after three seconds. Their callers do not delay those of the third.
 func TestASlowClusterDelaysNoOther(t *testing.T) {
+	t.Parallel()
 	slow := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	slow.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 		time.Sleep(3 * time.Second)

@@ -18,6 +18,7 @@ import (
 // the caller to hear what is known: the keys that were found, and what a broker said of
 // the others.
 func TestOwnDeadlineLosesNothing(t *testing.T) {
+	t.Parallel()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 		if key == "stuck" {

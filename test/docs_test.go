@@ -21,6 +21,7 @@ var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 // there, except for addresses and waits. A service already runs, so `config` checks the
 // settings that the README gives to `serve`.
 func TestDocumentedCommands(t *testing.T) {
+	t.Parallel()
 	for _, tool := range []string{"bash", "curl", "jq"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("the documented commands need %s", tool)

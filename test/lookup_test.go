@@ -136,6 +136,7 @@ func askInPath(t *testing.T, e *environment, keyType coordsvcv1.KeyType) {
 }
 
 func TestLookupsOnAnInProcessCluster(t *testing.T) {
+	t.Parallel()
 	fake := kafkatest.Fake(t, 3)
 	runLookupCases(t, newEnvironment(t, release{version: "fake", highest: 6, bulk: 5_000}, fake.ListenAddrs()))
 }

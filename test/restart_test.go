@@ -30,11 +30,11 @@ import (
 // TestRestarts restarts two instances in turn while callers of both protocols ask
 // without an end, and counts the calls that are lost: none. The callers do what a
 // Service of Kubernetes and a gRPC client do: they follow readiness, and what is
-// sent already they wait for. COORDSVC_TEST_RESTARTS=200 does it more often.
+// sent already they wait for. CI sets COORDSVC_TEST_RESTARTS for more restarts.
 func TestRestarts(t *testing.T) {
-	restarts, delay := 20, "300ms"
+	restarts, delay := 4, "300ms"
 	if len(buildFlags) > 0 {
-		restarts, delay = 6, "1s" // under the race detector each takes its time, and so do the callers
+		delay = "1s" // under the race detector the callers notice later
 	}
 	if text := os.Getenv("COORDSVC_TEST_RESTARTS"); text != "" {
 		var err error

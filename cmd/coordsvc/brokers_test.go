@@ -17,6 +17,7 @@ import (
 
 // A broker that lets clients in and then says nothing does not hide the others.
 func TestBrokersOfWhichOneIsStuck(t *testing.T) {
+	t.Parallel()
 	stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{})
 	var asked atomic.Int32
 	stubs[0].On(kafkawire.APIKeyMetadata, func(*kafkatest.Request) { asked.Add(1) })
@@ -33,6 +34,7 @@ func TestBrokersOfWhichOneIsStuck(t *testing.T) {
 
 // Such a listener answers ApiVersions to anybody, which does not make it up.
 func TestBrokersWhereSASLIsWanted(t *testing.T) {
+	t.Parallel()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.RequireSASL(&kafkatest.SASL{})
 	for range 20 {

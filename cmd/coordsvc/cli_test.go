@@ -70,6 +70,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
+	t.Parallel()
 	brokers := "--kafka-brokers=127.0.0.1:1"
 	for _, tc := range []struct {
 		args []string

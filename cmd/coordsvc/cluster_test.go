@@ -69,6 +69,7 @@ func TestLookupJSON(t *testing.T) {
 
 // What is silent to all three questions is reported as that, not as untried.
 func TestBrokersOfASilentCluster(t *testing.T) {
+	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer silent.Close()
@@ -114,6 +115,7 @@ func TestLookupWithAFailedKey(t *testing.T) {
 }
 
 func TestLookupWithoutACluster(t *testing.T) {
+	t.Parallel()
 	got := coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "orders")
 	require.Equal(t, exitUnreachable, got.code)
 	require.Empty(t, got.out)
@@ -130,6 +132,7 @@ func TestLookupWithoutACluster(t *testing.T) {
 }
 
 func TestLookupOfSomethingElse(t *testing.T) {
+	t.Parallel()
 	web := http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Second}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

@@ -48,6 +48,7 @@ func TestClustersAtTheTerminal(t *testing.T) {
 }
 
 func TestServeClusters(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(strings.TrimPrefix(twoClusters(t)[0], "XDG_CONFIG_HOME="), "coordsvc", "config.yaml")
 	b := start(t, "serve", "--config", file, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
 		"--shutdown-drain-delay=0s", "--log-format=json")
@@ -60,7 +61,7 @@ func TestServeClusters(t *testing.T) {
 		says   string
 	}{
 		{rest + "/v1/coordinators/GROUP/orders?cluster=prod-eu", http.StatusOK, `"key":"orders","coordinator":`},
-		{rest + "/v1/coordinators/GROUP/orders?cluster=gone", http.StatusServiceUnavailable, "cluster gone: group"},
+		{rest + "/v1/coordinators/GROUP/orders?cluster=gone&timeout=1s", http.StatusServiceUnavailable, "cluster gone: group"},
 		{rest + "/v1/coordinators/GROUP/orders", http.StatusBadRequest, "the clusters are Prod-EU, gone"},
 		{rest + "/v1/clusters", http.StatusOK, `{"name":"Prod-EU","clusterId":"kfake","reachable":true,`},
 		{admin + "/readyz", http.StatusOK, "ready"},

@@ -34,6 +34,7 @@ var exitCodes = map[string]map[string]int{
 }
 
 func TestExitCodes(t *testing.T) {
+	t.Parallel()
 	for scene, commands := range exitCodes {
 		t.Run(scene, func(t *testing.T) {
 			t.Parallel()

@@ -87,6 +87,7 @@ var scenes = map[string][]sceneRow{
 
 // TestScenes asks the API, the terminal and the console the same question.
 func TestScenes(t *testing.T) {
+	t.Parallel()
 	for name, rows := range scenes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

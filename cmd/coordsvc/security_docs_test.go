@@ -18,6 +18,7 @@ import (
 // TestSecurityDocs runs the steps of docs/security.md as they stand there, but for
 // the ports, which others may use.
 func TestSecurityDocs(t *testing.T) {
+	t.Parallel()
 	for _, tool := range []string{"bash", "openssl", "curl", "python3"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("the steps of docs/security.md need %s, which is not here", tool)

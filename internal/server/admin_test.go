@@ -85,6 +85,7 @@ func TestReadinessOfACluster(t *testing.T) {
 }
 
 func TestAdminPagesOfMore(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		target      string
 		plain, full int    // status of a server that shows nothing more, and of one that shows all

@@ -313,6 +313,7 @@ func TestMemoryOfCalls(t *testing.T) {
 
 // TestConnectionAge: both protocols make new connections, and no call is lost to it.
 func TestConnectionAge(t *testing.T) {
+	t.Parallel()
 	svc := &fakeService{get: func(_ context.Context, req *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		time.Sleep(5 * time.Millisecond)
 		return &coordsvcv1.GetCoordinatorResponse{Result: found(req.GetKey())}, nil
@@ -418,6 +419,7 @@ func TestHeaderLimit(t *testing.T) {
 // TestKeepalivePolicy: a client that pings every ten seconds stays, one that pings all
 // the time is sent away, also where it has no call in flight.
 func TestKeepalivePolicy(t *testing.T) {
+	t.Parallel()
 	r := start(t, &fakeService{})
 	for name, c := range map[string]struct {
 		pings int

@@ -48,6 +48,7 @@ func asked(t *testing.T, r *running, messages []string, halfClose bool, opts ...
 // TestReceive: what a gRPC client can send in place of one message. It fails too
 // where grpc-go's stream lacks a method of messageStream.
 func TestReceive(t *testing.T) {
+	t.Parallel()
 	const most = 100_000
 	limits := &limitsMet{counts: map[string]int{}}
 	limited := func(c *Config) { c.MaxMessageBytes, c.OnLimit = most, limits.met }
@@ -183,6 +184,7 @@ func FuzzCountField(f *testing.F) {
 // TestBodyLimitsAreNotMixedUp: the timers that end slow streams are used again, and none
 // ends the stream of another call, or before its time.
 func TestBodyLimitsAreNotMixedUp(t *testing.T) {
+	t.Parallel()
 	const limit = 100 * time.Millisecond
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = limit })
 	good, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}})

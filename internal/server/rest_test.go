@@ -402,6 +402,7 @@ func TestBodyThatStops(t *testing.T) {
 
 // TestBodyThatTrickles: the answer comes when the time is up, however much is missing.
 func TestBodyThatTrickles(t *testing.T) {
+	t.Parallel()
 	r := start(t, &fakeService{}, shortHeaderTimeout, func(c *Config) { c.bodyTimeout = 500 * time.Millisecond })
 	for _, length := range []int{100, netHTTPReads * 2} {
 		began := time.Now()

@@ -36,6 +36,7 @@ func retryable() error {
 // TestFailuresHaveNoHeader looks at failures on the wire. A gRPC client retries only a
 // response whose first frame ends it, which net/http shows as a response without trailers.
 func TestFailuresHaveNoHeader(t *testing.T) {
+	t.Parallel()
 	const (
 		find    = coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 		get     = coordsvcv1.CoordinatorService_GetCoordinator_FullMethodName

@@ -111,6 +111,7 @@ func canDial(a net.Addr) bool {
 // TestDrainDelayServes: while the delay lasts the server says that it is not
 // ready, and serves whoever comes all the same.
 func TestDrainDelayServes(t *testing.T) {
+	t.Parallel()
 	r := start(t, &fakeService{}, func(c *Config) { c.DrainDelay = 2 * time.Second })
 	h := healthv1.NewHealthClient(r.conn)
 	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_SERVING }, 5*time.Second, 5*time.Millisecond)
@@ -173,6 +174,7 @@ func TestDrainTimeoutCutsOff(t *testing.T) {
 
 // TestStopDoesNotWaitForever: not even for a call that ignores its cancellation.
 func TestStopDoesNotWaitForever(t *testing.T) {
+	t.Parallel()
 	entered, release := make(chan struct{}, 2), make(chan struct{})
 	svc := &fakeService{get: func(context.Context, *coordsvcv1.GetCoordinatorRequest) (*coordsvcv1.GetCoordinatorResponse, error) {
 		entered <- struct{}{}
@@ -219,6 +221,7 @@ func TestStreamsOfAConnection(t *testing.T) {
 // TestHealthWithoutAMessage: strangers who ask for health, and never send their question, hold up
 // neither the stop nor a place in memory for long.
 func TestHealthWithoutAMessage(t *testing.T) {
+	t.Parallel()
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout, c.DrainTimeout = 1500*time.Millisecond, 15*time.Second })
 	open := func() grpc.ClientStream {
 		s, err := r.conn.NewStream(t.Context(), &grpc.StreamDesc{ClientStreams: true}, healthv1.Health_Check_FullMethodName)

@@ -287,6 +287,7 @@ func TestFailedHandshakesAreNoRequests(t *testing.T) {
 
 // An authority that is taken away is refused, also on connections that were open.
 func TestClientAuthoritiesFollowTheFile(t *testing.T) {
+	t.Parallel()
 	ca, second := newAuthority(t, "ca"), newAuthority(t, "second")
 	server := ca.issue(t, "server", time.Hour)
 	folder := newTLSFolder(t, server, ca)

@@ -15,6 +15,7 @@ import (
 
 // TestStatusesFitTrailers tries statuses of every size and script.
 func TestStatusesFitTrailers(t *testing.T) {
+	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	text := func(maxRunes int) string {
 		return strings.Repeat([]string{"x", "%", "ü", "語", "😀"}[random.IntN(5)], random.IntN(maxRunes))

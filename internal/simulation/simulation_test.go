@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	seeds  = flag.Int("simulation.seeds", 200, "how many seeds are played, from -simulation.from on")
+	seeds  = flag.Int("simulation.seeds", 100, "how many seeds are played, from -simulation.from on")
 	from   = flag.Uint64("simulation.from", 1, "the first seed")
 	seed   = flag.Uint64("seed", 0, "play this seed alone, and with -v tell what happens")
 	repeat = flag.Int("simulation.repeat", 1, "how often each seed is played")

@@ -114,6 +114,7 @@ func TestWhatIsCounted(t *testing.T) {
 }
 
 func TestRetriesAndFailedExchangesAreCounted(t *testing.T) {
+	t.Parallel()
 	r := start(t, options{stubs: 2})
 	for _, stub := range r.stubs {
 		stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
@@ -161,6 +162,7 @@ func TestOldBrokersGetOneKeyARequest(t *testing.T) {
 // Nobody who calls, and no broker, makes a series: with 10,000 keys, paths, methods,
 // user agents, trace ids and error codes there are as many as before.
 func TestNoLabelIsChosenFromOutside(t *testing.T) {
+	t.Parallel()
 	r := start(t, options{})
 	for _, stub := range r.stubs {
 		stub.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator {
@@ -232,6 +234,7 @@ func (r *rig) strange(t *testing.T, i int) {
 }
 
 func TestBrokersThatAreDownAreShown(t *testing.T) {
+	t.Parallel()
 	r := start(t, options{})
 	for _, stub := range r.stubs {
 		stub.Down()

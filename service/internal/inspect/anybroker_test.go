@@ -28,18 +28,22 @@ func (s *script) ignoreFirst(t *testing.T) context.Context {
 }
 
 func TestViewDoesNotWaitForASilentBroker(t *testing.T) {
-	s := newScript(t)
-	ctx := s.ignoreFirst(t)
-	view, err := s.inspector(t).View(ctx, kafkawire.KeyTypeGroup)
-	require.NoError(t, err)
-	require.NoError(t, ctx.Err())
-	require.EqualValues(t, 2, view.Topics[0].MinInSync)
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		ctx := s.ignoreFirst(t)
+		view, err := s.inspector(t).View(ctx, kafkawire.KeyTypeGroup)
+		require.NoError(t, err)
+		require.NoError(t, ctx.Err())
+		require.EqualValues(t, 2, view.Topics[0].MinInSync)
+	})
 }
 
 func TestMissingTopicDoesNotWaitForASilentBroker(t *testing.T) {
-	s := newScript(t)
-	s.topics = nil
-	s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
-	i, view := s.view(t)
-	require.Equal(t, TopicCannotBeCreated, i.explainMissing(s.ignoreFirst(t), view, &view.Topics[0]).Finding)
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.topics = nil
+		s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
+		i, view := s.view(t)
+		require.Equal(t, TopicCannotBeCreated, i.explainMissing(s.ignoreFirst(t), view, &view.Topics[0]).Finding)
+	})
 }

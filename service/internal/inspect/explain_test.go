@@ -72,19 +72,21 @@ func TestFindings(t *testing.T) {
 		CommitsFail:       func(s *script) { s.topics[1].Partitions[2].ISR = []int32{3} },
 	} {
 		t.Run(string(want), func(t *testing.T) {
-			s := newScript(t)
-			i := s.inspector(t)
-			s.lead(t, i)
-			change(s)
-			all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1", "g1"}, lookUp)
-			require.NoError(t, err)
-			require.Len(t, all, 2)
-			require.Equal(t, want, all[0].Finding)
-			require.Equal(t, want, all[1].Finding)
-			require.False(t, all[1].Trouble.NoAddress)
-			if all[0].Partition != nil {
-				require.EqualValues(t, 2, all[0].Partition.Index)
-			}
+			simulate(t, func(t *testing.T) {
+				s := newScript(t)
+				i := s.inspector(t)
+				s.lead(t, i)
+				change(s)
+				all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1", "g1"}, lookUp)
+				require.NoError(t, err)
+				require.Len(t, all, 2)
+				require.Equal(t, want, all[0].Finding)
+				require.Equal(t, want, all[1].Finding)
+				require.False(t, all[1].Trouble.NoAddress)
+				if all[0].Partition != nil {
+					require.EqualValues(t, 2, all[0].Partition.Index)
+				}
+			})
 		})
 	}
 }
@@ -124,15 +126,17 @@ func TestEmptyTransactionalID(t *testing.T) {
 // While a leader moves, brokers disagree for a moment. That is not a wrong number of
 // partitions.
 func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
-	s := newScript(t)
-	i := s.inspector(t)
-	s.lead(t, i)
-	for _, stub := range s.stubs {
-		stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
-	}
-	all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
-	require.NoError(t, err)
-	require.Equal(t, Serving, all[0].Finding)
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		i := s.inspector(t)
+		s.lead(t, i)
+		for _, stub := range s.stubs {
+			stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
+		}
+		all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
+		require.NoError(t, err)
+		require.Equal(t, Serving, all[0].Finding)
+	})
 }
 
 // KRaft places replicas also on brokers that are registered and do not run.
@@ -183,7 +187,7 @@ func TestUnsupportedKeyType(t *testing.T) {
 func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	s := newScript(t)
 	s.lead(t, s.inspector(t))
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0])})
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0]), Dial: s.network.DialContext})
 	require.NoError(t, err)
 	defer cluster.Close(t.Context())
 	all, err := New(cluster).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -20,7 +21,8 @@ import (
 // leads partition n-1 of __consumer_offsets, which has as many partitions as brokers, and
 // three replicas.
 type script struct {
-	stubs []*kafkatest.Stub
+	network *kafkatest.Network
+	stubs   []*kafkatest.Stub
 	// metadata is the highest version of Metadata that the brokers support.
 	metadata kafkawire.Version
 	topics   []kafkawire.MetadataTopic
@@ -33,11 +35,20 @@ type script struct {
 	listed atomic.Int32
 }
 
+// simulate runs a test that waits for pauses or timeouts, in simulated time.
+func simulate(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(keepFor) // until the goroutines of the lists have ended
+		test(t)
+	})
+}
+
 func newScript(t *testing.T) *script { return newScriptOf(t, 3) }
 
 func newScriptOf(t *testing.T, brokers int32) *script {
+	network := kafkatest.NewNetwork()
 	s := &script{
-		stubs: kafkatest.NewStubs(t, int(brokers), kafkatest.StubConfig{}), metadata: 13,
+		network: network, stubs: kafkatest.NewStubs(t, int(brokers), kafkatest.StubConfig{Network: network}), metadata: 13,
 		topics: []kafkawire.MetadataTopic{{Name: "orders"}, {Name: "__consumer_offsets"}}, operations: kafkawire.ACLOperationDescribe,
 		authorizer: kafkawire.ErrSecurityDisabled,
 		minInSync:  kafkawire.DescribedConfigs{Settings: []kafkawire.ConfigSetting{{Name: "min.insync.replicas", Value: "2"}}},
@@ -135,7 +146,7 @@ func (s *script) inspector(t *testing.T) *Inspector {
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyMetadata, s.metadata)
 	}
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true})
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true, Dial: s.network.DialContext})
 	require.NoError(t, err)
 	cluster.Start()
 	t.Cleanup(func() {
@@ -212,12 +223,14 @@ func TestNotSeen(t *testing.T) {
 
 // A broker that has just started lists no broker. Another one knows the cluster.
 func TestViewAsksAnotherBrokerThanOneThatStarts(t *testing.T) {
-	s := newScript(t)
-	s.stubs[0].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
-	for range 5 {
-		_, view := s.view(t)
-		require.Equal(t, []int32{1, 2, 3}, view.Brokers)
-	}
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.stubs[0].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
+		for range 5 {
+			_, view := s.view(t)
+			require.Equal(t, []int32{1, 2, 3}, view.Brokers)
+		}
+	})
 }
 
 func (s *script) count(t *testing.T, i *Inspector, view *View, timeout time.Duration) (map[int32]uint32, []string) {
@@ -263,37 +276,41 @@ func TestCountKeys(t *testing.T) {
 
 // In the first second after its start, a broker lists no group and returns no error.
 func TestEmptyListIsDoubted(t *testing.T) {
-	s := newScript(t)
-	i, view := s.view(t)
-	for _, stub := range s.stubs {
-		s.serves(stub)
-	}
-	keys, notSeen := s.count(t, i, view, 5*time.Second)
-	require.Empty(t, keys)
-	require.Empty(t, notSeen, "the brokers serve their partitions, so they have no groups")
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		i, view := s.view(t)
+		for _, stub := range s.stubs {
+			s.serves(stub)
+		}
+		keys, notSeen := s.count(t, i, view, 5*time.Second)
+		require.Empty(t, keys)
+		require.Empty(t, notSeen, "the brokers serve their partitions, so they have no groups")
 
-	s.serves(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator)
-	_, notSeen = s.count(t, i, view, 5*time.Second)
-	require.Empty(t, notSeen, "the broker became ready while the call waited")
+		s.serves(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator)
+		_, notSeen = s.count(t, i, view, 5*time.Second)
+		require.Empty(t, notSeen, "the broker became ready while the call waited")
 
-	s.serves(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
-	_, notSeen = s.count(t, i, view, 300*time.Millisecond)
-	require.Equal(t, []string{"groups of broker 2: still loading"}, notSeen)
+		s.serves(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
+		_, notSeen = s.count(t, i, view, 300*time.Millisecond)
+		require.Equal(t, []string{"groups of broker 2: still loading"}, notSeen)
 
-	s.serves(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
-	_, notSeen = s.count(t, i, view, 5*time.Second)
-	require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen)
+		s.serves(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
+		_, notSeen = s.count(t, i, view, 5*time.Second)
+		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen)
+	})
 }
 
 func TestLoadingBrokersKeepWhatTheyListed(t *testing.T) {
-	s := newScript(t)
-	i, view := s.view(t)
-	for _, stub := range s.stubs {
-		s.groups(stub, kafkawire.ErrCoordinatorLoadInProgress, "orders", "payments", "billing", "g1")
-	}
-	keys, notSeen := s.count(t, i, view, 300*time.Millisecond)
-	require.NotEmpty(t, keys)
-	require.Contains(t, notSeen, "groups of brokers 1, 2 and 3: still loading")
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		i, view := s.view(t)
+		for _, stub := range s.stubs {
+			s.groups(stub, kafkawire.ErrCoordinatorLoadInProgress, "orders", "payments", "billing", "g1")
+		}
+		keys, notSeen := s.count(t, i, view, 300*time.Millisecond)
+		require.NotEmpty(t, keys)
+		require.Contains(t, notSeen, "groups of brokers 1, 2 and 3: still loading")
+	})
 }
 
 // A list of 100,000 groups takes seconds, so calls that come together share it.

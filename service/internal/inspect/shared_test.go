@@ -3,14 +3,13 @@ package inspect
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
 func TestWithoutLinger(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	simulate(t, func(t *testing.T) {
 		var l lists
 		took := func(ctx context.Context) time.Duration {
 			began := time.Now()
@@ -21,6 +20,5 @@ func TestWithoutLinger(t *testing.T) {
 		require.Zero(t, took(WithoutLinger(t.Context())))
 		require.Zero(t, took(WithoutLinger(t.Context())), "right after another list")
 		require.Equal(t, linger, took(t.Context()))
-		time.Sleep(keepFor) // simulated, until the goroutine of the lists has ended
 	})
 }
