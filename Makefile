@@ -28,7 +28,7 @@ test-race: ## Run the same tests under the race detector, without the test cache
 	go test -race -count=1 ./...
 
 .PHONY: test-kafka
-test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 20 min); KAFKA_VERSIONS=4.4.0,... narrows
+test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 10 min); KAFKA_VERSIONS=4.4.0,... narrows
 	@skipped=$$(mktemp); trap 'rm -f '$$skipped EXIT; \
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKATEST_SKIPPED=$$skipped KAFKA_VERSIONS=$(KAFKA_VERSIONS) \
 	  go test $(GOTESTFLAGS) -count=1 -p 1 -timeout 45m -run Kafka ./internal/kafkatest/... ./test/...; status=$$?; \

@@ -9,9 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
-	"regexp"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -348,21 +345,9 @@ type leftovers struct{ goroutines, descriptors, calls int }
 
 func (p *process) left(t *testing.T) leftovers {
 	t.Helper()
-	number := func(target, pattern string) int {
-		resp, err := http.Get("http://" + p.addresses["admin"] + target)
-		require.NoError(t, err)
-		defer resp.Body.Close()
-		text, err := io.ReadAll(resp.Body)
-		require.NoError(t, err)
-		match := regexp.MustCompile(pattern).FindSubmatch(text)
-		require.NotNil(t, match, "%s", text)
-		n, err := strconv.Atoi(string(match[1]))
-		require.NoError(t, err)
-		return n
-	}
 	return leftovers{
-		goroutines:  number("/debug/pprof/goroutine?debug=1", `total (\d+)`),
+		goroutines:  p.adminNumber(t, "/debug/pprof/goroutine?debug=1", `total (\d+)`),
 		descriptors: descriptors(t, p),
-		calls:       number("/metrics", `(?m)^coordsvc_calls_in_flight (\d+)`),
+		calls:       p.adminNumber(t, "/metrics", `(?m)^coordsvc_calls_in_flight (\d+)`),
 	}
 }

@@ -36,11 +36,12 @@ func clustersFile(t *testing.T, brokers map[string][]string) string {
 
 // One instance serves a new and an old cluster from one file, in every way to ask.
 func TestKafkaClusters(t *testing.T) {
+	t.Parallel()
 	versions := map[string]int16{"4.4.0": 6, "2.8.2": 3}
 	brokers := map[string][]string{}
 	for version := range versions {
 		kafkatest.RequireReal(t, version)
-		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 1})
+		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: kafkatest.FewPartitions})
 		require.NoError(t, cluster.Warm(t.Context()))
 		brokers["kafka-"+version] = cluster.Bootstrap()
 	}

@@ -12,7 +12,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -153,6 +155,21 @@ func (p *process) ready(t testing.TB) {
 		defer resp.Body.Close()
 		return resp.StatusCode == http.StatusOK
 	}, 20*time.Second, 20*time.Millisecond, "not ready\n%s", p.logged())
+}
+
+// adminNumber returns the number that the pattern captures in a page of the admin port.
+func (p *process) adminNumber(t testing.TB, page, pattern string) int {
+	t.Helper()
+	resp, err := http.Get("http://" + p.addresses["admin"] + page)
+	require.NoError(t, err)
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	require.NoError(t, err)
+	match := regexp.MustCompile(pattern).FindSubmatch(text)
+	require.NotNil(t, match, "%s", text)
+	n, err := strconv.Atoi(string(match[1]))
+	require.NoError(t, err)
+	return n
 }
 
 // A row is what any of the ways to ask says of one key.

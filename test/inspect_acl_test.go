@@ -15,6 +15,7 @@ import (
 
 // Two brokers are enough to hide facts: by ACLs, and by a listener that only one of them has.
 func TestKafkaTwoBrokers(t *testing.T) {
+	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_admin="s3cret";`
 	cluster := kafkatest.Start(t, kafkatest.Options{

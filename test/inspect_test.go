@@ -55,8 +55,10 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 
 // With one replica, a stopped broker takes its groups along.
 func TestKafkaOneReplica(t *testing.T) {
+	t.Parallel()
 	for _, version := range []string{"2.4.1", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
+			t.Parallel()
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 3, Controllers: 1, JVMArgs: []string{"-Xmx1g"}, // for 100,000 groups
@@ -201,6 +203,7 @@ func storeOffsets(t *testing.T, cluster *kafkatest.Cluster, partitions []int32, 
 
 // Brokers read the number of partitions only when they start.
 func TestKafkaTopicCreatedByHand(t *testing.T) {
+	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Properties: map[string]string{"offsets.topic.replication.factor": "3"}})
 	o := newOperator(t, cluster)

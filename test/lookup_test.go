@@ -1,6 +1,7 @@
 package test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -142,12 +143,15 @@ func TestLookupsOnAnInProcessCluster(t *testing.T) {
 }
 
 // TestKafkaLookups is the matrix: every release, cold and warm, every type of key,
-// every way to ask.
+// every way to ask. Other tests that need many releases use the same clusters.
 func TestKafkaLookups(t *testing.T) {
+	t.Parallel()
 	var rows observed
+	t.Cleanup(func() { rows.publish(t) })
 	kafkatest.EachRelease(t, func(t *testing.T, version string) {
+		t.Parallel()
 		r := expectationsFor(t, version)
-		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers})
+		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: r.brokers, Partitions: cmp.Or(r.partitions, kafkatest.FewPartitions)})
 		e := newEnvironment(t, r, cluster.Bootstrap())
 		if r.transaction == "" { // before, nothing shows whether an internal topic exists
 			t.Run("inspect cold", func(t *testing.T) { inspectCold(t, cluster) })
@@ -160,10 +164,12 @@ func TestKafkaLookups(t *testing.T) {
 		t.Run("brokers", func(t *testing.T) { listBrokers(t, e) })
 		got := observe(t, e)
 		require.Equal(t, r.expected(), got)
-		rows = append(rows, got)
-		cluster.CheckRelease(t) // here, because a start of all releases takes minutes
+		rows.Store(version, got)
+		if r.stopsBroker {
+			t.Run("a broker stops", func(t *testing.T) { manyKeysWhileBrokerStops(t, cluster, cluster.Broker(2)) })
+		}
+		cluster.CheckRelease(t)
 	})
-	rows.publish(t)
 }
 
 // askCold asks in every way at once while the internal topics do not exist: Kafka

@@ -16,18 +16,6 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// TestKafkaThreeBrokers does the same on 2.4.1 and 4.4.0.
-func TestKafkaManyKeys(t *testing.T) {
-	for _, version := range []string{"1.1.1", "3.0.2"} {
-		t.Run(version, func(t *testing.T) {
-			kafkatest.RequireReal(t, version)
-			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3})
-			require.NoError(t, cluster.Warm(t.Context()))
-			manyKeysWhileBrokerStops(t, cluster, cluster.Broker(2))
-		})
-	}
-}
-
 // manyKeysWhileBrokerStops compares calls with thousands of keys, of which the Finder sends few, with a
 // client that sends each key in a request of its own. Then a broker stops, and its leaders move.
 func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *kafkatest.Broker) {

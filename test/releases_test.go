@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -30,6 +31,10 @@ type release struct {
 	// brokers and bulk are how many to start and how many keys a large call has;
 	// 0 means 1 and 1,000.
 	brokers, bulk int
+	// stopsBroker adds manyKeysWhileBrokerStops. TestKafkaThreeBrokers has it for other releases.
+	stopsBroker bool
+	// partitions is the size of the internal topics; 0 means few.
+	partitions int
 }
 
 const (
@@ -48,15 +53,15 @@ var releases = []release{
 	{version: "0.9.0.1", highest: 0, transaction: cannotCarry, share: cannotCarry, dialTimeout: time.Second},
 	{version: "0.10.1.1", highest: 0, transaction: cannotCarry, share: cannotCarry},
 	{version: "0.10.2.2", highest: 0, transaction: cannotCarry, share: cannotCarry},
-	{version: "1.1.1", highest: 1, share: cannotCarry},
+	{version: "1.1.1", highest: 1, share: cannotCarry, brokers: 3, stopsBroker: true},
 	{version: "2.3.1", highest: 2, share: cannotCarry},
 	{version: "2.4.1", highest: 3, share: cannotCarry},
 	{version: "2.7.2", highest: 3, share: cannotCarry, brokers: 2},
 	{version: "2.8.2", highest: 3, share: cannotCarry},
-	{version: "3.0.2", highest: 4, share: cannotCarry},
+	{version: "3.0.2", highest: 4, share: cannotCarry, brokers: 3, stopsBroker: true},
 	{version: "3.7.2", highest: 4, share: cannotCarry},
 	{version: "3.9.2", highest: 6, share: neverThere},
-	{version: "4.4.0", highest: 6, brokers: 3, bulk: 5_000},
+	{version: "4.4.0", highest: 6, brokers: 3, bulk: 5_000, partitions: 50},
 }
 
 // keyTypes are the types of keys and their number in the protocol.
@@ -150,19 +155,24 @@ func releaseTable(rows []releaseRow) string {
 
 var updateReleases = flag.Bool("update-releases", false, "write what a run on all releases met into the table of docs/protocol.md")
 
-// observed are the rows that this run met, in the order of releases.
-type observed []releaseRow
+// observed has the rows that this run met, by release.
+type observed struct{ sync.Map }
 
 // publish writes the table, if it was asked for and the run was complete and good.
-func (o observed) publish(t *testing.T) {
+func (o *observed) publish(t *testing.T) {
 	t.Helper()
 	if !*updateReleases {
 		return
 	}
 	require.False(t, t.Failed(), "docs/protocol.md is left as it was: not all outcomes are as expected")
-	require.Len(t, o, len(releases), "docs/protocol.md is left as it was: its table needs a run on all releases")
+	var rows []releaseRow
+	for _, version := range kafkatest.Releases {
+		row, ok := o.Load(version)
+		require.True(t, ok, "docs/protocol.md is left as it was: its table needs a run on all releases")
+		rows = append(rows, row.(releaseRow))
+	}
 	before, after := aroundTable(t)
-	require.NoError(t, os.WriteFile(releasePage, []byte(before+releaseTable(o)+after), 0o644))
+	require.NoError(t, os.WriteFile(releasePage, []byte(before+releaseTable(rows)+after), 0o644))
 }
 
 // aroundTable is what stands before and after the table.
@@ -226,7 +236,7 @@ func TestExpectationsForOtherReleases(t *testing.T) {
 	releases = nil
 	for _, w := range written {
 		derived := expectationsFor(t, w.version)
-		derived.brokers, derived.bulk = w.brokers, w.bulk
+		derived.brokers, derived.bulk, derived.stopsBroker, derived.partitions = w.brokers, w.bulk, w.stopsBroker, w.partitions
 		require.Equal(t, w, derived)
 	}
 }

@@ -80,13 +80,24 @@ func (u *upgrade) checkVersion(way string, r *coordsvcv1.CoordinatorResult, befo
 	}
 }
 
+// awaitAnswer waits until a broker has answered with a version. The service may avoid a broker for a
+// while after its restart.
+func (u *upgrade) awaitAnswer(t *testing.T, b *kafkatest.Broker, version int32) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		return u.seen[b.Addr()][version] > 0
+	}, 45*time.Second, 20*time.Millisecond, "broker %d was not used with v%d", b.ID, version)
+}
+
 // TestKafkaRollingUpgrade upgrades three brokers one by one under bulk lookups: none
 // fails, and each connection uses what its own broker offers.
 func TestKafkaRollingUpgrade(t *testing.T) {
 	const from, to = "2.8.2", "3.7.2"
 	kafkatest.RequireReal(t, from, to)
 	old, newer := expectationsFor(t, from), expectationsFor(t, to)
-	cluster := kafkatest.Start(t, kafkatest.Options{Version: from, Brokers: 3})
+	cluster := kafkatest.Start(t, kafkatest.Options{Version: from, Brokers: 3, Partitions: kafkatest.FewPartitions})
 	require.NoError(t, cluster.Warm(t.Context()))
 	service := serve(t, cluster.Bootstrap())
 	service.ready(t)
@@ -109,7 +120,9 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 		resp, err := askREST(service, q)
 		u.check("REST", q.keys, resp, err, before)
 	})
-	time.Sleep(time.Second)
+	for _, b := range cluster.Brokers() {
+		u.awaitAnswer(t, b, u.old)
+	}
 	for _, b := range cluster.Brokers() {
 		begin := time.Now()
 		u.stage[b.Addr()].Store(inUpgrade)
@@ -117,25 +130,13 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 		u.stage[b.Addr()].Store(afterUpgrade)
 		t.Logf("broker %d runs %s after %.1f s", b.ID, to, time.Since(begin).Seconds())
 		require.Eventually(t, func() bool { return inSync(b.Addr(), 3) == nil }, time.Minute, 200*time.Millisecond)
-		time.Sleep(time.Second)
 	}
-	// Each broker must be used again, which may take as long as it was avoided.
-	require.Eventually(t, func() bool {
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		for addr := range u.stage {
-			if u.seen[addr][u.new] == 0 {
-				return false
-			}
-		}
-		return true
-	}, 45*time.Second, 100*time.Millisecond)
+	for _, b := range cluster.Brokers() {
+		u.awaitAnswer(t, b, u.new)
+	}
 	load.stop()
 	u.failures.report(t)
 	t.Logf("%d calls of %d keys; answers by broker and version: %v", calls.Load(), len(q.keys), u.seen)
-	for addr := range u.stage {
-		require.Positive(t, u.seen[addr][u.old], "%s was not used before its upgrade", addr)
-	}
 }
 
 // askREST is for callers that may not end the test.

@@ -103,7 +103,7 @@ func startSecured(t *testing.T, version string, oidc *oidctest.Server) *secured 
 	} {
 		addMechanisms(properties, name, mechanisms)
 	}
-	options := kafkatest.Options{Version: version, Properties: properties}
+	options := kafkatest.Options{Version: version, Partitions: kafkatest.FewPartitions, Properties: properties}
 	if oidc != nil {
 		listeners = append(listeners, kafkatest.Listener{Name: "OIDC", Protocol: "SASL_PLAINTEXT"})
 		addMechanisms(properties, "oidc", map[string]string{"OAUTHBEARER": saslPackage + "oauthbearer.OAuthBearerLoginModule required;"})
@@ -165,7 +165,19 @@ func (s *secured) addScramUser(t *testing.T, name, password string) {
 		require.NoError(t, err)
 		require.Zero(t, answer.Results[0].ErrorCode)
 	}
-	time.Sleep(200 * time.Millisecond) // the broker learns of it by its metadata log, or from ZooKeeper
+	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} { // the broker learns of them later
+		s.awaitLookup(t, 0, "orders", "--kafka-sasl-mechanism", mechanism, "--kafka-sasl-username", name, "--kafka-sasl-password", password)
+	}
+}
+
+// awaitLookup waits until a lookup on the listener SASL has an exit code.
+func (s *secured) awaitLookup(t *testing.T, code int, key string, flags ...string) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		cmd := command(with([]string{"lookup", key, "--kafka-brokers", s.BootstrapOf("SASL")[0]}, flags...)...)
+		_ = cmd.Run()
+		return cmd.ProcessState.ExitCode() == code
+	}, time.Minute, 20*time.Millisecond, "lookup %s does not exit with %d", key, code)
 }
 
 // deny takes DESCRIBE on a group from a user.
@@ -180,7 +192,6 @@ func (s *secured) deny(t *testing.T, principal, group string) {
 	answer, err := request.RequestWith(t.Context(), s.ask(t))
 	require.NoError(t, err)
 	require.Zero(t, answer.Results[0].ErrorCode)
-	time.Sleep(200 * time.Millisecond)
 }
 
 // token is one of those that brokers take unsigned.
@@ -216,8 +227,10 @@ func requireNoSecret(t testing.TB, text string) {
 
 // TestKafkaSecurity tries each way of being secured on real brokers.
 func TestKafkaSecurity(t *testing.T) {
+	t.Parallel()
 	for _, version := range []string{"4.4.0", "2.8.2"} {
 		t.Run("kafka-"+version, func(t *testing.T) {
+			t.Parallel()
 			kafkatest.RequireReal(t, version)
 			var oidc *oidctest.Server
 			if version == "4.4.0" {
@@ -356,6 +369,7 @@ func certificateReplaced(t *testing.T, s *secured) {
 // reauthentication looks up under load while each connection authenticates anew every
 // three seconds, by each mechanism, and no lookup may fail.
 func reauthentication(t *testing.T, s *secured) {
+	const renewals = 4 // they take longer than two tokens last
 	tokenFile := s.write(t, "fresh-token", token(5*time.Second))
 	stop := make(chan struct{})
 	var renewing sync.WaitGroup
@@ -382,14 +396,14 @@ func reauthentication(t *testing.T, s *secured) {
 		p.ready(t)
 		services = append(services, p)
 	}
-	end := time.Now().Add(30 * time.Second)
+	var enough atomic.Bool
 	var asked, failed atomic.Int64
 	var callers sync.WaitGroup
 	for _, p := range services {
 		ask := askers(t, p, nil)[0].ask // gRPC
 		for caller := range 8 {
 			callers.Go(func() {
-				for n := 0; time.Now().Before(end); n++ {
+				for n := 0; !enough.Load(); n++ {
 					rows := ask(t, groups(kafkatest.WellFormedKeys(0, fmt.Sprintf("%d-%d", caller, n), 20)...))
 					asked.Add(int64(len(rows)))
 					for _, r := range rows {
@@ -403,7 +417,12 @@ func reauthentication(t *testing.T, s *secured) {
 			})
 		}
 	}
-	callers.Wait()
+	stopCallers := func() { enough.Store(true); callers.Wait() }
+	defer stopCallers()
+	for _, p := range services {
+		awaitRenewals(t, p, renewals)
+	}
+	stopCallers()
 	t.Logf("%d keys asked, %d failed", asked.Load(), failed.Load())
 	for _, p := range services {
 		requireNoSecret(t, p.logged())
@@ -412,9 +431,27 @@ func reauthentication(t *testing.T, s *secured) {
 	}
 }
 
+// awaitRenewals waits until the connections to the only broker have re-authenticated n times, on average.
+func awaitRenewals(t *testing.T, p *process, n int) {
+	t.Helper()
+	client := p.client(t)
+	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		list, err := client.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
+		require.NoError(t, err)
+		open := int(list.GetBrokers()[0].GetConnections().GetOpen())
+		renewed := p.adminNumber(t, "/metrics", `(?m)^coordsvc_pool_renewals_total\{outcome="renewed"\} (\d+)`)
+		if renewed >= n*max(1, open) {
+			return
+		}
+		require.True(t, time.Now().Before(end), "%d connections re-authenticated %d times", open, renewed)
+	}
+}
+
 func deniedGroup(t *testing.T, s *secured) {
 	s.deny(t, "User:alice", "secret-group")
-	p := serve(t, s.BootstrapOf("SASL"), "--kafka-sasl-mechanism", "SCRAM-SHA-256", "--kafka-sasl-username", "alice", "--kafka-sasl-password", alicePassword)
+	alice := []string{"--kafka-sasl-mechanism", "SCRAM-SHA-256", "--kafka-sasl-username", "alice", "--kafka-sasl-password", alicePassword}
+	s.awaitLookup(t, 1, "secret-group", alice...)
+	p := serve(t, s.BootstrapOf("SASL"), alice...)
 	p.ready(t)
 	rows := askers(t, p, nil)[0].ask(t, groups("orders", "secret-group", "payments"))
 	require.Empty(t, rows[0].Reason)

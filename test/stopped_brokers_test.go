@@ -14,10 +14,10 @@ import (
 // Brokers stop and crash, and each partition gets the leader that ok-to-stop named. Other tests
 // that need three brokers use the same clusters, because their start takes long.
 func TestKafkaThreeBrokers(t *testing.T) {
-	for _, version := range []string{"2.4.1", "4.4.0"} {
+	for version, partitions := range map[string]int{"2.4.1": kafkatest.FewPartitions, "4.4.0": 50} {
 		t.Run(version, func(t *testing.T) {
 			kafkatest.RequireReal(t, version)
-			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3, SessionTimeout: 6 * time.Second})
+			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3, Partitions: partitions, SessionTimeout: 6 * time.Second})
 			require.NoError(t, cluster.Warm(t.Context()))
 			if version == "4.4.0" {
 				t.Run("callers share requests", func(t *testing.T) { callersShareRequests(t, cluster) })
@@ -76,6 +76,7 @@ func TestKafkaTwoBrokersStopTogether(t *testing.T) {
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 5, Controllers: 1, SessionTimeout: 6 * time.Second,
+				Partitions: 20, // as many as there are pairs of a leader and its successor
 				Properties: map[string]string{"transaction.state.log.replication.factor": "2"},
 			})
 			require.NoError(t, cluster.Warm(t.Context()))

@@ -38,7 +38,7 @@ func RequireReal(t testing.TB, versions ...string) {
 }
 
 // EachRelease runs a test once for each release that KAFKA_VERSIONS selects, as
-// a subtest named after it, one after the other.
+// a subtest named after it.
 func EachRelease(t *testing.T, test func(t *testing.T, version string)) {
 	t.Helper()
 	RequireReal(t)

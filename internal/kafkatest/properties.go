@@ -1,6 +1,7 @@
 package kafkatest
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -16,22 +17,24 @@ import (
 func (b *Broker) properties() map[string]string {
 	c, r := b.cluster, b.release
 	replicas := fmt.Sprint(min(3, len(c.brokers))) // more than there are brokers, and lookups answer 15 for ever
+	partitions := fmt.Sprint(cmp.Or(c.options.Partitions, 50))
 	p := map[string]string{
 		"log.dirs":                         filepath.Join(b.dir, "data"),
 		"num.network.threads":              "2",
 		"num.io.threads":                   "4",
 		"min.insync.replicas":              "1",
 		"log.cleaner.dedupe.buffer.size":   "4194304", // 128 MB by default, on the heap
-		"offsets.topic.num.partitions":     "50",
+		"offsets.topic.num.partitions":     partitions,
 		"offsets.topic.replication.factor": replicas,
 	}
 	if r.atLeast(0, 11) {
 		p["group.initial.rebalance.delay.ms"] = "0"
-		p["transaction.state.log.num.partitions"] = "50"
+		p["transaction.state.log.num.partitions"] = partitions
 		p["transaction.state.log.replication.factor"] = replicas
 		p["transaction.state.log.min.isr"] = "1"
 	}
 	if r.atLeast(4, 0) {
+		p["share.coordinator.state.topic.num.partitions"] = partitions
 		p["share.coordinator.state.topic.replication.factor"] = replicas
 		p["share.coordinator.state.topic.min.isr"] = "1"
 	}

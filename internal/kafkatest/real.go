@@ -33,6 +33,10 @@ type Options struct {
 	// below 3.3, all of them use ZooKeeper, and none can be 4.0 or later.
 	Versions []string
 
+	// Partitions is the number of partitions of each internal topic. 0 means Kafka's default, 50.
+	// With fewer, brokers start, stop and answer lookups sooner.
+	Partitions int
+
 	// Listeners are opened in addition to PLAINTEXT, on a port of their own for
 	// each broker that has them.
 	Listeners []Listener
@@ -57,6 +61,9 @@ type Options struct {
 	// Close removes.
 	Dir string
 }
+
+// FewPartitions is enough for each of three brokers to hand partitions over to both others.
+const FewPartitions = 12
 
 // Listener is one more way into each broker.
 type Listener struct {
@@ -463,6 +470,7 @@ func (c *Cluster) startZooKeeper(ctx context.Context, r release) error {
 		"clientPortAddress":  "127.0.0.1",
 		"maxClientCnxns":     "0",
 		"admin.enableServer": "false",
+		"forceSync":          "no",
 		"tickTime":           "500", // ms; sessions last 2 to 20 ticks
 	}); err != nil {
 		return err
@@ -487,7 +495,8 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	}
 	argv := []string{
 		c.java, "-Xmx384m", "-Xms64m", "-XX:+UseSerialGC",
-		"-XX:TieredStopAtLevel=1", // starts faster; for measurements, JVMArgs may say 4
+		"-XX:TieredStopAtLevel=1",                                           // starts faster; for measurements, JVMArgs may say 4
+		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", // also starts faster
 		"-Dlog4j.configuration=file:" + filepath.Join(c.dir, log4jFile),
 		"-Dlog4j2.configurationFile=" + filepath.Join(c.dir, log4j2File),
 		"-Dzookeeper.sasl.client=false",

@@ -17,7 +17,7 @@ import (
 // name a new coordinator for its keys, and it comes back on the same port with another release.
 func TestKafkaMixedReleases(t *testing.T) {
 	RequireReal(t, "2.8.2", "3.7.2")
-	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, SessionTimeout: 3 * time.Second})
+	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, Partitions: FewPartitions, SessionTimeout: 3 * time.Second})
 	require.NoError(t, c.Warm(t.Context()))
 	lost, other := c.Broker(3), c.Broker(1)
 	key := keyOf(t, other, lost.ID)
