@@ -107,8 +107,8 @@ func (f *frameReader) noFrame(size, limit int) error {
 		return Advise(frameErrorf("this is not a Kafka broker (it answers with the text %q)", f.firstLine(got)),
 			"check the host and the port in kafka.brokers")
 	case limit == maxFrameUnproven: // MySQL, for example, sends a binary greeting
-		return Advise(frameErrorf("this is not a Kafka broker (it announces a response of %d bytes", size),
-			fmt.Sprintf("the maximum is %d); check the host and the port in kafka.brokers", limit))
+		return Advise(frameErrorf("this is not a Kafka broker (it announces a response of %d bytes; the maximum is %d)", size, limit),
+			"check the host and the port in kafka.brokers")
 	case size < minFrame:
 		return frameErrorf("announces a frame of %d bytes; the minimum is %d", size, minFrame)
 	default:

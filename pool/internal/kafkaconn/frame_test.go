@@ -3,7 +3,9 @@ package kafkaconn
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,6 +16,19 @@ func TestFrameReaderDoesNotTrustTheSize(t *testing.T) {
 	_, err := f.next(maxFrame)
 	require.ErrorIs(t, err, io.EOF)
 	require.LessOrEqual(t, len(f.buf), firstBuffer)
+}
+
+func TestOtherServersHaveCauseAndAdvice(t *testing.T) {
+	for greeting, want := range map[string][2]string{
+		"HTTP/1.1 400\r\n": {`this is an HTTP server and not a Kafka broker (it answers with "HTTP/1.1 400")`, "check the port in kafka.brokers"},
+		"J\x00\x00\x00\x0a8.0": {fmt.Sprintf("this is not a Kafka broker (it announces a response of 1241513984 bytes; the maximum is %d)", maxFrameUnproven),
+			"check the host and the port in kafka.brokers"},
+	} {
+		f := frameReader{src: strings.NewReader(greeting)}
+		_, err := f.next(maxFrameUnproven)
+		cause, advice := Parts(err)
+		require.Equal(t, want, [2]string{cause, advice})
+	}
 }
 
 func TestFrameReaderGrowsAndMoves(t *testing.T) {
