@@ -31,7 +31,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2: 9 groups in 51 partitions", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
 		{"ok-to-stop 1 2", "NOT_SAFE COMMITS_FAIL", exitFailed, "Stop fewer brokers", "NOT SAFE to stop brokers 1 and 2"},
-		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain", "NOT SAFE to stop brokers 1, 2 and 3"},
+		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
 		{"explain orders,payments", "SERVING", exitOK, "has several columns", "has several columns"},
@@ -66,6 +66,15 @@ var scenes = map[string][]sceneRow{
 	},
 	"no-controller": {
 		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --wait 10m"},
+	},
+	"loading": {
+		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has loaded its keys.", "WAIT to stop broker 2"},
+	},
+	"hidden-minimum": {
+		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "Grant coordsvc DESCRIBE_CONFIGS", "--operation DescribeConfigs"},
+	},
+	"redpanda": {
+		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "the tools of Redpanda", "UNKNOWN whether broker 2 may stop"},
 	},
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "is 1, and 2 are needed", "has 1 in-sync replica and needs 2"},
@@ -103,7 +112,8 @@ func TestScenes(t *testing.T) {
 func (s *stage) compare(t *testing.T, row sceneRow) {
 	words := wordsOf(row.command)
 	q := questions[words[0]]
-	query := q.query(words[1:])
+	values := q.query(words[1:])
+	query := values.Encode()
 
 	resp := q.response()
 	decision, reasons := s.call(t, q.route+query, resp), []string(nil)
@@ -124,21 +134,21 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 		require.Equal(t, row.decision, printed, "-o json")
 	}
 	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 {
-		s.compareWithAllBrokers(t, stop)
+		s.compareWithAllBrokers(t, stop, url.Values{"timeout": values["timeout"]}.Encode())
 	}
 }
 
 // compareWithAllBrokers checks that the list of all brokers has the same verdict for one of them.
-func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopResponse) {
+func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopResponse, query string) {
 	var list coordsvcv1.ListPartitionsResponse
-	require.Empty(t, s.call(t, "/v1/partitions", &list))
+	require.Empty(t, s.call(t, "/v1/partitions?"+query, &list))
 	i := slices.IndexFunc(list.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return b.GetNodeId() == stop.GetNodeIds()[0] })
 	want, wantReasons := decideStop(stop)
 	got, gotReasons := decideStop(&coordsvcv1.OkToStopResponse{Verdict: list.GetBrokers()[i].GetVerdict(), Reasons: list.GetBrokers()[i].GetReasons()})
 	require.Equal(t, append(wantReasons, want), append(gotReasons, got), "ListPartitions")
 
 	short := map[string]string{"SAFE": "Safe", "WAIT": "Safe, but wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
-	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short+"[^,]", s.page(t, "brokers")+" ")
+	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short+"[^,]", s.page(t, "brokers?"+query)+" ")
 }
 
 // shows ignores the letter case, because a reason may begin a sentence.
@@ -174,7 +184,7 @@ var questions = map[string]question{
 }
 
 // query has the arguments, and of the flags only --timeout.
-func (q question) query(args []string) string {
+func (q question) query(args []string) url.Values {
 	query := url.Values{}
 	for _, arg := range args {
 		if timeout, ok := strings.CutPrefix(arg, "--timeout="); ok {
@@ -183,7 +193,7 @@ func (q question) query(args []string) string {
 			query.Add(q.parameter, arg)
 		}
 	}
-	return query.Encode()
+	return query
 }
 
 func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, reasons []string) {

@@ -13,19 +13,22 @@ func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
 	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
 	layout, ok := map[string]Layout{
-		"staging":       {Brokers: 3, Groups: Names(20)},
-		"prod-eu":       {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging},
-		"prod-us":       {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
-		"outage":        {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
-		"healing":       {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}},
-		"empty":         {Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)},
-		"hidden":        {Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)},
-		"crashed":       {Brokers: 3, Groups: groups, Crashed: []int32{2}},
-		"gone":          {Brokers: 3, Down: []int32{1, 2, 3}},
-		"no-controller": {Brokers: 3, Groups: Names(20), Alter: dropController},
-		"old-single":    {Brokers: 1, Groups: Names(20), Alter: offerMetadataV9},
-		"no-address":    {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
-		"poisoned":      {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
+		"staging":        {Brokers: 3, Groups: Names(20)},
+		"prod-eu":        {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging},
+		"prod-us":        {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
+		"outage":         {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
+		"healing":        {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}},
+		"empty":          {Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)},
+		"hidden":         {Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)},
+		"crashed":        {Brokers: 3, Groups: groups, Crashed: []int32{2}},
+		"gone":           {Brokers: 3, Down: []int32{1, 2, 3}},
+		"no-controller":  {Brokers: 3, Groups: Names(20), Alter: dropController},
+		"loading":        {Brokers: 3, Groups: Names(20), Alter: loadOnBrokerOne},
+		"hidden-minimum": {Brokers: 3, Groups: Names(20), Alter: denySettings},
+		"redpanda":       {Brokers: 3, Groups: Names(20), Alter: playRedpanda},
+		"old-single":     {Brokers: 1, Groups: Names(20), Alter: offerMetadataV9},
+		"no-address":     {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
+		"poisoned":       {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
 	if !ok {
 		panic("democluster: there is no scene " + name)
@@ -84,6 +87,26 @@ func failTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 func dropController(_ int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ControllerID = kafkawire.NoNode
+	}
+}
+
+func loadOnBrokerOne(node int32, resp kafkawire.Response) {
+	if list, ok := resp.(*kafkawire.ListGroupsResponse); ok && node == 1 {
+		list.ErrorCode = kafkawire.ErrCoordinatorLoadInProgress
+	}
+}
+
+func denySettings(_ int32, resp kafkawire.Response) {
+	if described, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
+		for i := range described.Resources {
+			described.Resources[i].ErrorCode, described.Resources[i].Settings = kafkawire.ErrTopicAuthorizationFailed, nil
+		}
+	}
+}
+
+func playRedpanda(_ int32, resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.ClusterID = "redpanda.demo"
 	}
 }
 

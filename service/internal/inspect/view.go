@@ -17,7 +17,7 @@ type View struct {
 	// Brokers are the node ids of the running brokers, sorted.
 	Brokers []int32
 	Topics  []Topic
-	// Gaps are the facts that the view lacks. Each kind needs a rule in package verdict.
+	// Gaps are the facts that the view lacks. They keep a verdict from being SAFE.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool

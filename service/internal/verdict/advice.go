@@ -33,16 +33,25 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 // waitForReplicas returns a reason that ends when all replicas run and are in sync.
 func (s *Stop) waitForReplicas(message string) *Reason {
 	lagging := s.Partitions.brokers(Partition.Lagging)
-	down := s.Partitions.brokers(func(p Partition) []int32 {
-		// The last in-sync replica stays in sync while it is down.
-		return filter(p.Offline, func(node int32) bool { return p.leaderless() || slices.Contains(lagging, node) })
-	})
 	advice := "Wait until every partition has a leader."
 	if lagging != nil {
 		advice = "Wait until replicas on " + english.Brokers(lagging) + " are back in sync."
 	}
-	if down != nil {
-		advice = "Start " + english.Brokers(down) + ". " + advice
+	return &Reason{Message: message, Advice: s.startAdvice() + advice, Brokers: distinct(slices.Concat(lagging, s.down())), WaitingHelps: true}
+}
+
+// down returns the brokers that do not run and that the partitions need.
+func (s *Stop) down() []int32 {
+	return s.Partitions.brokers(func(p Partition) []int32 {
+		// The last in-sync replica stays in sync while it is down.
+		return filter(p.Offline, func(node int32) bool { return p.leaderless() || !slices.Contains(p.InSync, node) })
+	})
+}
+
+// startAdvice returns "" if no broker is down. Otherwise it ends with a blank.
+func (s *Stop) startAdvice() string {
+	if down := s.down(); down != nil {
+		return "Start " + english.Brokers(down) + ". "
 	}
-	return &Reason{Message: message, Advice: advice, Brokers: distinct(slices.Concat(lagging, down)), WaitingHelps: true}
+	return ""
 }

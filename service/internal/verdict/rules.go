@@ -14,7 +14,8 @@ const NoBrokerRemains = "NO_BROKER_REMAINS"
 // rules has every objection to a stop. To add one, write a function that returns nil unless it
 // objects, and give it a row. Programs depend on the names, so a name never changes its meaning.
 //
-// If the rule needs a new fact from Kafka, add the fact to inspect.View or inspect.Survey.
+// If the rule needs a new fact from Kafka, add the fact to inspect.View or inspect.Survey. Give
+// the rule a row in TestRules, and a scene in cmd/coordsvc/scenes_test.go.
 var rules = []struct {
 	name    string
 	verdict Verdict
@@ -28,6 +29,7 @@ var rules = []struct {
 	{"NO_CONTROLLER", Unknown, noController},
 	{"PARTITIONS_NOT_SEEN", Unknown, partitionsNotSeen},
 	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
+	{"FACT_NOT_SEEN", Unknown, factNotSeen},
 	{"BROKER_SILENT", Unknown, brokerSilent},
 	{"REPLICAS_LAGGING", Wait, replicasLagging},
 	{"LOADING", Wait, loading},
@@ -97,6 +99,17 @@ func minInSyncNotSeen(s *Stop) *Reason {
 	}
 }
 
+// factNotSeen keeps a gap in the view from being SAFE because no other rule knows its kind.
+func factNotSeen(s *Stop) *Reason {
+	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync}
+	for _, gap := range s.view.Gaps {
+		if !slices.Contains(withRule, gap.Kind) {
+			return &Reason{Message: "coordsvc could not see " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
+		}
+	}
+	return nil
+}
+
 func brokerSilent(s *Stop) *Reason {
 	nodes := s.silent()
 	if nodes == nil {
@@ -118,7 +131,7 @@ func replicasLagging(s *Stop) *Reason {
 }
 
 func loading(s *Stop) *Reason {
-	nodes := filter(s.Involved(), func(node int32) bool { return slices.Contains(s.survey.Loading, node) })
+	nodes := s.survey.Loading
 	if nodes == nil {
 		return nil
 	}

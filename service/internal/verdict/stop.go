@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -17,7 +18,7 @@ type Stop struct {
 	Partitions Partitions
 
 	view   *inspect.View
-	survey *inspect.Survey // nil before Judge
+	survey *inspect.Survey // nil before Judge; Silent and Loading have only involved brokers
 }
 
 // NewStop predicts the fate of each partition. The view must have all key types.
@@ -56,8 +57,17 @@ func (s *Stop) Involved() []int32 {
 	return filter(nodes, func(node int32) bool { return slices.Contains(s.view.Brokers, node) })
 }
 
+// addSurvey drops what the survey says about brokers that are not involved. So a survey of all
+// brokers gives the same verdict as a survey for this stop.
 func (s *Stop) addSurvey(survey *inspect.Survey) {
-	s.survey = survey
+	s.survey = &inspect.Survey{Counts: survey.Counts, Silent: map[int32]string{}}
+	for _, node := range s.Involved() {
+		if why, silent := survey.Silent[node]; silent {
+			s.survey.Silent[node] = why
+		} else if slices.Contains(survey.Loading, node) {
+			s.survey.Loading = append(s.survey.Loading, node)
+		}
+	}
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Fate != partitions.Stays {
 			count := survey.Counts[p.Topic.KeyType]
@@ -67,9 +77,7 @@ func (s *Stop) addSurvey(survey *inspect.Survey) {
 }
 
 // silent returns the involved brokers that did not respond.
-func (s *Stop) silent() []int32 {
-	return filter(s.Involved(), func(node int32) bool { return s.survey.Silent[node] != "" })
-}
+func (s *Stop) silent() []int32 { return slices.Sorted(maps.Keys(s.survey.Silent)) }
 
 // gaps returns all facts that coordsvc could not see, whether they decide or not.
 func (s *Stop) gaps() []inspect.Gap {

@@ -103,9 +103,9 @@ func (r *Report) summarize() {
 	lasts := func(reason Reason) bool { return !reason.WaitingHelps }
 	r.WaitingHelps = !slices.ContainsFunc(r.Reasons, lasts)
 	if lasting := filter(deciding, lasts); lasting != nil { // advice to wait would mislead
-		deciding = lasting
+		deciding, r.Advice = lasting, r.startAdvice()
 	}
-	r.Advice = join(deciding, " ", func(reason Reason) string { return reason.Advice })
+	r.Advice += join(deciding, " ", func(reason Reason) string { return reason.Advice })
 }
 
 // join joins one text of each reason, without repeating a text.

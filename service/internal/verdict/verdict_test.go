@@ -102,6 +102,14 @@ func TestRules(t *testing.T) {
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
 			"Not safe to stop broker 2: 500 groups in 1 partition could not commit.",
 			"Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew},
+		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }),
+			NotSafe, "NO_COORDINATOR REPLICAS_LAGGING", false, "Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			"Start broker 3. Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew},
+		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent), Safe, "", false,
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
+		"a gap without a rule": {judge(two, func(c *cluster) {
+			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
+		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not see the racks.", "Upgrade Kafka."},
 		"no leader": {judge(two, lastReplicaIsDown), NotSafe, "NO_LEADER REPLICAS_LAGGING", true,
 			"Not safe to stop broker 2: 1 partition already has no coordinator.", "Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync."},
 		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
