@@ -515,6 +515,7 @@ func requireCompletion(t *testing.T, src *checkout) {
 // zshTerminal simulates a terminal, because zsh completes only typed text. It types the line and
 // a tab. Then it prints the terminal when the line is complete, or after 20 seconds.
 const zshTerminal = `
+setopt extended_glob
 zmodload zsh/zpty
 zpty z zsh -f -i
 zpty -w z "fpath=($PWD \$fpath); autoload -Uz compinit; compinit -u -D; bindkey '^I' complete-word; PS1=; print RE''ADY"
@@ -523,7 +524,7 @@ zpty -n -w z "$1"$'\t'
 repeat 200; do
   sleep 0.1
   while zpty -r -t z more; do after+=$more; done
-  [[ $after == *"$2"* ]] && break
+  [[ ${after//$'\e'\[[0-9;?]#[a-zA-Z]/} == *"$2"* ]] && break # without escape sequences
 done
 print -r -- $after
 `
