@@ -71,8 +71,10 @@ func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 // Two of five brokers stop together, and later two others crash together. The topics have three
 // and two replicas, so some partitions lose all of them.
 func TestKafkaTwoBrokersStopTogether(t *testing.T) {
+	t.Parallel()
 	for _, version := range []string{"2.4.1", "3.9.2", "4.4.0"} {
 		t.Run(version, func(t *testing.T) {
+			t.Parallel()
 			kafkatest.RequireReal(t, version)
 			cluster := kafkatest.Start(t, kafkatest.Options{
 				Version: version, Brokers: 5, Controllers: 1, SessionTimeout: 6 * time.Second,

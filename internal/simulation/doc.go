@@ -47,7 +47,7 @@
 //
 // # Replay
 //
-//	go test ./internal/simulation                                  200 seeds
+//	go test ./internal/simulation                                  100 seeds
 //	go test ./internal/simulation -simulation.seeds=2000           as CI does
 //	go test ./internal/simulation -run TestSimulation -seed=N -v   one, and what happens
 //	... -seed=N -simulation.repeat=100                             the same a hundred times
