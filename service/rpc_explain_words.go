@@ -65,9 +65,10 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	case inspect.CommitsFail:
 		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
 			commitsFailAdvice(e.Partition)
-	default:
+	case inspect.Serving:
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
+	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
 }
 
 // cause returns the cause of a finding without the name of the key.

@@ -21,7 +21,8 @@
 // # Adding an RPC
 //
 //  1. api/proto/coordsvc/v1: describe the RPC in coordinators.proto and its REST path in
-//     http.yaml. openapi.yaml lists the fields that a response always has. Run "make generate".
+//     http.yaml. A request about one Kafka cluster needs the field cluster. openapi.yaml lists
+//     the fields that a response always has. Run "make generate".
 //  2. service: implement the method of CoordinatorService in a file rpc_NAME.go, as
 //     rpc_list_keys.go does.
 //  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
