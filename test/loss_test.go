@@ -234,8 +234,9 @@ func TestKafkaBrokersLostUnderLoad(t *testing.T) {
 
 	before := descriptors(t, service)
 	load := startLoad(t, lossCallers, 30*time.Millisecond, l.ask)
-	require.Eventually(t, func() bool { return !l.witnesses.lastAnswer(cluster.Broker(1).Addr()).IsZero() }, time.Minute, 20*time.Millisecond,
-		"broker 1 answers no call, so losing it proves little")
+	require.Eventually(t, func() bool {
+		return l.oracle.coordinates(1) > 0 && !l.witnesses.lastAnswer(cluster.Broker(1).Addr()).IsZero()
+	}, time.Minute, 20*time.Millisecond, "broker 1 coordinates no key, or answers no call")
 
 	l.lose(t, cluster.Broker(1), "killed", func(b *kafkatest.Broker) error { b.Kill(); return nil },
 		func(b *kafkatest.Broker) error { return b.Restart(t.Context()) }, l.nobodyWaits)
