@@ -293,15 +293,16 @@ func (m *MetadataResponse) decodeTopics(r *reader, v Version) {
 		return
 	}
 	m.Topics = make([]MetadataTopic, n)
+	var partitions blocks[MetadataPartition]
 	r.enter("Topics")
 	for i := range m.Topics {
 		r.at(i)
-		m.Topics[i].decode(r, v)
+		m.Topics[i].decode(r, v, &partitions)
 	}
 	r.leave()
 }
 
-func (t *MetadataTopic) decode(r *reader, v Version) {
+func (t *MetadataTopic) decode(r *reader, v Version, partitions *blocks[MetadataPartition]) {
 	t.ErrorCode = ErrorCode(r.int16("ErrorCode"))
 	if v >= 12 {
 		t.Name = r.nullableString("Name")
@@ -314,19 +315,15 @@ func (t *MetadataTopic) decode(r *reader, v Version) {
 	if v >= 1 {
 		t.Internal = r.bool("IsInternal")
 	}
-	t.decodePartitions(r, v)
+	t.decodePartitions(r, v, partitions)
 	if v >= 8 {
 		r.int32("TopicAuthorizedOperations")
 	}
 	r.tags()
 }
 
-func (t *MetadataTopic) decodePartitions(r *reader, v Version) {
-	n := r.array("Partitions", minMetadataPartition)
-	if n == 0 {
-		return
-	}
-	t.Partitions = make([]MetadataPartition, n)
+func (t *MetadataTopic) decodePartitions(r *reader, v Version, partitions *blocks[MetadataPartition]) {
+	t.Partitions = partitions.array(r, "Partitions", minMetadataPartition)
 	r.enter("Partitions")
 	for i := range t.Partitions {
 		r.at(i)

@@ -19,6 +19,7 @@ type reader struct {
 	text     string // a copy of src, made for the first string; all strings are parts of it
 	off      int
 	flexible bool
+	numbers  blocks[int32] // holds all lists of numbers
 
 	message string
 	version Version
@@ -291,11 +292,7 @@ func (r *reader) leave() { r.depth-- }
 
 // int32s reads an array of numbers; none is nil.
 func (r *reader) int32s(field string) []int32 {
-	n := r.array(field, 4)
-	if n == 0 {
-		return nil
-	}
-	list := make([]int32, n)
+	list := r.numbers.array(r, field, 4)
 	for i := range list {
 		list[i] = r.int32(field)
 	}
