@@ -15,6 +15,8 @@ const (
 	ErrNone                               ErrorCode = 0
 	ErrUnknownTopicOrPartition            ErrorCode = 3
 	ErrLeaderNotAvailable                 ErrorCode = 5
+	ErrNotLeaderOrFollower                ErrorCode = 6
+	ErrRequestTimedOut                    ErrorCode = 7
 	ErrBrokerNotAvailable                 ErrorCode = 8
 	ErrCoordinatorLoadInProgress          ErrorCode = 14
 	ErrCoordinatorNotAvailable            ErrorCode = 15
@@ -26,6 +28,7 @@ const (
 	ErrUnsupportedSaslMechanism           ErrorCode = 33
 	ErrIllegalSaslState                   ErrorCode = 34
 	ErrUnsupportedVersion                 ErrorCode = 35
+	ErrNotController                      ErrorCode = 41
 	ErrInvalidRequest                     ErrorCode = 42
 	ErrTransactionalIDAuthorizationFailed ErrorCode = 53
 	ErrSecurityDisabled                   ErrorCode = 54
