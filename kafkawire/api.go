@@ -9,18 +9,21 @@ type APIKey int16
 
 // The APIs that the package speaks.
 const (
-	APIKeyMetadata             APIKey = 3
-	APIKeyOffsetFetch          APIKey = 9
-	APIKeyFindCoordinator      APIKey = 10
-	APIKeyListGroups           APIKey = 16
-	APIKeySaslHandshake        APIKey = 17
-	APIKeyAPIVersions          APIKey = 18
-	APIKeyDescribeACLs         APIKey = 29
-	APIKeyDescribeConfigs      APIKey = 32
-	APIKeySaslAuthenticate     APIKey = 36
-	APIKeyDescribeCluster      APIKey = 60
-	APIKeyDescribeTransactions APIKey = 65
-	APIKeyListTransactions     APIKey = 66
+	APIKeyMetadata                   APIKey = 3
+	APIKeyOffsetFetch                APIKey = 9
+	APIKeyFindCoordinator            APIKey = 10
+	APIKeyListGroups                 APIKey = 16
+	APIKeySaslHandshake              APIKey = 17
+	APIKeyAPIVersions                APIKey = 18
+	APIKeyDescribeACLs               APIKey = 29
+	APIKeyDescribeConfigs            APIKey = 32
+	APIKeyDescribeLogDirs            APIKey = 35
+	APIKeySaslAuthenticate           APIKey = 36
+	APIKeyListPartitionReassignments APIKey = 46
+	APIKeyDescribeQuorum             APIKey = 55
+	APIKeyDescribeCluster            APIKey = 60
+	APIKeyDescribeTransactions       APIKey = 65
+	APIKeyListTransactions           APIKey = 66
 )
 
 // A Version is a version of one API's messages. Each API counts its own.
@@ -73,7 +76,10 @@ var apis = [...]api{
 	{APIKeyAPIVersions, "ApiVersions", VersionRange{0, 5}, 3},
 	{APIKeyDescribeACLs, "DescribeAcls", VersionRange{0, 3}, 2},
 	{APIKeyDescribeConfigs, "DescribeConfigs", VersionRange{0, 4}, 4},
+	{APIKeyDescribeLogDirs, "DescribeLogDirs", VersionRange{0, 5}, 2},
 	{APIKeySaslAuthenticate, "SaslAuthenticate", VersionRange{0, 2}, 2},
+	{APIKeyListPartitionReassignments, "ListPartitionReassignments", VersionRange{0, 0}, 0},
+	{APIKeyDescribeQuorum, "DescribeQuorum", VersionRange{0, 2}, 0},
 	{APIKeyDescribeCluster, "DescribeCluster", VersionRange{0, 2}, 0},
 	{APIKeyDescribeTransactions, "DescribeTransactions", VersionRange{0, 0}, 0},
 	{APIKeyListTransactions, "ListTransactions", VersionRange{0, 0}, 0},

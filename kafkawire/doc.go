@@ -10,6 +10,8 @@
 //   - OffsetFetch and DescribeTransactions show whether a broker serves a key.
 //   - DescribeCluster, DescribeConfigs and DescribeAcls show whether the cluster can create
 //     a topic, commit offsets, and hide keys.
+//   - DescribeQuorum, ListPartitionReassignments and DescribeLogDirs show whether a broker
+//     can stop safely.
 //
 // It follows the [protocol guide] and the message schemas that Apache Kafka
 // generates its own codec from (clients/src/main/resources/common/message), and

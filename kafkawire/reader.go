@@ -23,7 +23,7 @@ type reader struct {
 
 	message string
 	version Version
-	path    [2]element // the array elements being read, outermost first
+	path    [3]element // the array elements being read, outermost first
 	depth   int
 	err     error
 }
@@ -327,6 +327,43 @@ func (r *reader) one(field string) {
 		r.off = start
 		r.fail(field, fmt.Errorf("%w: %d elements instead of one", ErrInvalidLength, n))
 	}
+}
+
+// atMostOne reads the length of an array that may have a single element, and reports
+// whether it has one.
+func (r *reader) atMostOne(field string) bool {
+	start := r.off
+	n := r.array(field, 1)
+	if n > 1 {
+		r.off = start
+		r.fail(field, fmt.Errorf("%w: %d elements, but the request selected one", ErrInvalidLength, n))
+	}
+	return n == 1
+}
+
+// nullArray reads an array that must be null. In a request, null selects all elements.
+func (r *reader) nullArray(field string) {
+	start := r.off
+	if n := r.nullableArray(field, 1); n != null && r.err == nil {
+		r.off = start
+		r.fail(field, fmt.Errorf("%w: %d elements instead of null", ErrInvalidLength, n))
+	}
+}
+
+// maxTopics is far above any cluster's number of topics.
+const maxTopics = 1_000_000
+
+// topics reads the length of an array of topics that have only a name and partitions. Such a
+// topic can take 3 bytes in a message and 40 in memory, so the length has a limit of its own.
+func (r *reader) topics() int {
+	start := r.off
+	n := r.array("Topics", 1+1+1)
+	if n > maxTopics {
+		r.off = start
+		r.fail("Topics", fmt.Errorf("%w: %d topics; no cluster has more than %d", ErrInvalidLength, n, maxTopics))
+		return 0
+	}
+	return n
 }
 
 // minString is the fewest bytes a string takes: its length.

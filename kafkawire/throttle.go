@@ -45,3 +45,9 @@ func (m *DescribeTransactionsResponse) Throttle(Version) int32 { return m.Thrott
 
 // Throttle implements [ThrottledResponse].
 func (m *DescribeClusterResponse) Throttle(Version) int32 { return m.ThrottleMillis }
+
+// Throttle implements [ThrottledResponse].
+func (m *DescribeLogDirsResponse) Throttle(v Version) int32 { return v.since(1, m.ThrottleMillis) }
+
+// Throttle implements [ThrottledResponse].
+func (m *ListPartitionReassignmentsResponse) Throttle(Version) int32 { return m.ThrottleMillis }
