@@ -38,6 +38,9 @@ func (b *Broker) properties() map[string]string {
 		p["share.coordinator.state.topic.replication.factor"] = replicas
 		p["share.coordinator.state.topic.min.isr"] = "1"
 	}
+	if i := slices.Index(c.brokers, b); i >= 0 && i < len(c.options.Racks) && c.options.Racks[i] != "" {
+		p["broker.rack"] = c.options.Racks[i]
+	}
 	if c.kraft {
 		b.addKRaft(p)
 	} else {

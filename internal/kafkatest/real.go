@@ -33,6 +33,10 @@ type Options struct {
 	// below 3.3, all of them use ZooKeeper, and none can be 4.0 or later.
 	Versions []string
 
+	// Racks has the broker.rack of broker 1, 2 and so on. A broker with "" or without an
+	// entry has no rack.
+	Racks []string
+
 	// Partitions is the number of partitions of each internal topic. 0 means Kafka's default, 50.
 	// With fewer, brokers start, stop and answer lookups sooner.
 	Partitions int
