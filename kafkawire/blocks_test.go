@@ -1,0 +1,72 @@
+package kafkawire
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// largeMetadata returns a response with ten partitions per topic, and its body in v10.
+func largeMetadata(t testing.TB, topics int) (*MetadataResponse, []byte) {
+	t.Helper()
+	m := new(MetadataResponse)
+	for i := range int32(topics) {
+		topic := MetadataTopic{Name: fmt.Sprintf("topic-%05d", i)}
+		for p := range int32(10) {
+			topic.Partitions = append(topic.Partitions, MetadataPartition{Partition: p, Replicas: []int32{i, p, 3}, ISR: []int32{p, i}})
+		}
+		m.Topics = append(m.Topics, topic)
+	}
+	body, err := m.Encode(nil, 10)
+	require.NoError(t, err)
+	return m, body
+}
+
+func TestLargeMetadataAllocatesLittle(t *testing.T) {
+	_, body := largeMetadata(t, 20_000)
+	var err error
+	allocs := testing.AllocsPerRun(1, func() { err = new(MetadataResponse).Decode(body, 10) })
+	require.NoError(t, err)
+	require.Less(t, allocs, 150.0)
+}
+
+func TestAppendDoesNotOverwriteAnotherList(t *testing.T) {
+	want, body := largeMetadata(t, 100)
+	got := new(MetadataResponse)
+	require.NoError(t, got.Decode(body, 10))
+	for _, topic := range got.Topics {
+		_ = append(topic.Partitions, MetadataPartition{Partition: -1})
+		for _, p := range topic.Partitions {
+			_, _ = append(p.Replicas, -1), append(p.ISR, -1)
+		}
+	}
+	require.Equal(t, want, got)
+}
+
+func TestBlockSizes(t *testing.T) {
+	for name, c := range map[string]struct{ taken, bytesAfter, wantFree int }{
+		"small message":       {minSharedElements - 1, 4000, 0},
+		"large message":       {400, 4000, 99},
+		"few remaining bytes": {400, 11, 2},
+	} {
+		r := reader{src: append(unhex(t, "00000001 00000007"), make([]byte, c.bytesAfter)...)}
+		r.numbers.taken = c.taken
+		require.Equal(t, []int32{7}, r.int32s("Replicas"), name)
+		require.Len(t, r.numbers.free, c.wantFree, name)
+	}
+}
+
+func BenchmarkDecodeMetadata(b *testing.B) {
+	for _, topics := range []int{1, 5, 20_000} {
+		b.Run(fmt.Sprintf("partitions=%d", 10*topics), func(b *testing.B) {
+			_, body := largeMetadata(b, topics)
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := new(MetadataResponse).Decode(body, 10); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
