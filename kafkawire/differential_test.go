@@ -71,6 +71,14 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		})}
 	case *DescribeConfigsResponse:
 		return g.describeConfigsResponse()
+	case *DescribeLogDirsRequest:
+		return new(DescribeLogDirsRequest)
+	case *DescribeLogDirsResponse:
+		return g.describeLogDirsResponse(v)
+	case *DescribeQuorumRequest:
+		return new(DescribeQuorumRequest)
+	case *DescribeQuorumResponse:
+		return g.describeQuorumResponse(v)
 	case *DescribeTransactionsRequest:
 		return &DescribeTransactionsRequest{TransactionalIDs: g.strings()}
 	case *DescribeTransactionsResponse:
@@ -85,6 +93,10 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		return g.listGroupsRequest(v)
 	case *ListGroupsResponse:
 		return g.listGroupsResponse(v)
+	case *ListPartitionReassignmentsRequest:
+		return &ListPartitionReassignmentsRequest{TimeoutMillis: g.int32()}
+	case *ListPartitionReassignmentsResponse:
+		return g.listPartitionReassignmentsResponse()
 	case *ListTransactionsRequest:
 		return new(ListTransactionsRequest)
 	case *ListTransactionsResponse:
@@ -119,6 +131,7 @@ type generator struct{ *rand.Rand }
 
 func (g generator) int16() int16 { return int16(g.Uint32()) }
 func (g generator) int32() int32 { return int32(g.Uint32()) }
+func (g generator) int64() int64 { return int64(g.Uint64()) }
 func (g generator) bool() bool   { return g.Uint32()&1 == 0 }
 
 // length is mostly short, and now and then about where compact lengths grow.
@@ -238,6 +251,48 @@ func (g generator) describeConfigsResponse() *DescribeConfigsResponse {
 		return DescribedConfigs{ErrorCode(g.int16()), ConfigResourceType(g.int16()), g.string(), g.string(), few(g, func() ConfigSetting {
 			return ConfigSetting{g.string(), g.string()}
 		})}
+	})
+	return m
+}
+
+func (g generator) describeLogDirsResponse(v Version) *DescribeLogDirsResponse {
+	m := &DescribeLogDirsResponse{ThrottleMillis: g.int32()}
+	if v >= 3 {
+		m.ErrorCode = ErrorCode(g.int16())
+	}
+	m.Dirs = few(g, func() LogDir {
+		return LogDir{ErrorCode(g.int16()), g.string(), few(g, func() LogDirTopic { return LogDirTopic{g.string(), g.int32s()} })}
+	})
+	return m
+}
+
+func (g generator) describeQuorumResponse(v Version) *DescribeQuorumResponse {
+	replica := func() QuorumReplica {
+		if v == 0 {
+			return QuorumReplica{g.int32(), g.int64(), -1, -1}
+		}
+		return QuorumReplica{g.int32(), g.int64(), g.int64(), g.int64()}
+	}
+	p := &QuorumPartition{ErrorCode(g.int16()), "", g.int32(), g.int32(), g.int64(), few(g, replica), few(g, replica)}
+	m := &DescribeQuorumResponse{ErrorCode: ErrorCode(g.int16())}
+	if g.bool() {
+		m.Partition = p
+	}
+	if v >= 2 && g.bool() {
+		m.ErrorMessage, p.ErrorMessage = g.string(), g.string()
+	}
+	if v >= 2 {
+		m.Nodes = few(g, func() QuorumNode {
+			return QuorumNode{g.int32(), few(g, func() QuorumListener { return QuorumListener{g.string(), g.string(), uint16(g.int16())} })}
+		})
+	}
+	return m
+}
+
+func (g generator) listPartitionReassignmentsResponse() *ListPartitionReassignmentsResponse {
+	m := &ListPartitionReassignmentsResponse{ThrottleMillis: g.int32(), ErrorCode: ErrorCode(g.int16()), ErrorMessage: g.string()}
+	m.Topics = few(g, func() ReassignedTopic {
+		return ReassignedTopic{g.string(), few(g, func() Reassignment { return Reassignment{g.int32(), g.int32s(), g.int32s(), g.int32s()} })}
 	})
 	return m
 }
@@ -372,6 +427,16 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		return k
 	case *DescribeConfigsResponse:
 		return describeConfigsResponseToKmsg(m)
+	case *DescribeLogDirsRequest:
+		return kmsg.NewPtrDescribeLogDirsRequest()
+	case *DescribeLogDirsResponse:
+		return describeLogDirsResponseToKmsg(m)
+	case *DescribeQuorumRequest:
+		k := kmsg.NewPtrDescribeQuorumRequest()
+		k.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
+		return k
+	case *DescribeQuorumResponse:
+		return describeQuorumResponseToKmsg(m)
 	case *DescribeTransactionsRequest:
 		k := kmsg.NewPtrDescribeTransactionsRequest()
 		k.TransactionalIDs = m.TransactionalIDs
@@ -407,6 +472,12 @@ func toKmsg(m Request, v Version) kmsgMessage {
 			k.Groups = append(k.Groups, group)
 		}
 		return k
+	case *ListPartitionReassignmentsRequest:
+		k := kmsg.NewPtrListPartitionReassignmentsRequest()
+		k.TimeoutMillis = m.TimeoutMillis
+		return k
+	case *ListPartitionReassignmentsResponse:
+		return listPartitionReassignmentsResponseToKmsg(m)
 	case *ListTransactionsRequest:
 		return kmsg.NewPtrListTransactionsRequest()
 	case *ListTransactionsResponse:
@@ -501,6 +572,68 @@ func describeConfigsResponseToKmsg(m *DescribeConfigsResponse) kmsgMessage {
 			resource.Configs = append(resource.Configs, config)
 		}
 		k.Resources = append(k.Resources, resource)
+	}
+	return k
+}
+
+func describeLogDirsResponseToKmsg(m *DescribeLogDirsResponse) kmsgMessage {
+	k := kmsg.NewPtrDescribeLogDirsResponse()
+	k.ThrottleMillis, k.ErrorCode = m.ThrottleMillis, int16(m.ErrorCode)
+	for _, d := range m.Dirs {
+		dir := kmsg.NewDescribeLogDirsResponseDir()
+		dir.ErrorCode, dir.Dir = int16(d.ErrorCode), d.Path
+		for _, t := range d.Topics {
+			topic := kmsg.DescribeLogDirsResponseDirTopic{Topic: t.Name}
+			for _, p := range t.Partitions {
+				topic.Partitions = append(topic.Partitions, kmsg.DescribeLogDirsResponseDirTopicPartition{Partition: p})
+			}
+			dir.Topics = append(dir.Topics, topic)
+		}
+		k.Dirs = append(k.Dirs, dir)
+	}
+	return k
+}
+
+func describeQuorumResponseToKmsg(m *DescribeQuorumResponse) kmsgMessage {
+	k := kmsg.NewPtrDescribeQuorumResponse()
+	k.ErrorCode, k.ErrorMessage = int16(m.ErrorCode), nilIfEmpty(m.ErrorMessage)
+	if p := m.Partition; p != nil {
+		k.Topics = []kmsg.DescribeQuorumResponseTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumResponseTopicPartition{{
+			ErrorCode: int16(p.ErrorCode), ErrorMessage: nilIfEmpty(p.ErrorMessage),
+			LeaderID: p.Leader, LeaderEpoch: p.LeaderEpoch, HighWatermark: p.HighWatermark,
+			CurrentVoters: quorumReplicasToKmsg(p.Voters), Observers: quorumReplicasToKmsg(p.Observers),
+		}}}}
+	}
+	for _, n := range m.Nodes {
+		node := kmsg.DescribeQuorumResponseNode{NodeID: n.NodeID}
+		for _, l := range n.Listeners {
+			node.Listeners = append(node.Listeners, kmsg.DescribeQuorumResponseNodeListener{Name: l.Name, Host: l.Host, Port: l.Port})
+		}
+		k.Nodes = append(k.Nodes, node)
+	}
+	return k
+}
+
+func quorumReplicasToKmsg(replicas []QuorumReplica) (states []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) {
+	for _, r := range replicas {
+		states = append(states, kmsg.DescribeQuorumResponseTopicPartitionReplicaState{
+			ReplicaID: r.NodeID, LogEndOffset: r.LogEndOffset, LastFetchTimestamp: r.LastFetchMillis, LastCaughtUpTimestamp: r.LastCaughtUpMillis,
+		})
+	}
+	return states
+}
+
+func listPartitionReassignmentsResponseToKmsg(m *ListPartitionReassignmentsResponse) kmsgMessage {
+	k := kmsg.NewPtrListPartitionReassignmentsResponse()
+	k.ThrottleMillis, k.ErrorCode, k.ErrorMessage = m.ThrottleMillis, int16(m.ErrorCode), nilIfEmpty(m.ErrorMessage)
+	for _, t := range m.Topics {
+		topic := kmsg.ListPartitionReassignmentsResponseTopic{Topic: t.Name}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.ListPartitionReassignmentsResponseTopicPartition{
+				Partition: p.Partition, Replicas: p.Replicas, AddingReplicas: p.Adding, RemovingReplicas: p.Removing,
+			})
+		}
+		k.Topics = append(k.Topics, topic)
 	}
 	return k
 }

@@ -69,6 +69,7 @@ func TestErrorCodeConstants(t *testing.T) {
 		ErrUnsupportedVersion: "UNSUPPORTED_VERSION", ErrInvalidRequest: "INVALID_REQUEST",
 		ErrTransactionalIDAuthorizationFailed: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 		ErrSaslAuthenticationFailed:           "SASL_AUTHENTICATION_FAILED", ErrListenerNotFound: "LISTENER_NOT_FOUND",
+		ErrNotLeaderOrFollower: "NOT_LEADER_OR_FOLLOWER", ErrRequestTimedOut: "REQUEST_TIMED_OUT", ErrNotController: "NOT_CONTROLLER",
 		ErrTransactionAbortable: "TRANSACTION_ABORTABLE", ErrRebootstrapRequired: "REBOOTSTRAP_REQUIRED",
 	} {
 		require.Equal(t, name, code.Name())

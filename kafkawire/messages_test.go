@@ -26,12 +26,18 @@ var messages = []message{
 	{"DescribeClusterResponse", APIKeyDescribeCluster, true, func() Request { return new(DescribeClusterResponse) }},
 	{"DescribeConfigsRequest", APIKeyDescribeConfigs, false, func() Request { return new(DescribeConfigsRequest) }},
 	{"DescribeConfigsResponse", APIKeyDescribeConfigs, true, func() Request { return new(DescribeConfigsResponse) }},
+	{"DescribeLogDirsRequest", APIKeyDescribeLogDirs, false, func() Request { return new(DescribeLogDirsRequest) }},
+	{"DescribeLogDirsResponse", APIKeyDescribeLogDirs, true, func() Request { return new(DescribeLogDirsResponse) }},
+	{"DescribeQuorumRequest", APIKeyDescribeQuorum, false, func() Request { return new(DescribeQuorumRequest) }},
+	{"DescribeQuorumResponse", APIKeyDescribeQuorum, true, func() Request { return new(DescribeQuorumResponse) }},
 	{"DescribeTransactionsRequest", APIKeyDescribeTransactions, false, func() Request { return new(DescribeTransactionsRequest) }},
 	{"DescribeTransactionsResponse", APIKeyDescribeTransactions, true, func() Request { return new(DescribeTransactionsResponse) }},
 	{"FindCoordinatorRequest", APIKeyFindCoordinator, false, func() Request { return new(FindCoordinatorRequest) }},
 	{"FindCoordinatorResponse", APIKeyFindCoordinator, true, func() Request { return new(FindCoordinatorResponse) }},
 	{"ListGroupsRequest", APIKeyListGroups, false, func() Request { return new(ListGroupsRequest) }},
 	{"ListGroupsResponse", APIKeyListGroups, true, func() Request { return new(ListGroupsResponse) }},
+	{"ListPartitionReassignmentsRequest", APIKeyListPartitionReassignments, false, func() Request { return new(ListPartitionReassignmentsRequest) }},
+	{"ListPartitionReassignmentsResponse", APIKeyListPartitionReassignments, true, func() Request { return new(ListPartitionReassignmentsResponse) }},
 	{"ListTransactionsRequest", APIKeyListTransactions, false, func() Request { return new(ListTransactionsRequest) }},
 	{"ListTransactionsResponse", APIKeyListTransactions, true, func() Request { return new(ListTransactionsResponse) }},
 	{"MetadataRequest", APIKeyMetadata, false, func() Request { return new(MetadataRequest) }},
@@ -119,6 +125,19 @@ var samples = map[string]func(v Version) Request{
 			{Type: ConfigResourceBroker, Name: "2", Settings: []ConfigSetting{{"offsets.topic.replication.factor", "3"}, {"ssl.key.password", ""}}},
 		}}
 	},
+	"DescribeLogDirsRequest": func(Version) Request { return new(DescribeLogDirsRequest) },
+	"DescribeLogDirsResponse": func(v Version) Request {
+		m := &DescribeLogDirsResponse{ThrottleMillis: 25, Dirs: []LogDir{
+			{Path: "/data/1", Topics: []LogDirTopic{{"orders", []int32{0, 7}}, {Name: "empty"}}},
+			{ErrorCode: ErrUnknownServerError, Path: "/data/2"},
+		}}
+		if v >= 3 {
+			m.ErrorCode = ErrClusterAuthorizationFailed
+		}
+		return m
+	},
+	"DescribeQuorumRequest":  func(Version) Request { return new(DescribeQuorumRequest) },
+	"DescribeQuorumResponse": func(v Version) Request { return sampleQuorum(v) },
 	"DescribeTransactionsRequest": func(Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: []string{"billing", ""}}
 	},
@@ -172,6 +191,12 @@ var samples = map[string]func(v Version) Request{
 		}
 		return m
 	},
+	"ListPartitionReassignmentsRequest": func(Version) Request { return &ListPartitionReassignmentsRequest{TimeoutMillis: 5000} },
+	"ListPartitionReassignmentsResponse": func(Version) Request {
+		return &ListPartitionReassignmentsResponse{ThrottleMillis: 25, ErrorCode: ErrNotController, ErrorMessage: "no", Topics: []ReassignedTopic{
+			{"orders", []Reassignment{{7, []int32{3, 1, 2}, []int32{3}, []int32{2}}, {Partition: 8}}}, {Name: "empty"},
+		}}
+	},
 	"ListTransactionsRequest": func(Version) Request { return new(ListTransactionsRequest) },
 	"ListTransactionsResponse": func(Version) Request {
 		return &ListTransactionsResponse{ThrottleMillis: 25, ErrorCode: ErrCoordinatorLoadInProgress, Transactions: []ListedTransaction{{"billing", "Ongoing"}, {"", "Empty"}}}
@@ -205,6 +230,23 @@ var samples = map[string]func(v Version) Request{
 	"SaslHandshakeResponse": func(Version) Request {
 		return &SaslHandshakeResponse{ErrorCode: ErrUnsupportedSaslMechanism, Mechanisms: []string{"PLAIN", "OAUTHBEARER"}}
 	},
+}
+
+func sampleQuorum(v Version) *DescribeQuorumResponse {
+	p := &QuorumPartition{
+		ErrorCode: ErrNotLeaderOrFollower, Leader: 8, LeaderEpoch: 4, HighWatermark: 120,
+		Voters:    []QuorumReplica{{8, 121, -1, -1}, {9, -1, -1, -1}},
+		Observers: []QuorumReplica{{2, 119, -1, -1}},
+	}
+	m := &DescribeQuorumResponse{ErrorCode: ErrRequestTimedOut, Partition: p}
+	if v >= 1 {
+		p.Voters[0].LastFetchMillis, p.Voters[0].LastCaughtUpMillis = 1_700_000_000_500, 1_700_000_000_000
+	}
+	if v >= 2 {
+		m.ErrorMessage, p.ErrorMessage = "too late", "not the leader"
+		m.Nodes = []QuorumNode{{8, []QuorumListener{{"CONTROLLER", "c8", 49093}}}, {NodeID: 9}}
+	}
+	return m
 }
 
 func sampleMetadata(v Version) *MetadataResponse {
@@ -372,8 +414,8 @@ func TestHugeLengths(t *testing.T) {
 }
 
 // A struct that an array element decodes into is at most some times as large as
-// its bytes, so that what is allocated stays in proportion to what came. The decoder of
-// ListedGroup limits the number of groups instead.
+// its bytes, so that what is allocated stays in proportion to what came. The decoders of
+// ListedGroup, LogDirTopic and ReassignedTopic limit the number of elements instead.
 func TestElementsStayInProportion(t *testing.T) {
 	const most = 10
 	for name, size := range map[string]struct {
@@ -389,10 +431,23 @@ func TestElementsStayInProportion(t *testing.T) {
 		"ListedTransaction":    {ListedTransaction{}, minListedTransaction},
 		"DescribedTransaction": {DescribedTransaction{}, minDescribedTransaction},
 		"DescribedConfigs":     {DescribedConfigs{}, minDescribedConfigs},
+		"LogDir":               {LogDir{}, minLogDir},
+		"QuorumReplica":        {QuorumReplica{}, minQuorumReplica},
+		"QuorumNode":           {QuorumNode{}, minQuorumNode},
+		"QuorumListener":       {QuorumListener{}, minQuorumListener},
+		"Reassignment":         {Reassignment{}, minReassignment},
 		"ConfigSetting":        {ConfigSetting{}, minConfigSetting},
 	} {
 		require.LessOrEqual(t, int(reflect.TypeOf(size.element).Size()), most*size.bytes, name)
 	}
+}
+
+func TestTooManyTopics(t *testing.T) {
+	topics := append([]byte{0xc2, 0x84, 0x3d}, make([]byte, 3*(maxTopics+1))...)
+	err := new(ListPartitionReassignmentsResponse).Decode(append(unhex(t, "00000000 0000 00"), topics...), 0)
+	require.ErrorContains(t, err, "Topics at byte 7: invalid length: 1000001 topics; no cluster has more than 1000000")
+	err = new(DescribeLogDirsResponse).Decode(append(unhex(t, "00000000 02 0000 01"), topics...), 2)
+	require.ErrorContains(t, err, "Results[0].Topics at byte 8: invalid length: 1000001 topics")
 }
 
 func TestTooManyGroups(t *testing.T) {

@@ -53,6 +53,11 @@ func TestRefusals(t *testing.T) {
 		"broker's host":         {&MetadataResponse{Brokers: []MetadataBroker{{Host: long}}}, []Version{0, 12}, ErrTooLong, ""},
 		"broker's rack":         {&MetadataResponse{Brokers: []MetadataBroker{{Rack: long}}}, []Version{1, 12}, ErrTooLong, ""},
 		"cluster's id":          {&MetadataResponse{ClusterID: long}, []Version{2, 12}, ErrTooLong, ""},
+		"log directory":         {&DescribeLogDirsResponse{Dirs: []LogDir{{Path: long}}}, []Version{0, 5}, ErrTooLong, ""},
+		"stored topic":          {&DescribeLogDirsResponse{Dirs: []LogDir{{Topics: []LogDirTopic{{Name: long}}}}}, []Version{0, 5}, ErrTooLong, ""},
+		"quorum's message":      {&DescribeQuorumResponse{Partition: &QuorumPartition{ErrorMessage: long}}, []Version{2}, ErrTooLong, ""},
+		"voter's host":          {&DescribeQuorumResponse{Nodes: []QuorumNode{{Listeners: []QuorumListener{{Host: long}}}}}, []Version{2}, ErrTooLong, ""},
+		"reassigned topic":      {&ListPartitionReassignmentsResponse{Topics: []ReassignedTopic{{Name: long}}}, []Version{0}, ErrTooLong, ""},
 		"topic's name":          {&MetadataResponse{Topics: []MetadataTopic{{Name: long}}}, []Version{0, 12}, ErrTooLong, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

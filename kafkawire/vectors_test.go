@@ -81,7 +81,7 @@ type recordedBody struct {
 
 func recordedBodies(t testing.TB, m message) []recordedBody {
 	var bodies []recordedBody
-	for _, x := range append(recordedExchanges(t), exchangesIn(t, "testdata/clusters.jsonl")...) {
+	for _, x := range slices.Concat(recordedExchanges(t), exchangesIn(t, "testdata/clusters.jsonl"), exchangesIn(t, "testdata/stops.jsonl")) {
 		switch {
 		case x.key() != m.key:
 		case !m.response:
@@ -259,10 +259,10 @@ func checkRecordedRequest(t *testing.T, x exchange, want Request) {
 	require.NoError(t, new(APIVersionsRequest).Decode(body, h.Version))
 }
 
-// Both clusters have the same contents, so every version of both must say the same.
+// The recorded clusters have known contents, so every version must say the same.
 func TestRecordedClusters(t *testing.T) {
 	answered := 0
-	for _, x := range exchangesIn(t, "testdata/clusters.jsonl") {
+	for _, x := range append(exchangesIn(t, "testdata/clusters.jsonl"), exchangesIn(t, "testdata/stops.jsonl")...) {
 		name := fmt.Sprintf("%s %s v%d", x.Broker, x.API, x.Version)
 		key, h, body, err := DecodeRequestHeader(x.Request[sizeLength:])
 		require.NoError(t, err, name)
@@ -282,7 +282,7 @@ func TestRecordedClusters(t *testing.T) {
 		require.NoError(t, response.Decode(body, x.Version), name)
 		checkCluster(t, response, x.Version, name)
 	}
-	require.Equal(t, 57, answered)
+	require.Equal(t, 57+13, answered)
 }
 
 func messageName(key APIKey, side string) string {
@@ -322,5 +322,20 @@ func checkCluster(t *testing.T, response Response, v Version, name string) {
 		require.NotEqual(t, ErrNone, m.Resources[2].ErrorCode, name)
 	case *DescribeACLsResponse:
 		require.Equal(t, ErrSecurityDisabled, m.ErrorCode, name)
+	case *DescribeLogDirsResponse:
+		require.Len(t, m.Dirs[0].Topics, 1, name) // not __cluster_metadata
+		require.Equal(t, "__consumer_offsets", m.Dirs[0].Topics[0].Name, name)
+		require.ElementsMatch(t, []int32{0, 1}, m.Dirs[0].Topics[0].Partitions, name)
+	case *ListPartitionReassignmentsResponse:
+		require.Zero(t, *m, name)
+	case *DescribeQuorumResponse:
+		require.Len(t, m.Partition.Observers, 2, name)
+		require.Equal(t, v >= 2, len(m.Nodes) == 3, name)
+		for i, id := range []int32{1, 8, 9} {
+			voter := m.Partition.Voters[i]
+			require.Equal(t, id, voter.NodeID, name)
+			require.Equal(t, m.Partition.HighWatermark, voter.LogEndOffset, name)
+			require.Equal(t, v >= 1, voter.LastCaughtUpMillis > 0, name)
+		}
 	}
 }
