@@ -143,19 +143,22 @@ func TestVersion(t *testing.T) {
 	first, rest, _ := strings.Cut(got.out, "\n")
 	require.Regexp(t, `^coordsvc \S+ \(commit .+, go1\.\d+.*, \w+/\w+\)$`, first)
 	require.Equal(t, `
-KAFKA API             KEY  VERSIONS
-Metadata              3    0-12
-FindCoordinator       10   0-6
-SaslHandshake         17   0-1
-ApiVersions           18   0-5
-SaslAuthenticate      36   0-2
-ListGroups            16   0-5
-OffsetFetch           9    2-8
-ListTransactions      66   0-0
-DescribeTransactions  65   0-0
-DescribeCluster       60   0-2
-DescribeConfigs       32   0-4
-DescribeAcls          29   0-3
+KAFKA API                   KEY  VERSIONS
+Metadata                    3    0-12
+FindCoordinator             10   0-6
+SaslHandshake               17   0-1
+ApiVersions                 18   0-5
+SaslAuthenticate            36   0-2
+ListGroups                  16   0-5
+OffsetFetch                 9    2-8
+ListTransactions            66   0-0
+DescribeTransactions        65   0-0
+DescribeCluster             60   0-2
+DescribeConfigs             32   0-4
+DescribeAcls                29   0-3
+DescribeQuorum              55   0-2
+ListPartitionReassignments  46   0-0
+DescribeLogDirs             35   0-5
 `, rest)
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "--version"))
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "serve", "--version"))

@@ -92,6 +92,9 @@ func printProtocol(w io.Writer) error {
 		kafkawire.APIKeyDescribeCluster,
 		kafkawire.APIKeyDescribeConfigs,
 		kafkawire.APIKeyDescribeACLs,
+		kafkawire.APIKeyDescribeQuorum,
+		kafkawire.APIKeyListPartitionReassignments,
+		kafkawire.APIKeyDescribeLogDirs,
 	} {
 		fmt.Fprintf(table, "%s\t%d\t%s\n", key, int16(key), kafkawire.Supported(key))
 	}
