@@ -16,6 +16,7 @@ type process struct {
 	log     string // file with what it printed
 	process *os.Process
 	begin   int64 // where in the log it began
+	started time.Time
 	exited  chan struct{}
 	err     error // how it ended; valid once exited is closed
 }
@@ -33,7 +34,7 @@ func startProcess(name, log, dir string, argv []string) (*process, error) {
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = dir, out, out, childAttr()
-	p := &process{name: name, log: log, begin: begin, exited: make(chan struct{})}
+	p := &process{name: name, log: log, begin: begin, started: time.Now(), exited: make(chan struct{})}
 	started := make(chan error)
 	go func() {
 		// The kernel ties the child's life to this thread (see childAttr), so

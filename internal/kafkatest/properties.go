@@ -53,12 +53,20 @@ func (b *Broker) properties() map[string]string {
 }
 
 func (b *Broker) addKRaft(p map[string]string) {
-	p["process.roles"] = "broker"
-	if b.controller != 0 {
+	switch {
+	case b.controllerOnly():
+		p["process.roles"] = "controller"
+	case b.controller != 0:
 		p["process.roles"] = "broker,controller"
+	default:
+		p["process.roles"] = "broker"
+	}
+	var voters []string
+	for _, voter := range b.cluster.voters() {
+		voters = append(voters, fmt.Sprintf("%d@%s", voter.ID, voter.controllerAddr()))
 	}
 	p["node.id"] = fmt.Sprint(b.ID)
-	p["controller.quorum.voters"] = b.cluster.voters
+	p["controller.quorum.voters"] = strings.Join(voters, ",")
 	p["controller.listener.names"] = "CONTROLLER"
 	if d := b.cluster.options.SessionTimeout; d > 0 {
 		p["broker.session.timeout.ms"] = millis(d)
@@ -90,6 +98,11 @@ func (r release) protocol() string {
 }
 
 func (b *Broker) addListeners(p map[string]string) {
+	if b.controllerOnly() {
+		p["listeners"] = "CONTROLLER://" + b.controllerAddr()
+		p["listener.security.protocol.map"] = "CONTROLLER:" + plaintext
+		return
+	}
 	if !b.release.atLeast(0, 9) { // one listener, in the clear
 		p["host.name"] = "127.0.0.1"
 		p["port"] = fmt.Sprint(b.ports[plaintext])
@@ -103,7 +116,7 @@ func (b *Broker) addListeners(p map[string]string) {
 	}
 	p["advertised.listeners"] = strings.Join(open, ",")
 	if b.controller != 0 {
-		open = append(open, fmt.Sprintf("CONTROLLER://127.0.0.1:%d", b.controller))
+		open = append(open, "CONTROLLER://"+b.controllerAddr())
 	}
 	if b.cluster.kraft {
 		protocols = append(protocols, "CONTROLLER:"+plaintext)

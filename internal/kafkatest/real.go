@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -27,6 +26,10 @@ type Options struct {
 	// Controllers is how many brokers are KRaft controllers, counted from broker 1. 0 means
 	// all. Without a majority of them no leader moves, so it limits which brokers can stop.
 	Controllers int
+
+	// ControllerOnly has the ids of further KRaft voters that are not brokers, such as 8 and 9.
+	// They run the oldest release of the cluster. [Cluster.Controller] returns them.
+	ControllerOnly []int32
 
 	// Versions, in place of Version and Brokers, gives each broker a release of
 	// its own. They speak to each other as the oldest does; where that one is
@@ -99,14 +102,14 @@ type Cluster struct {
 	kraft     bool // else ZooKeeper
 	zookeeper *process
 	zkAddr    string
-	voters    string // controller.quorum.voters
 	brokers   []*Broker
+	nodes     []*Broker // the brokers, then the controller-only nodes
 	unreserve []func()
 	once      sync.Once
 }
 
-// Broker is one broker of a Cluster. Its methods may be called from several
-// goroutines, one after the other.
+// Broker is one broker of a Cluster, or a controller-only node. Its methods may be called
+// from several goroutines, one after the other.
 type Broker struct {
 	ID int32
 
@@ -140,8 +143,8 @@ func Start(t testing.TB, o Options) *Cluster {
 }
 
 // Launch starts a cluster and returns once every broker answers and knows all
-// the others. The caller calls Close. The logs of a start that failed stay. Whatever way this process ends, its
-// brokers end too (on Linux).
+// the others, and every controller-only node has caught up. The caller calls Close. The logs
+// of a start that failed stay. Whatever way this process ends, its brokers end too (on Linux).
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
 	if err := Available(); err != nil {
 		return nil, err
@@ -162,6 +165,9 @@ func (c *Cluster) start(ctx context.Context) error {
 	}
 	c.oldest, c.newest = slices.MinFunc(releases, release.compare), slices.MaxFunc(releases, release.compare)
 	c.kraft = c.oldest.kraft()
+	if err := c.checkControllerOnly(len(releases)); err != nil {
+		return err
+	}
 	for _, r := range releases { // before the clock of startTimeout runs
 		if _, err := jars(ctx, r); err != nil {
 			return err
@@ -178,15 +184,17 @@ func (c *Cluster) start(ctx context.Context) error {
 		}
 	}
 	var all []int32
-	group, groupCtx := errgroup.WithContext(ctx)
 	for _, b := range c.brokers {
 		all = append(all, b.ID)
+	}
+	group, groupCtx := errgroup.WithContext(ctx)
+	for _, b := range c.nodes {
 		group.Go(func() error { return b.start(groupCtx) })
 	}
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	for _, b := range c.brokers {
+	for _, b := range c.nodes {
 		if err := b.waitReady(ctx, all); err != nil {
 			return err
 		}
@@ -230,7 +238,6 @@ func (c *Cluster) prepare(releases []release) error {
 	} else if c.dir, err = filepath.Abs(c.dir); err != nil {
 		return fmt.Errorf("folder for Kafka: %w", err)
 	}
-	var voters []string
 	for i, r := range releases {
 		b := &Broker{ID: int32(i + 1), cluster: c, release: r, ports: make(map[string]int)}
 		b.dir = filepath.Join(c.dir, fmt.Sprintf("broker-%d", b.ID))
@@ -246,11 +253,13 @@ func (c *Cluster) prepare(releases []release) error {
 			if b.controller, err = c.reserve(); err != nil {
 				return err
 			}
-			voters = append(voters, fmt.Sprintf("%d@127.0.0.1:%d", b.ID, b.controller))
 		}
 		c.brokers = append(c.brokers, b)
 	}
-	c.voters = strings.Join(voters, ",")
+	c.nodes = slices.Clone(c.brokers)
+	if err := c.prepareControllerOnly(); err != nil {
+		return err
+	}
 	return writeLogSettings(c.dir)
 }
 
@@ -283,15 +292,15 @@ func (c *Cluster) Brokers() []*Broker { return c.brokers }
 // Broker is the broker with an id, counted from 1.
 func (c *Cluster) Broker(id int32) *Broker { return c.brokers[id-1] }
 
-// Dir holds the data and the logs: broker-1/log and so on, zookeeper/log.
+// Dir holds the data and the logs: broker-1/log and so on, controller-8/log, zookeeper/log.
 func (c *Cluster) Dir() string { return c.dir }
 
-// Close kills the brokers, then ZooKeeper, and removes a temporary directory. An
-// orderly stop would only keep data that is thrown away.
+// Close kills all nodes, then ZooKeeper, and removes a temporary directory. An orderly stop
+// would only keep data that is thrown away, and it would need a working quorum.
 func (c *Cluster) Close() error {
 	var err error
 	c.once.Do(func() {
-		for _, b := range c.brokers {
+		for _, b := range c.nodes {
 			b.Kill()
 		}
 		if c.zookeeper != nil {
@@ -376,7 +385,8 @@ func (b *Broker) signal(s os.Signal) error {
 }
 
 // Restart stops the broker if it runs, starts it again on the same ports and
-// data, and returns once it answers.
+// data, and returns once it answers. A controller-only node must have caught up with the
+// leader of the quorum, so a majority of the voters must run then.
 func (b *Broker) Restart(ctx context.Context) error { return b.RestartAs(ctx, b.Version()) }
 
 // RestartAs is Restart with another release, as in a rolling upgrade: with a
@@ -419,9 +429,17 @@ func (b *Broker) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("broker %d of Kafka %s", b.ID, b.release.name)
-	b.process, err = startProcess(name, b.Log(), b.dir, argv)
+	b.process, err = startProcess(b.name(), b.Log(), b.dir, argv)
 	return err
+}
+
+// name returns the node's name for errors. The caller holds b.mu.
+func (b *Broker) name() string {
+	role := "broker"
+	if b.controllerOnly() {
+		role = "controller"
+	}
+	return fmt.Sprintf("%s %d of Kafka %s", role, b.ID, b.release.name)
 }
 
 // clusterID is any UUID in Kafka's form, 22 characters of base64url.
@@ -441,7 +459,7 @@ func (b *Broker) format(ctx context.Context, config string) error {
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("the storage format of broker %d of Kafka %s", b.ID, b.release.name)
+	name := "the storage format of " + b.name()
 	p, err := startProcess(name, filepath.Join(b.dir, "format.log"), b.dir, argv)
 	if err != nil {
 		return err
@@ -514,11 +532,15 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	return append(argv, args...), nil
 }
 
-// waitReady returns once the broker names all of want as brokers of its cluster.
+// waitReady returns once the broker names all of want as brokers of its cluster. For a
+// controller-only node, it returns once the node has caught up.
 func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 	b.mu.Lock()
 	p, r := b.process, b.release
 	b.mu.Unlock()
+	if b.controllerOnly() {
+		return p.waitUntil(ctx, func() error { return b.caughtUpSince(p.started) })
+	}
 	return p.waitUntil(ctx, func() error {
 		known, err := rawBrokers(b.Addr(), 2*time.Second)
 		if err != nil {

@@ -1,0 +1,129 @@
+package kafkatest
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// Controller returns the KRaft voter with an id, and panics if there is none. A controller-only
+// node has no listener for clients, so its Addr is of no use.
+func (c *Cluster) Controller(id int32) *Broker {
+	for _, voter := range c.voters() {
+		if voter.ID == id {
+			return voter
+		}
+	}
+	panic(fmt.Sprintf("kafkatest: node %d is not a controller", id))
+}
+
+func (c *Cluster) voters() []*Broker {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(b *Broker) bool { return b.controller == 0 })
+}
+
+func (b *Broker) controllerOnly() bool {
+	return slices.Contains(b.cluster.options.ControllerOnly, b.ID)
+}
+
+func (b *Broker) controllerAddr() string { return fmt.Sprintf("127.0.0.1:%d", b.controller) }
+
+func (c *Cluster) checkControllerOnly(brokers int) error {
+	ids := c.options.ControllerOnly
+	if len(ids) > 0 && !c.kraft {
+		return fmt.Errorf("kafka %s uses ZooKeeper here; ControllerOnly needs 3.3 or later", c.oldest.name)
+	}
+	for i, id := range ids {
+		if int(id) <= brokers || slices.Contains(ids[:i], id) {
+			return fmt.Errorf("cannot use id %d in ControllerOnly; give each node its own id above %d", id, brokers)
+		}
+	}
+	return nil
+}
+
+// prepareControllerOnly makes the directories and takes the ports of the controller-only nodes.
+func (c *Cluster) prepareControllerOnly() error {
+	for _, id := range c.options.ControllerOnly {
+		port, err := c.reserve()
+		if err != nil {
+			return err
+		}
+		dir := filepath.Join(c.dir, fmt.Sprintf("controller-%d", id))
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return fmt.Errorf("directory for Kafka: %w", err)
+		}
+		c.nodes = append(c.nodes, &Broker{ID: id, cluster: c, release: c.oldest, dir: dir, controller: port})
+	}
+	return nil
+}
+
+// caughtUpSince returns nil if the voter leads the quorum, or if it had the leader's whole log
+// at some time after start. All nodes share our clock.
+func (b *Broker) caughtUpSince(start time.Time) error {
+	quorum, err := b.cluster.quorum()
+	if err != nil {
+		return err
+	}
+	caughtUp := func(voter kafkawire.QuorumReplica) bool {
+		return voter.NodeID == b.ID && voter.LastCaughtUpMillis >= start.UnixMilli()
+	}
+	if quorum.Leader != b.ID && !slices.ContainsFunc(quorum.Voters, caughtUp) {
+		return fmt.Errorf("it has not caught up with controller %d yet", quorum.Leader)
+	}
+	return nil
+}
+
+// quorum returns the leader's view of the quorum. It sends the request to the voters, because
+// a broker holds it for a minute if there is no leader.
+func (c *Cluster) quorum() (*kafkawire.QuorumPartition, error) {
+	var errs []error
+	for _, voter := range c.voters() {
+		quorum, err := describeQuorum(voter.controllerAddr())
+		if err == nil {
+			return quorum, nil
+		}
+		errs = append(errs, fmt.Errorf("controller %d: %w", voter.ID, err))
+	}
+	return nil, fmt.Errorf("the quorum has no leader: %w", errors.Join(errs...))
+}
+
+// describeQuorum fails unless the controller at addr is the leader.
+func describeQuorum(addr string) (*kafkawire.QuorumPartition, error) {
+	const (
+		version = 1 // the first with timestamps; Kafka 3.3 has it
+		timeout = 2 * time.Second
+	)
+	frame, err := kafkawire.AppendRequest(nil, kafkawire.RequestHeader{Version: version}, new(kafkawire.DescribeQuorumRequest))
+	if err != nil {
+		return nil, err
+	}
+	conn, err := net.DialTimeout("tcp", addr, timeout)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(timeout))
+	if _, err := conn.Write(frame); err != nil {
+		return nil, err
+	}
+	in, err := readRawFrame(conn, 0)
+	if err != nil {
+		return nil, err
+	}
+	in.tags() // of the header
+	var resp kafkawire.DescribeQuorumResponse
+	switch err := resp.Decode(in.rest, version); {
+	case err != nil:
+		return nil, err
+	case resp.Partition == nil:
+		return nil, fmt.Errorf("DescribeQuorum returns %v and no partition", resp.ErrorCode)
+	case resp.Partition.ErrorCode != kafkawire.ErrNone:
+		return nil, fmt.Errorf("DescribeQuorum returns %v", resp.Partition.ErrorCode)
+	}
+	return resp.Partition, nil
+}
