@@ -13,8 +13,8 @@ package kafkawire
 //	    Name         string
 //	    Value        nullable string
 //	    ReadOnly     bool             written as false, not read
-//	    IsDefault    bool             v0; written as false, not read
-//	    ConfigSource int8             v1 and later; written as unknown, not read
+//	    IsDefault    bool             v0
+//	    ConfigSource int8             v1 and later; read and written only as Inherited
 //	    IsSensitive  bool             written as false, not read
 //	    Synonyms     []Synonym        v1 and later; must be empty
 //	    ConfigType   int8             v3 and later; written as unknown, not read
@@ -45,6 +45,9 @@ type DescribedConfigs struct {
 type ConfigSetting struct {
 	Name  string
 	Value string // "" also for a null value, such as that of a secret
+	// Inherited reports that the value is a default of the broker that responded, or of the cluster.
+	// In v0, newer brokers report this only for the built-in defaults of Kafka.
+	Inherited bool
 }
 
 // The smallest sizes in any version, in bytes: of a resource without a setting, and of
@@ -54,8 +57,12 @@ const (
 	minConfigSetting    = 2 + 2 + 1 + 1 + 1
 )
 
-// configSourceUnknown is the number of a source that Kafka does not know.
-const configSourceUnknown = -1
+// The numbers of sources. From configSourceBroker to configSourceDefault, a topic inherits the value.
+const (
+	configSourceUnknown = -1
+	configSourceBroker  = 2
+	configSourceDefault = 5
+)
 
 // APIKey returns [APIKeyDescribeConfigs].
 func (*DescribeConfigsResponse) APIKey() APIKey { return APIKeyDescribeConfigs }
@@ -103,9 +110,12 @@ func (s *ConfigSetting) encode(w *writer, v Version) {
 	w.string(s.Name)
 	w.stringOrNull(s.Value)
 	w.bool(false)
-	if v == 0 {
-		w.bool(false)
-	} else {
+	switch {
+	case v == 0:
+		w.bool(s.Inherited)
+	case s.Inherited:
+		w.int8(configSourceDefault)
+	default:
 		w.int8(configSourceUnknown)
 	}
 	w.bool(false)
@@ -159,9 +169,10 @@ func (s *ConfigSetting) decode(r *reader, v Version) {
 	s.Value = r.nullableString("Value")
 	r.bool("ReadOnly")
 	if v == 0 {
-		r.bool("IsDefault")
+		s.Inherited = r.bool("IsDefault")
 	} else {
-		r.int8("ConfigSource")
+		source := r.int8("ConfigSource")
+		s.Inherited = configSourceBroker <= source && source <= configSourceDefault
 	}
 	r.bool("IsSensitive")
 	if v >= 1 {

@@ -249,7 +249,7 @@ func (g generator) describeConfigsResponse() *DescribeConfigsResponse {
 	m := &DescribeConfigsResponse{ThrottleMillis: g.int32()}
 	m.Resources = few(g, func() DescribedConfigs {
 		return DescribedConfigs{ErrorCode(g.int16()), ConfigResourceType(g.int16()), g.string(), g.string(), few(g, func() ConfigSetting {
-			return ConfigSetting{g.string(), g.string()}
+			return ConfigSetting{g.string(), g.string(), g.bool()}
 		})}
 	})
 	return m
@@ -569,6 +569,9 @@ func describeConfigsResponseToKmsg(m *DescribeConfigsResponse) kmsgMessage {
 		for _, s := range d.Settings {
 			config := kmsg.NewDescribeConfigsResponseResourceConfig()
 			config.Name, config.Value, config.Source = s.Name, nilIfEmpty(s.Value), configSourceUnknown
+			if config.IsDefault = s.Inherited; s.Inherited {
+				config.Source = kmsg.ConfigSourceDefaultConfig
+			}
 			resource.Configs = append(resource.Configs, config)
 		}
 		k.Resources = append(k.Resources, resource)

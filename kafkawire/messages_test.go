@@ -122,7 +122,7 @@ var samples = map[string]func(v Version) Request{
 	"DescribeConfigsResponse": func(Version) Request {
 		return &DescribeConfigsResponse{ThrottleMillis: 25, Resources: []DescribedConfigs{
 			{ErrorCode: ErrTopicAuthorizationFailed, ErrorMessage: "no", Type: ConfigResourceTopic, Name: "orders"},
-			{Type: ConfigResourceBroker, Name: "2", Settings: []ConfigSetting{{"offsets.topic.replication.factor", "3"}, {"ssl.key.password", ""}}},
+			{Type: ConfigResourceBroker, Name: "2", Settings: []ConfigSetting{{"offsets.topic.replication.factor", "3", true}, {"ssl.key.password", "", false}}},
 		}}
 	},
 	"DescribeLogDirsRequest": func(Version) Request { return new(DescribeLogDirsRequest) },

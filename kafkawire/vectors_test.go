@@ -317,8 +317,8 @@ func checkCluster(t *testing.T, response Response, v Version, name string) {
 	case *DescribeTransactionsResponse:
 		require.Len(t, m.Transactions, 4, name)
 	case *DescribeConfigsResponse:
-		require.Equal(t, []ConfigSetting{{"min.insync.replicas", "1"}}, m.Resources[0].Settings, name)
-		require.Contains(t, m.Resources[1].Settings, ConfigSetting{"offsets.topic.replication.factor", "3"}, name)
+		require.Equal(t, []ConfigSetting{{"min.insync.replicas", "1", v > 0}}, m.Resources[0].Settings, name)
+		require.Contains(t, m.Resources[1].Settings, ConfigSetting{"offsets.topic.replication.factor", "3", v > 0}, name)
 		require.NotEqual(t, ErrNone, m.Resources[2].ErrorCode, name)
 	case *DescribeACLsResponse:
 		require.Equal(t, ErrSecurityDisabled, m.ErrorCode, name)
