@@ -54,6 +54,19 @@ func (l *Lease) Do(ctx context.Context, req kafkawire.Request, resp kafkawire.Re
 	return err
 }
 
+// ExpectSlow prepares the lease for requests about the whole cluster, such as Metadata of all topics, or a
+// request that the broker forwards to the controller. Until Release, a response may have 32 MiB, and a
+// response that is late or missing does not make the pool avoid the broker.
+func (l *Lease) ExpectSlow() {
+	l.mustBeHeld("ExpectSlow")
+	l.conn.Slow = true
+}
+
+// Offers reports whether the broker offers an API in any version, even if kafkawire does not speak it.
+func (l *Lease) Offers(key kafkawire.APIKey) bool {
+	return l.conn.Versions().Offered(key) != kafkaconn.NoVersions
+}
+
 // HasAuthorizer reports whether the broker may refuse single keys, because it has ACLs or another authorizer. It
 // asks the broker once per connection, since an authorizer changes only with a restart. If the broker cannot tell,
 // HasAuthorizer returns true.
@@ -88,10 +101,10 @@ func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 		return 0, err
 	}
 	done, err = l.conn.Exchange(ctx, reqs, resps, v, window)
-	if err != nil {
-		l.cluster.lookupFailed(l.broker, l.conn, err)
-	} else {
+	if err == nil {
 		l.broker.health.lookupSucceeded()
+	} else if !l.conn.Slow || KindOf(err) == Unreachable {
+		l.cluster.lookupFailed(l.broker, l.conn, err)
 	}
 	return done, err
 }
@@ -164,6 +177,7 @@ func (l *Lease) Retire() {
 func (l *Lease) Release() {
 	l.mustBeHeld("Release")
 	l.conn.lent.Store(false)
+	l.conn.Slow = false
 	res := l.res
 	l.res = nil
 	l.cluster.giveBack(l.broker, res, true)

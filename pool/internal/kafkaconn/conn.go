@@ -13,6 +13,9 @@ import (
 // error of the connection, Broken reports true: the stream may hold a response that no caller waits for,
 // so the connection can only be closed.
 type Conn struct {
+	// Slow allows large responses, and keeps their latency from the Observer. Set it between exchanges.
+	Slow bool
+
 	raw      net.Conn // the socket
 	nc       net.Conn // for reading and writing: raw, or TLS over it
 	addr     string

@@ -62,7 +62,9 @@ func (c *Conn) usable(ctx context.Context) error {
 // begin lets ctx end reads and writes until end, which gets the result of begin.
 func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 	c.ctx, c.waiting = ctx, false
-	c.observer.Begin()
+	if !c.Slow {
+		c.observer.Begin()
+	}
 	if ctx.Done() == nil {
 		return func() bool { return true }
 	}
@@ -74,7 +76,9 @@ func (c *Conn) end(stop func() bool) {
 		// The responses are valid, but interrupt may change the deadline at any time from now on.
 		c.broken = context.Cause(c.ctx)
 	}
-	c.observer.End()
+	if !c.Slow {
+		c.observer.End()
+	}
 	c.ctx = nil
 	c.in.shrink()
 	if cap(c.out) > keptBuffer {
@@ -96,7 +100,7 @@ func (c *Conn) pipeline(x *exchange) error {
 		if err := c.receive(x); err != nil {
 			return err
 		}
-		if took := time.Since(c.since); x.done == 0 && c.ready && took >= 0 {
+		if took := time.Since(c.since); x.done == 0 && c.ready && !c.Slow && took >= 0 {
 			c.observer.Took(took)
 		}
 		x.inFlight -= x.sizes[x.done]
@@ -177,11 +181,15 @@ const (
 	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on, plus batchFactor times the request:
 	batchFactor     = 128       // a short key may get a host name or an error message
 	maxOther        = 2 << 20   // 200 bytes for each of 10,000 keys, plus the keys
-	maxAllTopics    = 8 << 20   // Metadata of all topics: 200,000 partitions with three replicas
+	maxAllTopics    = 8 << 20   // Metadata of all topics: 150,000 partitions with three replicas
+	maxSlow         = 32 << 20  // the same for a verdict: 600,000 partitions
 )
 
 // maxResponse returns the maximum size of the response to a request of so many bytes.
 func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request int) int {
+	if c.Slow {
+		return maxSlow
+	}
 	limit := maxOther + 2*request
 	switch key {
 	case kafkawire.APIKeyFindCoordinator:
