@@ -158,6 +158,11 @@ func (c *Clusters) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest
 	return route(ctx, c, req, (*CoordinatorService).OkToStop)
 }
 
+// IsWhole implements the RPC of that name.
+func (c *Clusters) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	return route(ctx, c, req, (*CoordinatorService).IsWhole)
+}
+
 // ListKeys implements the RPC of that name.
 func (c *Clusters) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	if cluster, err := c.choose(req.GetCluster()); err == nil {

@@ -17,25 +17,32 @@ import (
 func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
 	var bad violations
 	keyType, _ := bad.checkKeyType(req.GetKeyType())
-	bad.checkTimeout(req.GetTimeout())
+	options := s.verdictOptions(ctx, req, &bad)
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
-	types := allKeyTypes
-	if req.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED {
-		types = []kafkawire.KeyType{keyType}
-	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
 	defer cancel()
-	view, err := s.inspector.View(ctx, types...)
+	if req.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED { // a verdict needs all types
+		view, err := s.inspector.View(ctx, keyType)
+		if err != nil {
+			return nil, inspectionFailure(err)
+		}
+		return listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
+	}
+	facts, err := s.inspector.Facts(ctx)
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
-	var judged []int32 // a verdict needs all types
-	if len(types) == len(allKeyTypes) {
-		judged = view.Brokers
+	s.inspector.Complete(ctx, facts, facts.Brokers, (*inspect.Topic).Leaders)
+	resp, judge := listPartitions(facts.View, facts.Survey), verdict.NewJudge(facts, options)
+	for _, node := range facts.Brokers {
+		resp.Brokers = append(resp.Brokers, runningBroker(node, judge.Stop([]int32{node}), facts.Survey))
 	}
-	survey := s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, judged)
+	return resp, nil
+}
+
+func listPartitions(view *inspect.View, survey *inspect.Survey) *coordsvcv1.ListPartitionsResponse {
 	resp, gaps := new(coordsvcv1.ListPartitionsResponse), view.Gaps
 	for i := range view.Topics {
 		topic := &view.Topics[i]
@@ -48,23 +55,21 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		}
 	}
 	resp.Gaps, resp.NotSeen = gapsToProto(gaps)
-	for _, node := range judged {
-		resp.Brokers = append(resp.Brokers, runningBroker(node, view, survey))
-	}
-	return resp, nil
+	return resp
 }
 
-func runningBroker(node int32, view *inspect.View, survey *inspect.Survey) *coordsvcv1.RunningBroker {
-	r := verdict.NewStop(view, []int32{node}).Judge(survey)
+func runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coordsvcv1.RunningBroker {
 	atRisk := r.Partitions.WithFate(partitions.NoCoordinator, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
 		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS, NoResponse: survey.Silent[node],
 		GroupsAtRisk: atRisk.Keys(kafkawire.KeyTypeGroup), TransactionalIdsAtRisk: atRisk.Keys(kafkawire.KeyTypeTransaction),
+		TopicsAtRisk: uint32(r.Topics.AtRisk),
 	}
+	m.NotChecked, _ = gapsToProto(r.NotChecked)
 	for i := range r.Partitions {
 		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))
 	}
-	for _, t := range allKeyTypes {
+	for _, t := range inspect.AllKeyTypes {
 		if slices.Contains(survey.Counts[t].Incomplete, m.GetNodeId()) {
 			m.NotCounted = append(m.NotCounted, keyTypeToProto(t))
 		}

@@ -3,10 +3,14 @@ package service
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/verdict"
 )
@@ -14,47 +18,81 @@ import (
 // OkToStop implements the RPC of that name. The rules are in service/internal/verdict.
 func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
 	var bad violations
-	bad.checkTimeout(req.GetTimeout())
-	if len(req.GetNodeIds()) == 0 {
-		bad.add("node_ids", "is empty; name at least one broker")
+	options := s.verdictOptions(ctx, req, &bad)
+	ids, hosts, racks := limited(&bad, "node_ids", req.GetNodeIds()), bad.checkNames("hosts", req.GetHosts()), limited(&bad, "racks", req.GetRacks())
+	if bad.count == 0 && len(ids)+len(hosts)+len(racks) == 0 {
+		bad.add("node_ids", "is empty; name at least one broker, host or rack")
 	}
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
 	defer cancel()
-	view, err := s.inspector.View(ctx, allKeyTypes...)
+	facts, err := s.inspector.Facts(ctx)
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
-	if err := view.CheckRunning(req.GetNodeIds()); err != nil {
-		bad.add("node_ids", err.Error())
-		return nil, bad.status()
+	nodes, err := findNodes(facts, ids, hosts, racks)
+	if err != nil {
+		return nil, err
 	}
-	stop := verdict.NewStop(view, req.GetNodeIds())
-	if stop.StopsAll() {
-		bad.add("node_ids", fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", english.And(view.Brokers)))
+	brokers := slices.DeleteFunc(slices.Clone(facts.Brokers), func(node int32) bool { return !slices.Contains(nodes, node) })
+	if len(brokers) == len(facts.Brokers) {
+		bad.add("node_ids", fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", english.And(facts.Brokers)))
 		bad.cause = verdict.NoBrokerRemains
 		return nil, bad.status()
 	}
-	return reportToProto(stop.Judge(s.inspector.Survey(ctx, view, stop.LeadersOfChanged, stop.Involved()))), nil
+	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers))
+	options.ByRack = len(racks) > 0
+	return reportToProto(verdict.NewJudge(facts, options).Stop(nodes), facts), nil
 }
 
-var verdicts = map[verdict.Verdict]coordsvcv1.OkToStopResponse_Verdict{
-	verdict.Safe:    coordsvcv1.OkToStopResponse_SAFE,
-	verdict.Wait:    coordsvcv1.OkToStopResponse_WAIT,
-	verdict.Unknown: coordsvcv1.OkToStopResponse_UNKNOWN,
-	verdict.NotSafe: coordsvcv1.OkToStopResponse_NOT_SAFE,
+// findNodes returns the nodes that a request names, or the status for its first wrong name.
+func findNodes(facts *inspect.Facts, ids []int32, hosts, racks []string) ([]int32, error) {
+	wrong := func(field string, err error) ([]int32, error) {
+		var bad violations
+		bad.add(field, err.Error())
+		return nil, bad.status()
+	}
+	nodes := slices.Clone(ids)
+	for _, node := range ids {
+		if err := facts.CheckNode(node); err != nil {
+			return wrong("node_ids", err)
+		}
+	}
+	for _, host := range hosts {
+		node, err := facts.NodeAt(host)
+		if err != nil {
+			return wrong("hosts", err)
+		}
+		nodes = append(nodes, node)
+	}
+	for _, rack := range racks {
+		brokers, err := facts.BrokersOf(rack)
+		if err != nil {
+			return wrong("racks", err)
+		}
+		nodes = append(nodes, brokers...)
+	}
+	return nodes, nil
 }
 
-func reportToProto(r *verdict.Report) *coordsvcv1.OkToStopResponse {
+func reportToProto(r *verdict.Report, facts *inspect.Facts) *coordsvcv1.OkToStopResponse {
 	resp := &coordsvcv1.OkToStopResponse{
-		NodeIds: r.Brokers, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons),
-		Message: r.Message, Cause: r.Cause, Advice: r.Advice, WaitingHelps: r.WaitingHelps,
+		NodeIds: r.Nodes, Controllers: r.Controllers, Cluster: r.Cluster, ClusterId: facts.ClusterID,
+		Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), Message: r.Message, Cause: r.Cause, Advice: r.Advice, WaitingHelps: r.WaitingHelps,
+		Topics: topicsToProto(&r.Topics), Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
 	}
 	resp.Gaps, resp.NotSeen = gapsToProto(r.Gaps)
+	resp.NotChecked, _ = gapsToProto(r.NotChecked)
+	if voters := facts.Quorum.Voters; voters != nil {
+		resp.Quorum = &coordsvcv1.Quorum{Voters: voters, Lagging: r.LaggingVoters()}
+	}
+	if active, known := facts.ActiveController(); known {
+		resp.ActiveController = &active
+	}
 	for _, p := range r.Partitions {
-		resp.Partitions = append(resp.Partitions, partitionToProto(p.Topic, p.Partition, p.NextLeader, p.Fate, p.Keys))
+		resp.Partitions = append(resp.Partitions, partitionToProto(p.Topic, &p.Partition, p.NextLeader, p.Fate, p.Keys))
 	}
 	for _, o := range r.Outcomes {
 		resp.Outcomes = append(resp.Outcomes, outcomeToProto(o))
@@ -62,13 +100,24 @@ func reportToProto(r *verdict.Report) *coordsvcv1.OkToStopResponse {
 	return resp
 }
 
-func reasonsToProto(reasons []verdict.Reason) (list []*coordsvcv1.StopReason) {
-	for _, r := range reasons {
-		list = append(list, &coordsvcv1.StopReason{
-			Name: r.Name, Verdict: verdicts[r.Verdict], Message: r.Message, Advice: r.Advice, Brokers: r.Brokers, WaitingHelps: r.WaitingHelps,
-		})
+func topicsToProto(t *verdict.UserTopics) *coordsvcv1.UserTopics {
+	m := &coordsvcv1.UserTopics{CheckedTopics: uint32(t.Checked), CheckedPartitions: uint32(t.CheckedPartitions), AffectedTopics: uint32(t.Affected)}
+	for effect := verdict.RecordsLost; effect > verdict.NoEffect; effect-- {
+		if topics, count := t.Total(effect); count > 0 {
+			m.Totals = append(m.Totals, &coordsvcv1.EffectTotal{Effect: coordsvcv1.Effect(effect), Topics: uint32(topics), Partitions: uint32(count)})
+		}
 	}
-	return list
+	for _, a := range t.Worst {
+		row := &coordsvcv1.AffectedTopic{
+			Topic: a.Name, Effect: coordsvcv1.Effect(a.Effect), Partitions: uint32(a.Partitions), WaitingHelps: a.WaitingHelps,
+			ExamplePartition: a.Example.Index, Replicas: a.Example.Replicas, InSync: a.Example.InSync,
+		}
+		if a.Needed > 0 {
+			row.RequiredInSync = proto.Int32(int32(a.Needed))
+		}
+		m.Worst = append(m.Worst, row)
+	}
+	return m
 }
 
 func outcomeToProto(o verdict.Outcome) *coordsvcv1.StopOutcome {

@@ -35,6 +35,7 @@ type CoordinatorService struct {
 	cluster   *pool.Cluster
 	inspector *inspect.Inspector
 	limits    Limits
+	name      string
 }
 
 // NewCoordinatorService makes the service over a finder and its cluster, both of
@@ -45,6 +46,9 @@ func NewCoordinatorService(finder *Finder, cluster *pool.Cluster, limits Limits)
 	limits.MaxTimeout = cmp.Or(limits.MaxTimeout, 30*time.Second)
 	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits}
 }
+
+// SetName sets the name by which verdicts call the cluster. Call it before the first call arrives.
+func (s *CoordinatorService) SetName(name string) { s.name = name }
 
 func (v *violations) checkKeyType(t coordsvcv1.KeyType) (kafkawire.KeyType, bool) {
 	keyType, ok := keyTypes[t]
@@ -94,9 +98,6 @@ var keyTypes = map[coordsvcv1.KeyType]kafkawire.KeyType{
 	coordsvcv1.KeyType_TRANSACTION:          kafkawire.KeyTypeTransaction,
 	coordsvcv1.KeyType_SHARE:                kafkawire.KeyTypeShare,
 }
-
-// allKeyTypes are in the order in which responses list them.
-var allKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
 
 func keyTypeToProto(t kafkawire.KeyType) coordsvcv1.KeyType {
 	return coordsvcv1.KeyType(t) + coordsvcv1.KeyType_GROUP

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
@@ -27,7 +28,10 @@ func TestDocumentedCommands(t *testing.T) {
 			t.Skipf("the documented commands need %s", tool)
 		}
 	}
-	brokers := kafkatest.Fake(t, 3).ListenAddrs()
+	cluster, err := democluster.Start(democluster.Scene("staging"))
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	brokers := cluster.Addrs()
 	p := serve(t, brokers)
 	p.ready(t)
 	dir := t.TempDir()

@@ -13,13 +13,14 @@ import (
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
-// Two brokers are enough to hide facts: by ACLs, and by a listener that only one of them has.
+// Two brokers are enough to hide facts: by ACLs, and by a listener that only one of them has. The
+// voters are broker 1 and two nodes that are only controllers.
 func TestKafkaTwoBrokers(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
 	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_admin="s3cret";`
 	cluster := kafkatest.Start(t, kafkatest.Options{
-		Version: "4.4.0", Brokers: 2, Controllers: 1,
+		Version: "4.4.0", Brokers: 2, Controllers: 1, ControllerOnly: []int32{8, 9},
 		Listeners: []kafkatest.Listener{{Name: "CLIENTS", Protocol: "SASL_PLAINTEXT"}, {Name: "FIRST", Protocol: "SASL_PLAINTEXT", Only: 1}},
 		Properties: map[string]string{
 			"sasl.enabled.mechanisms":                      "PLAIN",
@@ -39,6 +40,11 @@ func TestKafkaTwoBrokers(t *testing.T) {
 		o := newOperator(t, cluster)
 		aclsHideFacts(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "3s")...))
 	})
+	t.Run("an ACL denies one topic", func(t *testing.T) {
+		o := newOperator(t, cluster)
+		aclDeniesOneTopic(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "20s")...))
+	})
+	t.Run("controllers stop", func(t *testing.T) { controllersStop(t, newOperator(t, cluster)) })
 	t.Run("a listener is missing", func(t *testing.T) {
 		o := newOperator(t, cluster)
 		listenerIsMissing(t, o, o.on("FIRST", append(as("admin"), "--timeout", "20s")...))
@@ -65,7 +71,9 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.Empty(t, resp.GetPartitions())
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE on TOPIC __consumer_offsets")
 
-	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribe)
+	for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
+		admin.allow(kmsg.ACLResourceTypeTopic, topic, kmsg.ACLOperationDescribe)
+	}
 	user.await(func() bool { resp = user.okToStop(2); return len(resp.GetPartitions()) > 0 })
 	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, resp.GetVerdict(), "min.insync.replicas decides, and is hidden")
 	require.Zero(t, counted(resp))
@@ -73,6 +81,13 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.Contains(t, notSeen(resp), "grant coordsvc DESCRIBE on CLUSTER")
 
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribeConfigs)
+	user.await(func() bool { resp = user.okToStop(2); return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE })
+	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can see: coordsvc did not check topics that ACLs may hide `+
+		`\(grant coordsvc DESCRIBE on TOPIC \*\) and the quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
+	require.Len(t, resp.GetNotChecked(), 2)
+	user.expect("UNKNOWN TOPICS_NOT_SEEN QUORUM_NOT_SEEN", "2")
+
+	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribe)
 	admin.allow(kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLOperationDescribe)
 	user.await(func() bool { resp = user.okToStop(2); return counted(resp) > 0 })
 	require.EqualValues(t, 3, counted(resp))
@@ -83,12 +98,49 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.NotEmpty(t, resp.GetNotSeen())
 }
 
+// Metadata omits the topic without an error, and it has only one replica.
+func aclDeniesOneTopic(t *testing.T, admin, user operator) {
+	admin.placeTopic("salaries", []int32{2})
+	admin.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLResourceTypeTopic, "salaries", kmsg.ACLOperationDescribe)
+	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetMessage(), "1 topic that ACLs hide")
+	code, text := user.run("ok-to-stop", "2")
+	require.Equal(t, 0, code, text)
+	require.Contains(t, text, "did not check 1 topic that ACLs hide")
+	require.NotContains(t, text, "salaries")
+	user.expect("SAFE", "2", "--ignore-topic", "salaries")
+	user.expect("SAFE", "1")
+}
+
+func controllersStop(t *testing.T, o operator) {
+	o.flags = append(o.flags, "--ignore-topic", "salaries")
+	require.Equal(t, []int32{9}, o.expect("SAFE", "9").GetControllers())
+	require.NoError(t, o.cluster.Controller(9).Stop())
+	require.True(t, o.expect("NOT_SAFE NO_MAJORITY", "1").GetWaitingHelps())
+	o.expect("SAFE", "2")
+	code, text := o.run("is-whole")
+	require.Equal(t, 1, code, text)
+	require.Contains(t, text, "controller 9 is down")
+
+	o.cluster.Controller(8).Kill()
+	quick := o.on("PLAINTEXT", "--ignore-topic", "salaries") // the default timeout
+	quick.expect("UNKNOWN QUORUM_SILENT", "2")
+	code, text = quick.run("ok-to-stop", "2")
+	require.Equal(t, 1, code, "also without --strict: %s", text)
+	require.NoError(t, o.cluster.Controller(8).Restart(t.Context()))
+	o.expect("SAFE", "2")
+}
+
 // allow grants the user coordsvc one operation.
 func (o operator) allow(resource kmsg.ACLResourceType, name string, operation kmsg.ACLOperation) {
 	o.t.Helper()
+	o.addACL(kmsg.ACLPermissionTypeAllow, resource, name, operation)
+}
+
+func (o operator) addACL(permission kmsg.ACLPermissionType, resource kmsg.ACLResourceType, name string, operation kmsg.ACLOperation) {
+	o.t.Helper()
 	acl := kmsg.NewCreateACLsRequestCreation()
 	acl.ResourceType, acl.ResourceName, acl.ResourcePatternType = resource, name, kmsg.ACLResourcePatternTypeLiteral
-	acl.Principal, acl.Host, acl.Operation, acl.PermissionType = "User:coordsvc", "*", operation, kmsg.ACLPermissionTypeAllow
+	acl.Principal, acl.Host, acl.Operation, acl.PermissionType = "User:coordsvc", "*", operation, permission
 	request := kmsg.NewPtrCreateACLsRequest()
 	request.Creations = append(request.Creations, acl)
 	resp, err := request.RequestWith(o.t.Context(), o.kafka)
@@ -111,16 +163,8 @@ func listenerIsMissing(t *testing.T, everywhere, first operator) {
 
 // A coordinator can serve requests and still fail to commit offsets.
 func tooFewInSync(t *testing.T, o operator) {
-	config, required := kmsg.NewIncrementalAlterConfigsRequestResourceConfig(), "2"
-	config.Name, config.Value = "min.insync.replicas", &required
-	topic := kmsg.NewIncrementalAlterConfigsRequestResource()
-	topic.ResourceType, topic.ResourceName = kmsg.ConfigResourceTypeTopic, "__consumer_offsets"
-	topic.Configs = append(topic.Configs, config)
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = append(request.Resources, topic)
-	resp, err := request.RequestWith(t.Context(), o.kafka)
-	require.NoError(t, err)
-	require.Zero(t, resp.Resources[0].ErrorCode)
+	o.configure(kmsg.ConfigResourceTypeTopic, "__consumer_offsets", "min.insync.replicas", "2")
+	o.flags = append(o.flags, "--ignore-topic", "salaries")
 
 	var report *coordsvcv1.OkToStopResponse
 	o.await(func() bool {
@@ -136,5 +180,5 @@ func tooFewInSync(t *testing.T, o operator) {
 	}
 	require.Equal(t, 50, failing, report)
 	require.NoError(t, o.cluster.Broker(2).Stop())
-	o.awaitFinding("g1", "COMMITS_FAIL")
+	o.on("PLAINTEXT", "--timeout", "20s").awaitFinding("g1", "COMMITS_FAIL")
 }

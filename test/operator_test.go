@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -165,6 +166,10 @@ func (o operator) createTopic(name string, partitions int32) {
 
 func (o operator) commitOffset(group string) {
 	o.t.Helper()
+	require.NoError(o.t, o.tryCommit(group))
+}
+
+func (o operator) tryCommit(group string) error {
 	commit := kmsg.NewPtrOffsetCommitRequest()
 	commit.Group, commit.Generation = group, -1
 	topic, partition := kmsg.NewOffsetCommitRequestTopic(), kmsg.NewOffsetCommitRequestTopicPartition()
@@ -172,8 +177,10 @@ func (o operator) commitOffset(group string) {
 	topic.Partitions = append(topic.Partitions, partition)
 	commit.Topics = append(commit.Topics, topic)
 	resp, err := commit.RequestWith(o.t.Context(), o.kafka)
-	require.NoError(o.t, err)
-	require.Zero(o.t, resp.Topics[0].Partitions[0].ErrorCode)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 // predict asks what happens if brokers stop together, stops them, and compares the leaders with

@@ -63,7 +63,7 @@ func brokerIsBehind(t *testing.T, cluster *kafkatest.Cluster) {
 	report := o.okToStop(2)
 	require.Equal(t, coordsvcv1.OkToStopResponse_WAIT, report.GetVerdict(), report)
 	require.Contains(t, report.GetMessage(), "replicas on broker 3 are not in sync")
-	code, text := o.run("ok-to-stop", "2", "--wait", "4s")
+	code, text := o.run("ok-to-stop", "2", "--wait", "2s", "--stable-for", "1s")
 	require.Equal(t, 1, code, text)
 	require.Contains(t, text, "replicas on broker 3 are not in sync")
 }

@@ -151,6 +151,71 @@ func (BrokerState) EnumDescriptor() ([]byte, []int) {
 	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{1}
 }
 
+// Effect is what speaks against a stop in one partition. A greater number is worse.
+type Effect int32
+
+const (
+	// Never sent.
+	Effect_EFFECT_UNSPECIFIED Effect = 0
+	// Nothing fails, but another replica is not in sync.
+	Effect_EFFECT_LAGGING Effect = 1
+	// The partition has no leader or refuses writes, although no stopping broker is in sync.
+	Effect_EFFECT_ALREADY_FAILING Effect = 2
+	// Too few replicas would remain in sync, so writes with `acks=all` would fail.
+	Effect_EFFECT_WRITES_FAIL Effect = 3
+	// No in-sync replica would remain.
+	Effect_EFFECT_OFFLINE Effect = 4
+	// No in-sync replica would remain, and an unclean election would drop acknowledged records.
+	Effect_EFFECT_RECORDS_LOST Effect = 5
+)
+
+// Enum value maps for Effect.
+var (
+	Effect_name = map[int32]string{
+		0: "EFFECT_UNSPECIFIED",
+		1: "EFFECT_LAGGING",
+		2: "EFFECT_ALREADY_FAILING",
+		3: "EFFECT_WRITES_FAIL",
+		4: "EFFECT_OFFLINE",
+		5: "EFFECT_RECORDS_LOST",
+	}
+	Effect_value = map[string]int32{
+		"EFFECT_UNSPECIFIED":     0,
+		"EFFECT_LAGGING":         1,
+		"EFFECT_ALREADY_FAILING": 2,
+		"EFFECT_WRITES_FAIL":     3,
+		"EFFECT_OFFLINE":         4,
+		"EFFECT_RECORDS_LOST":    5,
+	}
+)
+
+func (x Effect) Enum() *Effect {
+	p := new(Effect)
+	*p = x
+	return p
+}
+
+func (x Effect) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Effect) Descriptor() protoreflect.EnumDescriptor {
+	return file_coordsvc_v1_coordinators_proto_enumTypes[2].Descriptor()
+}
+
+func (Effect) Type() protoreflect.EnumType {
+	return &file_coordsvc_v1_coordinators_proto_enumTypes[2]
+}
+
+func (x Effect) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Effect.Descriptor instead.
+func (Effect) EnumDescriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{2}
+}
+
 // Fate is what happens to a partition if brokers stop.
 type Fate int32
 
@@ -197,11 +262,11 @@ func (x Fate) String() string {
 }
 
 func (Fate) Descriptor() protoreflect.EnumDescriptor {
-	return file_coordsvc_v1_coordinators_proto_enumTypes[2].Descriptor()
+	return file_coordsvc_v1_coordinators_proto_enumTypes[3].Descriptor()
 }
 
 func (Fate) Type() protoreflect.EnumType {
-	return &file_coordsvc_v1_coordinators_proto_enumTypes[2]
+	return &file_coordsvc_v1_coordinators_proto_enumTypes[3]
 }
 
 func (x Fate) Number() protoreflect.EnumNumber {
@@ -210,7 +275,7 @@ func (x Fate) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Fate.Descriptor instead.
 func (Fate) EnumDescriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{2}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{3}
 }
 
 // Verdict says whether the brokers may stop.
@@ -219,15 +284,16 @@ type OkToStopResponse_Verdict int32
 const (
 	// Never sent.
 	OkToStopResponse_VERDICT_UNSPECIFIED OkToStopResponse_Verdict = 0
-	// Every partition keeps a coordinator and can commit, every replica is in sync, and no
-	// coordinator is loading.
+	// Every partition keeps a leader and accepts writes, the other replicas are in sync, no
+	// coordinator is loading, and the quorum keeps its majority.
 	OkToStopResponse_SAFE OkToStopResponse_Verdict = 1
-	// Every partition keeps a coordinator and can commit, but a replica is not in sync or a
+	// The stop breaks nothing, but a replica is not in sync, a partition fails already, or a
 	// coordinator is loading.
 	OkToStopResponse_WAIT OkToStopResponse_Verdict = 2
-	// A partition would have no coordinator, or could not commit.
+	// A partition would go offline, lose records or refuse writes, or the quorum would lose its
+	// majority.
 	OkToStopResponse_NOT_SAFE OkToStopResponse_Verdict = 3
-	// coordsvc could not see a fact that decides, or a broker that matters did not
+	// coordsvc could not see a fact that decides, or the quorum or a broker that matters did not
 	// respond: see `not_seen`.
 	OkToStopResponse_UNKNOWN OkToStopResponse_Verdict = 4
 )
@@ -261,11 +327,11 @@ func (x OkToStopResponse_Verdict) String() string {
 }
 
 func (OkToStopResponse_Verdict) Descriptor() protoreflect.EnumDescriptor {
-	return file_coordsvc_v1_coordinators_proto_enumTypes[3].Descriptor()
+	return file_coordsvc_v1_coordinators_proto_enumTypes[4].Descriptor()
 }
 
 func (OkToStopResponse_Verdict) Type() protoreflect.EnumType {
-	return &file_coordsvc_v1_coordinators_proto_enumTypes[3]
+	return &file_coordsvc_v1_coordinators_proto_enumTypes[4]
 }
 
 func (x OkToStopResponse_Verdict) Number() protoreflect.EnumNumber {
@@ -1603,6 +1669,14 @@ type ListPartitionsRequest struct {
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// As in OkToStopRequest.
+	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
+	// As in OkToStopRequest. Example: `["scratch-*"]`.
+	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
+	// As in OkToStopRequest. Example: `[7]`.
+	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
+	// As in OkToStopRequest.
+	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -1652,6 +1726,34 @@ func (x *ListPartitionsRequest) GetTimeout() *durationpb.Duration {
 		return x.Timeout
 	}
 	return nil
+}
+
+func (x *ListPartitionsRequest) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
+func (x *ListPartitionsRequest) GetIgnoreTopics() []string {
+	if x != nil {
+		return x.IgnoreTopics
+	}
+	return nil
+}
+
+func (x *ListPartitionsRequest) GetIgnoreBrokers() []int32 {
+	if x != nil {
+		return x.IgnoreBrokers
+	}
+	return nil
+}
+
+func (x *ListPartitionsRequest) GetIgnoreQuorum() bool {
+	if x != nil {
+		return x.IgnoreQuorum
+	}
+	return false
 }
 
 func (x *ListPartitionsRequest) GetCluster() string {
@@ -1743,7 +1845,7 @@ type RunningBroker struct {
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// The verdict of OkToStop. NOT_SAFE for the last running broker.
 	Verdict OkToStopResponse_Verdict `protobuf:"varint,2,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
-	// The worst fate of the partitions that the broker leads or follows.
+	// The worst fate of the partitions of internal topics that the broker leads or follows.
 	WorstFate Fate `protobuf:"varint,3,opt,name=worst_fate,json=worstFate,proto3,enum=coordsvc.v1.Fate" json:"worst_fate,omitempty"`
 	// How many groups would have no coordinator, or could not commit.
 	GroupsAtRisk uint32 `protobuf:"varint,4,opt,name=groups_at_risk,json=groupsAtRisk,proto3" json:"groups_at_risk,omitempty"`
@@ -1755,7 +1857,11 @@ type RunningBroker struct {
 	// Why the broker did not respond during this call. Empty if it did.
 	NoResponse string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
 	// The reasons against the stop, as in OkToStopResponse.
-	Reasons       []*StopReason `protobuf:"bytes,8,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	Reasons []*StopReason `protobuf:"bytes,8,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// Facts that could change the verdict, as in OkToStopResponse.
+	NotChecked []*Gap `protobuf:"bytes,9,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
+	// How many topics of users would go offline, lose records or refuse writes.
+	TopicsAtRisk  uint32 `protobuf:"varint,10,opt,name=topics_at_risk,json=topicsAtRisk,proto3" json:"topics_at_risk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1844,6 +1950,20 @@ func (x *RunningBroker) GetReasons() []*StopReason {
 		return x.Reasons
 	}
 	return nil
+}
+
+func (x *RunningBroker) GetNotChecked() []*Gap {
+	if x != nil {
+		return x.NotChecked
+	}
+	return nil
+}
+
+func (x *RunningBroker) GetTopicsAtRisk() uint32 {
+	if x != nil {
+		return x.TopicsAtRisk
+	}
+	return 0
 }
 
 // ListKeysRequest selects keys.
@@ -2117,13 +2237,32 @@ func (x *CoordinatedKey) GetType() string {
 	return ""
 }
 
-// OkToStopRequest names brokers that will stop at the same time.
+// OkToStopRequest names nodes that will stop at the same time: at least one, by `node_ids`,
+// `hosts` or `racks`. Each list has at most 256 entries.
 type OkToStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node ids of the brokers, at least one. Example: `[2]`.
+	// The node ids of brokers, or of KRaft nodes that are only controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// Return UNKNOWN if an ACL hides topics of users or the quorum. By default, the verdict then
+	// rests on what coordsvc saw, and `not_checked` has the rest.
+	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
+	// Topics that may fail. In a pattern, `*` stands for any text and `?` for one character. A
+	// pattern matches an internal topic only if it begins with `__`. If coordsvc has a policy,
+	// patterns other than `*` match only topics whose names the caller may see.
+	// Example: `["scratch-*"]`.
+	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
+	// The node ids of brokers that will not return. The verdict does not wait for their replicas.
+	// It is still NOT_SAFE if too few replicas would remain. Example: `[7]`.
+	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
+	// Do not judge the KRaft quorum.
+	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
+	// Nodes by their advertised host, as `host` or `host:port`. The first labels of a name are
+	// enough. Each entry must fit exactly one node. Example: `["kafka-2.example"]`.
+	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	// All running brokers of these racks. Example: `["eu-west-1a"]`.
+	Racks []string `protobuf:"bytes,9,rep,name=racks,proto3" json:"racks,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -2175,6 +2314,48 @@ func (x *OkToStopRequest) GetTimeout() *durationpb.Duration {
 	return nil
 }
 
+func (x *OkToStopRequest) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
+func (x *OkToStopRequest) GetIgnoreTopics() []string {
+	if x != nil {
+		return x.IgnoreTopics
+	}
+	return nil
+}
+
+func (x *OkToStopRequest) GetIgnoreBrokers() []int32 {
+	if x != nil {
+		return x.IgnoreBrokers
+	}
+	return nil
+}
+
+func (x *OkToStopRequest) GetIgnoreQuorum() bool {
+	if x != nil {
+		return x.IgnoreQuorum
+	}
+	return false
+}
+
+func (x *OkToStopRequest) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+func (x *OkToStopRequest) GetRacks() []string {
+	if x != nil {
+		return x.Racks
+	}
+	return nil
+}
+
 func (x *OkToStopRequest) GetCluster() string {
 	if x != nil {
 		return x.Cluster
@@ -2191,8 +2372,8 @@ type OkToStopResponse struct {
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to wait for, or what to fix. Empty if the verdict is SAFE.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The partitions that the brokers lead or follow. `next_leader` and `fate` say what happens
-	// if all of these brokers stop. `keys` is 0 if nothing changes for the partition.
+	// The partitions of internal topics that the brokers lead or follow. `next_leader` and `fate`
+	// say what happens if all of these brokers stop. `keys` is 0 if nothing changes for the partition.
 	Partitions []*KeyPartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Facts that coordsvc could not see, with the permission that shows them. Hidden keys only
 	// make the numbers too low.
@@ -2202,16 +2383,36 @@ type OkToStopResponse struct {
 	// The reasons against the stop, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst ones give
 	// `verdict`, `message` and `advice`. Empty if the verdict is SAFE.
 	Reasons []*StopReason `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// The partitions, grouped by what happens to them. The worst fate comes first.
+	// The entries of `partitions`, grouped by what happens to them. The worst fate comes first.
 	Outcomes []*StopOutcome `protobuf:"bytes,8,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
 	// The part of `message` that follows the verdict, in lower case and without a period.
 	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
 	// Whether waiting helps against all reasons. False if the verdict is SAFE.
 	WaitingHelps bool `protobuf:"varint,10,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
-	// The brokers that the verdict is about, sorted and each once. Example: `[2]`.
-	NodeIds       []int32 `protobuf:"varint,11,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The nodes that the verdict is about, sorted and each once. Example: `[2]`.
+	NodeIds []int32 `protobuf:"varint,11,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
+	// The entries of `node_ids` that are only controllers. Example: `[9]`.
+	Controllers []int32 `protobuf:"varint,12,rep,packed,name=controllers,proto3" json:"controllers,omitempty"`
+	// What happens to the topics of users.
+	Topics *UserTopics `protobuf:"bytes,13,opt,name=topics,proto3" json:"topics,omitempty"`
+	// The KRaft quorum. Absent with ZooKeeper, and if coordsvc could not see it.
+	Quorum *Quorum `protobuf:"bytes,14,opt,name=quorum,proto3" json:"quorum,omitempty"`
+	// The entries of `gaps` that could change the verdict, but did not make it UNKNOWN. `message`
+	// names them. Empty if the verdict rests on all facts.
+	NotChecked []*Gap `protobuf:"bytes,15,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
+	// What the exceptions of the request left out.
+	Ignored *Ignored `protobuf:"bytes,16,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	// Sentences for the operator that do not change the verdict, such as a pattern without a topic.
+	Warnings []string `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The name of the cluster in the settings. Empty if it has none. Example: `prod-eu`.
+	Cluster string `protobuf:"bytes,18,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// The id that Kafka gave the cluster. Empty before Kafka 0.10.1.
+	ClusterId string `protobuf:"bytes,19,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// The node id of the active controller, which should restart last. Absent if it is not known.
+	// Example: `1`.
+	ActiveController *int32 `protobuf:"varint,20,opt,name=active_controller,json=activeController,proto3,oneof" json:"active_controller,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *OkToStopResponse) Reset() {
@@ -2321,6 +2522,702 @@ func (x *OkToStopResponse) GetNodeIds() []int32 {
 	return nil
 }
 
+func (x *OkToStopResponse) GetControllers() []int32 {
+	if x != nil {
+		return x.Controllers
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetTopics() *UserTopics {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetQuorum() *Quorum {
+	if x != nil {
+		return x.Quorum
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetNotChecked() []*Gap {
+	if x != nil {
+		return x.NotChecked
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetIgnored() *Ignored {
+	if x != nil {
+		return x.Ignored
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *OkToStopResponse) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *OkToStopResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *OkToStopResponse) GetActiveController() int32 {
+	if x != nil && x.ActiveController != nil {
+		return *x.ActiveController
+	}
+	return 0
+}
+
+// UserTopics says what a stop does to the topics that are not internal. Its numbers leave out
+// ignored topics, and topics that ACLs hide.
+type UserTopics struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many topics have a replica on the stopping brokers.
+	CheckedTopics uint32 `protobuf:"varint,1,opt,name=checked_topics,json=checkedTopics,proto3" json:"checked_topics,omitempty"`
+	// How many partitions have a replica on the stopping brokers.
+	CheckedPartitions uint32 `protobuf:"varint,2,opt,name=checked_partitions,json=checkedPartitions,proto3" json:"checked_partitions,omitempty"`
+	// The numbers for each effect that occurs, worst first.
+	Totals []*EffectTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
+	// The 20 topics with the worst effects, worst first. If coordsvc has a policy, these are only
+	// topics whose names the caller may see.
+	Worst []*AffectedTopic `protobuf:"bytes,4,rep,name=worst,proto3" json:"worst,omitempty"`
+	// How many topics have any effect.
+	AffectedTopics uint32 `protobuf:"varint,5,opt,name=affected_topics,json=affectedTopics,proto3" json:"affected_topics,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *UserTopics) Reset() {
+	*x = UserTopics{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserTopics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserTopics) ProtoMessage() {}
+
+func (x *UserTopics) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserTopics.ProtoReflect.Descriptor instead.
+func (*UserTopics) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *UserTopics) GetCheckedTopics() uint32 {
+	if x != nil {
+		return x.CheckedTopics
+	}
+	return 0
+}
+
+func (x *UserTopics) GetCheckedPartitions() uint32 {
+	if x != nil {
+		return x.CheckedPartitions
+	}
+	return 0
+}
+
+func (x *UserTopics) GetTotals() []*EffectTotal {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+func (x *UserTopics) GetWorst() []*AffectedTopic {
+	if x != nil {
+		return x.Worst
+	}
+	return nil
+}
+
+func (x *UserTopics) GetAffectedTopics() uint32 {
+	if x != nil {
+		return x.AffectedTopics
+	}
+	return 0
+}
+
+// EffectTotal counts the partitions with one effect.
+type EffectTotal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The effect.
+	Effect Effect `protobuf:"varint,1,opt,name=effect,proto3,enum=coordsvc.v1.Effect" json:"effect,omitempty"`
+	// How many topics have such a partition.
+	Topics uint32 `protobuf:"varint,2,opt,name=topics,proto3" json:"topics,omitempty"`
+	// How many partitions have the effect.
+	Partitions    uint32 `protobuf:"varint,3,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EffectTotal) Reset() {
+	*x = EffectTotal{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EffectTotal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EffectTotal) ProtoMessage() {}
+
+func (x *EffectTotal) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EffectTotal.ProtoReflect.Descriptor instead.
+func (*EffectTotal) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *EffectTotal) GetEffect() Effect {
+	if x != nil {
+		return x.Effect
+	}
+	return Effect_EFFECT_UNSPECIFIED
+}
+
+func (x *EffectTotal) GetTopics() uint32 {
+	if x != nil {
+		return x.Topics
+	}
+	return 0
+}
+
+func (x *EffectTotal) GetPartitions() uint32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return 0
+}
+
+// AffectedTopic is a topic that speaks against a stop.
+type AffectedTopic struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the topic. Example: `orders`.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The worst effect on its partitions.
+	Effect Effect `protobuf:"varint,2,opt,name=effect,proto3,enum=coordsvc.v1.Effect" json:"effect,omitempty"`
+	// How many of its partitions have this effect.
+	Partitions uint32 `protobuf:"varint,3,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	// The number of one such partition. Example: `4`.
+	ExamplePartition int32 `protobuf:"varint,4,opt,name=example_partition,json=examplePartition,proto3" json:"example_partition,omitempty"`
+	// The node ids of the replicas of this partition.
+	Replicas []int32 `protobuf:"varint,5,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
+	// The replicas of this partition that are in sync.
+	InSync []int32 `protobuf:"varint,6,rep,packed,name=in_sync,json=inSync,proto3" json:"in_sync,omitempty"`
+	// How many replicas of this partition must be in sync for a write. Absent if it is not known.
+	// Example: `2`.
+	RequiredInSync *int32 `protobuf:"varint,7,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
+	// Whether the effect can disappear once all brokers run and have caught up.
+	WaitingHelps  bool `protobuf:"varint,8,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AffectedTopic) Reset() {
+	*x = AffectedTopic{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AffectedTopic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AffectedTopic) ProtoMessage() {}
+
+func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AffectedTopic.ProtoReflect.Descriptor instead.
+func (*AffectedTopic) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *AffectedTopic) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *AffectedTopic) GetEffect() Effect {
+	if x != nil {
+		return x.Effect
+	}
+	return Effect_EFFECT_UNSPECIFIED
+}
+
+func (x *AffectedTopic) GetPartitions() uint32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return 0
+}
+
+func (x *AffectedTopic) GetExamplePartition() int32 {
+	if x != nil {
+		return x.ExamplePartition
+	}
+	return 0
+}
+
+func (x *AffectedTopic) GetReplicas() []int32 {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+func (x *AffectedTopic) GetInSync() []int32 {
+	if x != nil {
+		return x.InSync
+	}
+	return nil
+}
+
+func (x *AffectedTopic) GetRequiredInSync() int32 {
+	if x != nil && x.RequiredInSync != nil {
+		return *x.RequiredInSync
+	}
+	return 0
+}
+
+func (x *AffectedTopic) GetWaitingHelps() bool {
+	if x != nil {
+		return x.WaitingHelps
+	}
+	return false
+}
+
+// Quorum is the state of the KRaft controllers.
+type Quorum struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node ids of the voters. Example: `[1, 8, 9]`.
+	Voters []int32 `protobuf:"varint,1,rep,packed,name=voters,proto3" json:"voters,omitempty"`
+	// The voters that are down, or more than 2 seconds behind their leader. Example: `[9]`.
+	Lagging       []int32 `protobuf:"varint,2,rep,packed,name=lagging,proto3" json:"lagging,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Quorum) Reset() {
+	*x = Quorum{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Quorum) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Quorum) ProtoMessage() {}
+
+func (x *Quorum) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
+func (*Quorum) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Quorum) GetVoters() []int32 {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
+func (x *Quorum) GetLagging() []int32 {
+	if x != nil {
+		return x.Lagging
+	}
+	return nil
+}
+
+// Ignored lists what the exceptions of a request left out.
+type Ignored struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The names of the first 20 ignored topics that the caller may see.
+	Topics []string `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	// How many topics the patterns match.
+	TopicCount uint32 `protobuf:"varint,2,opt,name=topic_count,json=topicCount,proto3" json:"topic_count,omitempty"`
+	// The node ids of the ignored brokers.
+	Brokers []int32 `protobuf:"varint,3,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
+	// Whether the quorum was ignored.
+	Quorum bool `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
+	// The same for people. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
+	Summary       string `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ignored) Reset() {
+	*x = Ignored{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ignored) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ignored) ProtoMessage() {}
+
+func (x *Ignored) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ignored.ProtoReflect.Descriptor instead.
+func (*Ignored) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Ignored) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *Ignored) GetTopicCount() uint32 {
+	if x != nil {
+		return x.TopicCount
+	}
+	return 0
+}
+
+func (x *Ignored) GetBrokers() []int32 {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+func (x *Ignored) GetQuorum() bool {
+	if x != nil {
+		return x.Quorum
+	}
+	return false
+}
+
+func (x *Ignored) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+// IsWholeRequest selects a cluster. Each list has at most 256 entries.
+type IsWholeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node ids of nodes that must run. Kafka does not list a broker that is down, so coordsvc
+	// misses one without replicas unless the request names it. Example: `[1, 2, 3]`.
+	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
+	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// As in OkToStopRequest.
+	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
+	// As in OkToStopRequest. Example: `["scratch-*"]`.
+	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
+	// As in OkToStopRequest. Example: `[7]`.
+	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
+	// As in OkToStopRequest.
+	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
+	// Nodes that must run, by host, as in OkToStopRequest. Example: `["kafka-2.example"]`.
+	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
+	// the only one. ListClusters has the names. Example: `prod-eu`.
+	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IsWholeRequest) Reset() {
+	*x = IsWholeRequest{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IsWholeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IsWholeRequest) ProtoMessage() {}
+
+func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IsWholeRequest.ProtoReflect.Descriptor instead.
+func (*IsWholeRequest) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *IsWholeRequest) GetNodeIds() []int32 {
+	if x != nil {
+		return x.NodeIds
+	}
+	return nil
+}
+
+func (x *IsWholeRequest) GetTimeout() *durationpb.Duration {
+	if x != nil {
+		return x.Timeout
+	}
+	return nil
+}
+
+func (x *IsWholeRequest) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
+func (x *IsWholeRequest) GetIgnoreTopics() []string {
+	if x != nil {
+		return x.IgnoreTopics
+	}
+	return nil
+}
+
+func (x *IsWholeRequest) GetIgnoreBrokers() []int32 {
+	if x != nil {
+		return x.IgnoreBrokers
+	}
+	return nil
+}
+
+func (x *IsWholeRequest) GetIgnoreQuorum() bool {
+	if x != nil {
+		return x.IgnoreQuorum
+	}
+	return false
+}
+
+func (x *IsWholeRequest) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
+	}
+	return nil
+}
+
+func (x *IsWholeRequest) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+// IsWholeResponse says whether the cluster is whole.
+type IsWholeResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether there is no reason against it. False also if coordsvc cannot tell.
+	Whole bool `protobuf:"varint,1,opt,name=whole,proto3" json:"whole,omitempty"`
+	// The answer in one sentence.
+	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// What to wait for, or what to fix. Empty if the cluster is whole.
+	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
+	// What keeps the cluster from being whole (verdict WAIT), or coordsvc from telling (UNKNOWN).
+	Reasons []*StopReason `protobuf:"bytes,4,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// Whether waiting helps against all reasons. False if the cluster is whole.
+	WaitingHelps bool `protobuf:"varint,5,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	// Facts that coordsvc could not see, with the permission that shows them.
+	NotSeen []string `protobuf:"bytes,6,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
+	// The entries of `not_seen` as fields, in the same order.
+	Gaps []*Gap `protobuf:"bytes,7,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// Facts that could change the answer, as in OkToStopResponse.
+	NotChecked []*Gap `protobuf:"bytes,8,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
+	// What the exceptions of the request left out.
+	Ignored *Ignored `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
+	// Sentences for the operator that do not change the answer.
+	Warnings      []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IsWholeResponse) Reset() {
+	*x = IsWholeResponse{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IsWholeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IsWholeResponse) ProtoMessage() {}
+
+func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IsWholeResponse.ProtoReflect.Descriptor instead.
+func (*IsWholeResponse) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *IsWholeResponse) GetWhole() bool {
+	if x != nil {
+		return x.Whole
+	}
+	return false
+}
+
+func (x *IsWholeResponse) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *IsWholeResponse) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *IsWholeResponse) GetReasons() []*StopReason {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *IsWholeResponse) GetWaitingHelps() bool {
+	if x != nil {
+		return x.WaitingHelps
+	}
+	return false
+}
+
+func (x *IsWholeResponse) GetNotSeen() []string {
+	if x != nil {
+		return x.NotSeen
+	}
+	return nil
+}
+
+func (x *IsWholeResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *IsWholeResponse) GetNotChecked() []*Gap {
+	if x != nil {
+		return x.NotChecked
+	}
+	return nil
+}
+
+func (x *IsWholeResponse) GetIgnored() *Ignored {
+	if x != nil {
+		return x.Ignored
+	}
+	return nil
+}
+
+func (x *IsWholeResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // StopReason is one objection to stopping brokers.
 type StopReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2343,7 +3240,7 @@ type StopReason struct {
 
 func (x *StopReason) Reset() {
 	*x = StopReason{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +3252,7 @@ func (x *StopReason) String() string {
 func (*StopReason) ProtoMessage() {}
 
 func (x *StopReason) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +3265,7 @@ func (x *StopReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReason.ProtoReflect.Descriptor instead.
 func (*StopReason) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StopReason) GetName() string {
@@ -2438,7 +3335,7 @@ type StopOutcome struct {
 
 func (x *StopOutcome) Reset() {
 	*x = StopOutcome{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2450,7 +3347,7 @@ func (x *StopOutcome) String() string {
 func (*StopOutcome) ProtoMessage() {}
 
 func (x *StopOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2463,7 +3360,7 @@ func (x *StopOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutcome.ProtoReflect.Descriptor instead.
 func (*StopOutcome) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StopOutcome) GetFate() Fate {
@@ -2525,6 +3422,10 @@ type Gap struct {
 	//   - `NEXT_LEADERS`: which brokers would take over.
 	//   - `KEYS`: some keys, or their partitions. Lists and numbers of keys may be incomplete.
 	//   - `BROKER`: whether a broker works.
+	//   - `TOPICS`: topics of users.
+	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of topics of users.
+	//   - `REASSIGNMENTS`: whether a replica lags only because a reassignment adds it.
+	//   - `QUORUM`: the KRaft quorum, or some of its voters.
 	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The fact, for people. Example: `groups of broker 2`.
@@ -2543,7 +3444,7 @@ type Gap struct {
 
 func (x *Gap) Reset() {
 	*x = Gap{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2555,7 +3456,7 @@ func (x *Gap) String() string {
 func (*Gap) ProtoMessage() {}
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2568,7 +3469,7 @@ func (x *Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gap.ProtoReflect.Descriptor instead.
 func (*Gap) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Gap) GetKind() string {
@@ -2628,7 +3529,7 @@ type Acl struct {
 
 func (x *Acl) Reset() {
 	*x = Acl{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +3541,7 @@ func (x *Acl) String() string {
 func (*Acl) ProtoMessage() {}
 
 func (x *Acl) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +3554,7 @@ func (x *Acl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acl.ProtoReflect.Descriptor instead.
 func (*Acl) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Acl) GetOperation() string {
@@ -2718,7 +3619,7 @@ type KeyPartition struct {
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +3631,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +3644,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -2935,10 +3836,14 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x11BrokerConnections\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x05R\x04open\x12\x12\n" +
 	"\x04idle\x18\x02 \x01(\x05R\x04idle\x12\x15\n" +
-	"\x06in_use\x18\x03 \x01(\x05R\x05inUse\"\x97\x01\n" +
+	"\x06in_use\x18\x03 \x01(\x05R\x05inUse\"\xa0\x02\n" +
 	"\x15ListPartitionsRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x123\n" +
-	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x18\n" +
+	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
+	"\x06strict\x18\x04 \x01(\bR\x06strict\x12#\n" +
+	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
+	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
+	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\"\xca\x01\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
@@ -2946,7 +3851,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"partitions\x12\x19\n" +
 	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\x124\n" +
 	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\x12$\n" +
-	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\x87\x03\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\xe0\x03\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -2958,7 +3863,11 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"notCounted\x12\x1f\n" +
 	"\vno_response\x18\a \x01(\tR\n" +
 	"noResponse\x121\n" +
-	"\areasons\x18\b \x03(\v2\x17.coordsvc.v1.StopReasonR\areasons\"\x88\x02\n" +
+	"\areasons\x18\b \x03(\v2\x17.coordsvc.v1.StopReasonR\areasons\x121\n" +
+	"\vnot_checked\x18\t \x03(\v2\x10.coordsvc.v1.GapR\n" +
+	"notChecked\x12$\n" +
+	"\x0etopics_at_risk\x18\n" +
+	" \x01(\rR\ftopicsAtRisk\"\x88\x02\n" +
 	"\x0fListKeysRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x19\n" +
 	"\bnode_ids\x18\x02 \x03(\x05R\anodeIds\x123\n" +
@@ -2982,11 +3891,17 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"{\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xb0\x02\n" +
 	"\x0fOkToStopRequest\x12\x19\n" +
 	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
-	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\x93\x04\n" +
+	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
+	"\x06strict\x18\x04 \x01(\bR\x06strict\x12#\n" +
+	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
+	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
+	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x14\n" +
+	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x14\n" +
+	"\x05racks\x18\t \x03(\tR\x05racks\x12\x18\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x93\a\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -3001,13 +3916,82 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x05cause\x18\t \x01(\tR\x05cause\x12#\n" +
 	"\rwaiting_helps\x18\n" +
 	" \x01(\bR\fwaitingHelps\x12\x19\n" +
-	"\bnode_ids\x18\v \x03(\x05R\anodeIds\"Q\n" +
+	"\bnode_ids\x18\v \x03(\x05R\anodeIds\x12 \n" +
+	"\vcontrollers\x18\f \x03(\x05R\vcontrollers\x12/\n" +
+	"\x06topics\x18\r \x01(\v2\x17.coordsvc.v1.UserTopicsR\x06topics\x12+\n" +
+	"\x06quorum\x18\x0e \x01(\v2\x13.coordsvc.v1.QuorumR\x06quorum\x121\n" +
+	"\vnot_checked\x18\x0f \x03(\v2\x10.coordsvc.v1.GapR\n" +
+	"notChecked\x12.\n" +
+	"\aignored\x18\x10 \x01(\v2\x14.coordsvc.v1.IgnoredR\aignored\x12\x1a\n" +
+	"\bwarnings\x18\x11 \x03(\tR\bwarnings\x12\x18\n" +
+	"\acluster\x18\x12 \x01(\tR\acluster\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x13 \x01(\tR\tclusterId\x120\n" +
+	"\x11active_controller\x18\x14 \x01(\x05H\x00R\x10activeController\x88\x01\x01\"Q\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SAFE\x10\x01\x12\b\n" +
 	"\x04WAIT\x10\x02\x12\f\n" +
 	"\bNOT_SAFE\x10\x03\x12\v\n" +
-	"\aUNKNOWN\x10\x04\"\xd2\x01\n" +
+	"\aUNKNOWN\x10\x04B\x14\n" +
+	"\x12_active_controller\"\xef\x01\n" +
+	"\n" +
+	"UserTopics\x12%\n" +
+	"\x0echecked_topics\x18\x01 \x01(\rR\rcheckedTopics\x12-\n" +
+	"\x12checked_partitions\x18\x02 \x01(\rR\x11checkedPartitions\x120\n" +
+	"\x06totals\x18\x03 \x03(\v2\x18.coordsvc.v1.EffectTotalR\x06totals\x120\n" +
+	"\x05worst\x18\x04 \x03(\v2\x1a.coordsvc.v1.AffectedTopicR\x05worst\x12'\n" +
+	"\x0faffected_topics\x18\x05 \x01(\rR\x0eaffectedTopics\"r\n" +
+	"\vEffectTotal\x12+\n" +
+	"\x06effect\x18\x01 \x01(\x0e2\x13.coordsvc.v1.EffectR\x06effect\x12\x16\n" +
+	"\x06topics\x18\x02 \x01(\rR\x06topics\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x01(\rR\n" +
+	"partitions\"\xbd\x02\n" +
+	"\rAffectedTopic\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12+\n" +
+	"\x06effect\x18\x02 \x01(\x0e2\x13.coordsvc.v1.EffectR\x06effect\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x01(\rR\n" +
+	"partitions\x12+\n" +
+	"\x11example_partition\x18\x04 \x01(\x05R\x10examplePartition\x12\x1a\n" +
+	"\breplicas\x18\x05 \x03(\x05R\breplicas\x12\x17\n" +
+	"\ain_sync\x18\x06 \x03(\x05R\x06inSync\x12-\n" +
+	"\x10required_in_sync\x18\a \x01(\x05H\x00R\x0erequiredInSync\x88\x01\x01\x12#\n" +
+	"\rwaiting_helps\x18\b \x01(\bR\fwaitingHelpsB\x13\n" +
+	"\x11_required_in_sync\":\n" +
+	"\x06Quorum\x12\x16\n" +
+	"\x06voters\x18\x01 \x03(\x05R\x06voters\x12\x18\n" +
+	"\alagging\x18\x02 \x03(\x05R\alagging\"\x8e\x01\n" +
+	"\aIgnored\x12\x16\n" +
+	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x1f\n" +
+	"\vtopic_count\x18\x02 \x01(\rR\n" +
+	"topicCount\x12\x18\n" +
+	"\abrokers\x18\x03 \x03(\x05R\abrokers\x12\x16\n" +
+	"\x06quorum\x18\x04 \x01(\bR\x06quorum\x12\x18\n" +
+	"\asummary\x18\x05 \x01(\tR\asummary\"\x99\x02\n" +
+	"\x0eIsWholeRequest\x12\x19\n" +
+	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
+	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
+	"\x06strict\x18\x04 \x01(\bR\x06strict\x12#\n" +
+	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
+	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
+	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x14\n" +
+	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xf1\x02\n" +
+	"\x0fIsWholeResponse\x12\x14\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
+	"\x06advice\x18\x03 \x01(\tR\x06advice\x121\n" +
+	"\areasons\x18\x04 \x03(\v2\x17.coordsvc.v1.StopReasonR\areasons\x12#\n" +
+	"\rwaiting_helps\x18\x05 \x01(\bR\fwaitingHelps\x12\x19\n" +
+	"\bnot_seen\x18\x06 \x03(\tR\anotSeen\x12$\n" +
+	"\x04gaps\x18\a \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x121\n" +
+	"\vnot_checked\x18\b \x03(\v2\x10.coordsvc.v1.GapR\n" +
+	"notChecked\x12.\n" +
+	"\aignored\x18\t \x01(\v2\x14.coordsvc.v1.IgnoredR\aignored\x12\x1a\n" +
+	"\bwarnings\x18\n" +
+	" \x03(\tR\bwarnings\"\xd2\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
@@ -3071,19 +4055,27 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x14BROKER_STATE_UNTRIED\x10\x01\x12\x13\n" +
 	"\x0fBROKER_STATE_UP\x10\x02\x12\x18\n" +
 	"\x14BROKER_STATE_SUSPECT\x10\x03\x12\x15\n" +
-	"\x11BROKER_STATE_DOWN\x10\x04*X\n" +
+	"\x11BROKER_STATE_DOWN\x10\x04*\x95\x01\n" +
+	"\x06Effect\x12\x16\n" +
+	"\x12EFFECT_UNSPECIFIED\x10\x00\x12\x12\n" +
+	"\x0eEFFECT_LAGGING\x10\x01\x12\x1a\n" +
+	"\x16EFFECT_ALREADY_FAILING\x10\x02\x12\x16\n" +
+	"\x12EFFECT_WRITES_FAIL\x10\x03\x12\x12\n" +
+	"\x0eEFFECT_OFFLINE\x10\x04\x12\x17\n" +
+	"\x13EFFECT_RECORDS_LOST\x10\x05*X\n" +
 	"\x04Fate\x12\x14\n" +
 	"\x10FATE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05STAYS\x10\x01\x12\t\n" +
 	"\x05MOVES\x10\x02\x12\x10\n" +
 	"\fCOMMITS_FAIL\x10\x03\x12\x12\n" +
-	"\x0eNO_COORDINATOR\x10\x042\xe4\x04\n" +
+	"\x0eNO_COORDINATOR\x10\x042\xaa\x05\n" +
 	"\x12CoordinatorService\x12_\n" +
 	"\x10FindCoordinators\x12$.coordsvc.v1.FindCoordinatorsRequest\x1a%.coordsvc.v1.FindCoordinatorsResponse\x12Y\n" +
 	"\x0eGetCoordinator\x12\".coordsvc.v1.GetCoordinatorRequest\x1a#.coordsvc.v1.GetCoordinatorResponse\x12P\n" +
 	"\vListBrokers\x12\x1f.coordsvc.v1.ListBrokersRequest\x1a .coordsvc.v1.ListBrokersResponse\x12Y\n" +
 	"\x0eListPartitions\x12\".coordsvc.v1.ListPartitionsRequest\x1a#.coordsvc.v1.ListPartitionsResponse\x12G\n" +
-	"\bOkToStop\x12\x1c.coordsvc.v1.OkToStopRequest\x1a\x1d.coordsvc.v1.OkToStopResponse\x12G\n" +
+	"\bOkToStop\x12\x1c.coordsvc.v1.OkToStopRequest\x1a\x1d.coordsvc.v1.OkToStopResponse\x12D\n" +
+	"\aIsWhole\x12\x1b.coordsvc.v1.IsWholeRequest\x1a\x1c.coordsvc.v1.IsWholeResponse\x12G\n" +
 	"\bListKeys\x12\x1c.coordsvc.v1.ListKeysRequest\x1a\x1d.coordsvc.v1.ListKeysResponse\x12S\n" +
 	"\fListClusters\x12 .coordsvc.v1.ListClustersRequest\x1a!.coordsvc.v1.ListClustersResponseB=Z;github.com/coordsvc/coordsvc/api/gen/coordsvc/v1;coordsvcv1b\x06proto3"
 
@@ -3099,115 +4091,139 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 	return file_coordsvc_v1_coordinators_proto_rawDescData
 }
 
-var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
-	(Fate)(0),                        // 2: coordsvc.v1.Fate
-	(OkToStopResponse_Verdict)(0),    // 3: coordsvc.v1.OkToStopResponse.Verdict
-	(*FindCoordinatorsRequest)(nil),  // 4: coordsvc.v1.FindCoordinatorsRequest
-	(*FindCoordinatorsResponse)(nil), // 5: coordsvc.v1.FindCoordinatorsResponse
-	(*GetCoordinatorRequest)(nil),    // 6: coordsvc.v1.GetCoordinatorRequest
-	(*GetCoordinatorResponse)(nil),   // 7: coordsvc.v1.GetCoordinatorResponse
-	(*CoordinatorResult)(nil),        // 8: coordsvc.v1.CoordinatorResult
-	(*Explanation)(nil),              // 9: coordsvc.v1.Explanation
-	(*Coordinator)(nil),              // 10: coordsvc.v1.Coordinator
-	(*LookupError)(nil),              // 11: coordsvc.v1.LookupError
-	(*ListBrokersRequest)(nil),       // 12: coordsvc.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),      // 13: coordsvc.v1.ListBrokersResponse
-	(*Broker)(nil),                   // 14: coordsvc.v1.Broker
-	(*ListClustersRequest)(nil),      // 15: coordsvc.v1.ListClustersRequest
-	(*ListClustersResponse)(nil),     // 16: coordsvc.v1.ListClustersResponse
-	(*Cluster)(nil),                  // 17: coordsvc.v1.Cluster
-	(*VersionRange)(nil),             // 18: coordsvc.v1.VersionRange
-	(*BrokerError)(nil),              // 19: coordsvc.v1.BrokerError
-	(*BrokerConnections)(nil),        // 20: coordsvc.v1.BrokerConnections
-	(*ListPartitionsRequest)(nil),    // 21: coordsvc.v1.ListPartitionsRequest
-	(*ListPartitionsResponse)(nil),   // 22: coordsvc.v1.ListPartitionsResponse
-	(*RunningBroker)(nil),            // 23: coordsvc.v1.RunningBroker
-	(*ListKeysRequest)(nil),          // 24: coordsvc.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),         // 25: coordsvc.v1.ListKeysResponse
-	(*CoordinatedKey)(nil),           // 26: coordsvc.v1.CoordinatedKey
-	(*OkToStopRequest)(nil),          // 27: coordsvc.v1.OkToStopRequest
-	(*OkToStopResponse)(nil),         // 28: coordsvc.v1.OkToStopResponse
-	(*StopReason)(nil),               // 29: coordsvc.v1.StopReason
-	(*StopOutcome)(nil),              // 30: coordsvc.v1.StopOutcome
-	(*Gap)(nil),                      // 31: coordsvc.v1.Gap
-	(*Acl)(nil),                      // 32: coordsvc.v1.Acl
-	(*KeyPartition)(nil),             // 33: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 34: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 35: google.protobuf.Timestamp
+	(Effect)(0),                      // 2: coordsvc.v1.Effect
+	(Fate)(0),                        // 3: coordsvc.v1.Fate
+	(OkToStopResponse_Verdict)(0),    // 4: coordsvc.v1.OkToStopResponse.Verdict
+	(*FindCoordinatorsRequest)(nil),  // 5: coordsvc.v1.FindCoordinatorsRequest
+	(*FindCoordinatorsResponse)(nil), // 6: coordsvc.v1.FindCoordinatorsResponse
+	(*GetCoordinatorRequest)(nil),    // 7: coordsvc.v1.GetCoordinatorRequest
+	(*GetCoordinatorResponse)(nil),   // 8: coordsvc.v1.GetCoordinatorResponse
+	(*CoordinatorResult)(nil),        // 9: coordsvc.v1.CoordinatorResult
+	(*Explanation)(nil),              // 10: coordsvc.v1.Explanation
+	(*Coordinator)(nil),              // 11: coordsvc.v1.Coordinator
+	(*LookupError)(nil),              // 12: coordsvc.v1.LookupError
+	(*ListBrokersRequest)(nil),       // 13: coordsvc.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),      // 14: coordsvc.v1.ListBrokersResponse
+	(*Broker)(nil),                   // 15: coordsvc.v1.Broker
+	(*ListClustersRequest)(nil),      // 16: coordsvc.v1.ListClustersRequest
+	(*ListClustersResponse)(nil),     // 17: coordsvc.v1.ListClustersResponse
+	(*Cluster)(nil),                  // 18: coordsvc.v1.Cluster
+	(*VersionRange)(nil),             // 19: coordsvc.v1.VersionRange
+	(*BrokerError)(nil),              // 20: coordsvc.v1.BrokerError
+	(*BrokerConnections)(nil),        // 21: coordsvc.v1.BrokerConnections
+	(*ListPartitionsRequest)(nil),    // 22: coordsvc.v1.ListPartitionsRequest
+	(*ListPartitionsResponse)(nil),   // 23: coordsvc.v1.ListPartitionsResponse
+	(*RunningBroker)(nil),            // 24: coordsvc.v1.RunningBroker
+	(*ListKeysRequest)(nil),          // 25: coordsvc.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),         // 26: coordsvc.v1.ListKeysResponse
+	(*CoordinatedKey)(nil),           // 27: coordsvc.v1.CoordinatedKey
+	(*OkToStopRequest)(nil),          // 28: coordsvc.v1.OkToStopRequest
+	(*OkToStopResponse)(nil),         // 29: coordsvc.v1.OkToStopResponse
+	(*UserTopics)(nil),               // 30: coordsvc.v1.UserTopics
+	(*EffectTotal)(nil),              // 31: coordsvc.v1.EffectTotal
+	(*AffectedTopic)(nil),            // 32: coordsvc.v1.AffectedTopic
+	(*Quorum)(nil),                   // 33: coordsvc.v1.Quorum
+	(*Ignored)(nil),                  // 34: coordsvc.v1.Ignored
+	(*IsWholeRequest)(nil),           // 35: coordsvc.v1.IsWholeRequest
+	(*IsWholeResponse)(nil),          // 36: coordsvc.v1.IsWholeResponse
+	(*StopReason)(nil),               // 37: coordsvc.v1.StopReason
+	(*StopOutcome)(nil),              // 38: coordsvc.v1.StopOutcome
+	(*Gap)(nil),                      // 39: coordsvc.v1.Gap
+	(*Acl)(nil),                      // 40: coordsvc.v1.Acl
+	(*KeyPartition)(nil),             // 41: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 42: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 43: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	34, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
-	8,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
+	42, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	9,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	34, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
-	8,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
-	10, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
-	11, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
-	9,  // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	33, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
-	14, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
-	14, // 11: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
-	19, // 12: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
-	20, // 13: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
+	42, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	9,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
+	11, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
+	12, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
+	10, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
+	41, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	15, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
+	15, // 11: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
+	20, // 12: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
+	21, // 13: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
 	1,  // 14: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
-	18, // 15: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
-	18, // 16: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	34, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	35, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
-	17, // 19: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	35, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
-	19, // 21: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	35, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	19, // 15: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
+	19, // 16: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
+	42, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	43, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	18, // 19: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
+	43, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	20, // 21: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
+	43, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
 	0,  // 23: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	34, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	33, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	23, // 26: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	31, // 27: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
-	3,  // 28: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	2,  // 29: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	42, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	41, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	24, // 26: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	39, // 27: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	4,  // 28: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 29: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
 	0,  // 30: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	29, // 31: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
-	0,  // 32: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	34, // 33: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	26, // 34: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	31, // 35: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
-	34, // 36: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	3,  // 37: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	33, // 38: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	31, // 39: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
-	29, // 40: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
-	30, // 41: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
-	3,  // 42: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	2,  // 43: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
-	0,  // 44: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 45: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
-	32, // 46: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
-	0,  // 47: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	2,  // 48: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	4,  // 49: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	6,  // 50: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	12, // 51: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	21, // 52: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	27, // 53: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	24, // 54: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	15, // 55: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	5,  // 56: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	7,  // 57: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	13, // 58: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	22, // 59: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	28, // 60: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	25, // 61: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	16, // 62: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	56, // [56:63] is the sub-list for method output_type
-	49, // [49:56] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	37, // 31: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	39, // 32: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
+	0,  // 33: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	42, // 34: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	27, // 35: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	39, // 36: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	42, // 37: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 38: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	41, // 39: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	39, // 40: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	37, // 41: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	38, // 42: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	30, // 43: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
+	33, // 44: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
+	39, // 45: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
+	34, // 46: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
+	31, // 47: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
+	32, // 48: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
+	2,  // 49: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
+	2,  // 50: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
+	42, // 51: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
+	37, // 52: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
+	39, // 53: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
+	39, // 54: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
+	34, // 55: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
+	4,  // 56: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 57: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 58: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 59: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	40, // 60: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 61: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	3,  // 62: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	5,  // 63: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	7,  // 64: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	13, // 65: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	22, // 66: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	28, // 67: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	35, // 68: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
+	25, // 69: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	16, // 70: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	6,  // 71: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	8,  // 72: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	14, // 73: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	23, // 74: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	29, // 75: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	36, // 76: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
+	26, // 77: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	17, // 78: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	71, // [71:79] is the sub-list for method output_type
+	63, // [63:71] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -3220,15 +4236,17 @@ func file_coordsvc_v1_coordinators_proto_init() {
 		(*CoordinatorResult_Error)(nil),
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[26].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[29].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[24].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[27].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[33].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
-			NumEnums:      4,
-			NumMessages:   30,
+			NumEnums:      5,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -29,6 +29,7 @@ const (
 	CoordinatorService_ListBrokers_FullMethodName      = "/coordsvc.v1.CoordinatorService/ListBrokers"
 	CoordinatorService_ListPartitions_FullMethodName   = "/coordsvc.v1.CoordinatorService/ListPartitions"
 	CoordinatorService_OkToStop_FullMethodName         = "/coordsvc.v1.CoordinatorService/OkToStop"
+	CoordinatorService_IsWhole_FullMethodName          = "/coordsvc.v1.CoordinatorService/IsWhole"
 	CoordinatorService_ListKeys_FullMethodName         = "/coordsvc.v1.CoordinatorService/ListKeys"
 	CoordinatorService_ListClusters_FullMethodName     = "/coordsvc.v1.CoordinatorService/ListClusters"
 )
@@ -73,16 +74,20 @@ type CoordinatorServiceClient interface {
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(ctx context.Context, in *ListPartitionsRequest, opts ...grpc.CallOption) (*ListPartitionsResponse, error)
-	// OkToStop says whether brokers may stop, and what happens to their keys. It predicts
-	// the next coordinator of each partition from the state of the cluster, so call it right
-	// before the stop.
+	// OkToStop says whether brokers may stop. It judges every partition of every topic and the
+	// KRaft quorum, and predicts the next coordinator of each key. A verdict reserves nothing, so
+	// call it right before the stop. The call succeeds with every verdict: check `verdict`.
 	//
-	// The call fails with INVALID_ARGUMENT if a broker is unknown or already down, or if no
-	// other broker would remain. The message names the running brokers. If none would remain, the
-	// metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
+	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
+	// already down, or if no other broker would remain. The message names the valid ones. If none
+	// would remain, the metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
 	//
 	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
 	OkToStop(ctx context.Context, in *OkToStopRequest, opts ...grpc.CallOption) (*OkToStopResponse, error)
+	// IsWhole says whether the cluster has recovered from a restart: every broker with a replica
+	// runs, every replica is in sync, and every KRaft voter has caught up. Call it after the last
+	// broker of a rolling restart. The call succeeds with both answers: check `whole`.
+	IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.
 	//
@@ -153,6 +158,16 @@ func (c *coordinatorServiceClient) OkToStop(ctx context.Context, in *OkToStopReq
 	return out, nil
 }
 
+func (c *coordinatorServiceClient) IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(IsWholeResponse)
+	err := c.cc.Invoke(ctx, CoordinatorService_IsWhole_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *coordinatorServiceClient) ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListKeysResponse)
@@ -213,16 +228,20 @@ type CoordinatorServiceServer interface {
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(context.Context, *ListPartitionsRequest) (*ListPartitionsResponse, error)
-	// OkToStop says whether brokers may stop, and what happens to their keys. It predicts
-	// the next coordinator of each partition from the state of the cluster, so call it right
-	// before the stop.
+	// OkToStop says whether brokers may stop. It judges every partition of every topic and the
+	// KRaft quorum, and predicts the next coordinator of each key. A verdict reserves nothing, so
+	// call it right before the stop. The call succeeds with every verdict: check `verdict`.
 	//
-	// The call fails with INVALID_ARGUMENT if a broker is unknown or already down, or if no
-	// other broker would remain. The message names the running brokers. If none would remain, the
-	// metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
+	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
+	// already down, or if no other broker would remain. The message names the valid ones. If none
+	// would remain, the metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
 	//
 	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
 	OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error)
+	// IsWhole says whether the cluster has recovered from a restart: every broker with a replica
+	// runs, every replica is in sync, and every KRaft voter has caught up. Call it after the last
+	// broker of a rolling restart. The call succeeds with both answers: check `whole`.
+	IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.
 	//
@@ -257,6 +276,9 @@ func (UnimplementedCoordinatorServiceServer) ListPartitions(context.Context, *Li
 }
 func (UnimplementedCoordinatorServiceServer) OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method OkToStop not implemented")
+}
+func (UnimplementedCoordinatorServiceServer) IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method IsWhole not implemented")
 }
 func (UnimplementedCoordinatorServiceServer) ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListKeys not implemented")
@@ -375,6 +397,24 @@ func _CoordinatorService_OkToStop_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CoordinatorService_IsWhole_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(IsWholeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CoordinatorServiceServer).IsWhole(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CoordinatorService_IsWhole_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CoordinatorServiceServer).IsWhole(ctx, req.(*IsWholeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _CoordinatorService_ListKeys_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListKeysRequest)
 	if err := dec(in); err != nil {
@@ -437,6 +477,10 @@ var CoordinatorService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "OkToStop",
 			Handler:    _CoordinatorService_OkToStop_Handler,
+		},
+		{
+			MethodName: "IsWhole",
+			Handler:    _CoordinatorService_IsWhole_Handler,
 		},
 		{
 			MethodName: "ListKeys",

@@ -46,7 +46,8 @@ type cli struct {
 	Clusters    clustersCmd    `cmd:"" help:"List the Kafka clusters in the settings, and whether they can be reached."`
 	Partitions  partitionsCmd  `cmd:"" help:"List the partitions behind keys, their leaders, and who takes over."`
 	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators."`
-	OkToStop    okToStopCmd    `cmd:"" help:"Say whether brokers may stop, and what happens to their keys."`
+	OkToStop    okToStopCmd    `cmd:"" help:"Say whether brokers may stop, and what happens to topics, keys and the quorum."`
+	IsWhole     isWholeCmd     `cmd:"" help:"Say whether every broker is back and in sync, as after a rolling restart."`
 	Healthcheck healthcheckCmd `cmd:"" help:"Check whether a running service is live or ready."`
 	Config      configCmd      `cmd:"" help:"Check the settings, and print each one with its origin."`
 	Version     versionCmd     `cmd:"" help:"Print the version and the supported versions of the Kafka protocol."`
@@ -137,6 +138,7 @@ func newCLI() *cli {
 		Partitions:  partitionsCmd{lookupSettings: newLookupSettings()},
 		Keys:        keysCmd{lookupSettings: newLookupSettings()},
 		OkToStop:    okToStopCmd{lookupSettings: newLookupSettings()},
+		IsWhole:     isWholeCmd{lookupSettings: newLookupSettings()},
 		Healthcheck: healthcheckCmd{settingsFlags: newSettingsFlags("admin")},
 		Config:      configCmd{settingsFlags: newSettingsFlags()},
 	}

@@ -21,6 +21,7 @@ type client interface {
 	ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error)
 	ListKeys(context.Context, *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error)
 	OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error)
+	IsWhole(context.Context, *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error)
 	Close()
 }
 

@@ -47,6 +47,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 	moved := demoSettings(loaded)
 	cluster, err := democluster.Start(democluster.Layout{
 		Brokers: 3, Groups: append(democluster.Names(115), demoKeys...), TransactionalIDs: democluster.Names(30),
+		Topics: []democluster.Topic{democluster.Orders},
 	})
 	if err != nil {
 		return failf(exitFailed, "the built-in cluster does not start: %s", err)

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
@@ -100,7 +101,17 @@ func lookupFailure(err error) error {
 	if code == exitUnreachable {
 		return failf(code, "%s: %s", errorInfo(err).GetReason(), message) // docs/errors.md has a section of that name
 	}
+	if field, rest, _ := strings.Cut(message, ": "); code == exitUsage {
+		if flag, ok := flagsOfFields[field]; ok {
+			message = flag + rest
+		}
+	}
 	return failf(code, "%s", message)
+}
+
+// flagsOfFields replaces the name of a field at the start of a message. An argument needs no name.
+var flagsOfFields = map[string]string{
+	"node_ids": "", "hosts": "", "racks": "--rack: ", "ignore_topics": "--ignore-topic: ", "ignore_brokers": "--ignore-broker: ",
 }
 
 // mayPass reports whether a call that failed may succeed later.

@@ -22,14 +22,16 @@ var exitCodes = map[string]map[string]int{
 		"clusters": 0, "clusters --cluster=other": 2,
 		"partitions": 0, "partitions -t topic": 2,
 		"keys": 0, "keys --broker=7": 2,
-		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s": 1, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
+		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s --stable-for=1ms": 0, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
+		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
 		"config": 0, "config --log-level=loud": 2,
 	},
-	"outage": {"lookup audit-trail": 1, "explain billing-daily": 1, "brokers": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s": 1},
+	"outage": {"lookup audit-trail": 1, "explain billing-daily": 1, "brokers": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
 	"empty":  {"keys": 1, "lookup --read-only orders": 1},
 	"gone": {
 		"lookup --timeout=500ms orders": 3, "explain --timeout=500ms orders": 3, "brokers": 3, "clusters": 3, "partitions --timeout=500ms": 3,
-		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s": 3,
+		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s --stable-for=0s": 3,
+		"is-whole --timeout=500ms": 3,
 	},
 }
 
@@ -51,7 +53,7 @@ func TestCtrlCEndsEveryQuestion(t *testing.T) {
 	s := startStage(t, "gone")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m"} {
+	for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m", "is-whole"} {
 		args := append(wordsOf("coordsvc "+command), s.brokers)
 		require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil), command)
 	}

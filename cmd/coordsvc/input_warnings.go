@@ -50,14 +50,10 @@ func keyHints(keys []askedKey) []string {
 // coordinatorIDs returns the distinct keys that look like the id of a coordinator in client
 // logs.
 func coordinatorIDs(keys []askedKey) []int {
-	const (
-		highest = 1<<31 - 1
-		lowest  = highest - 1_000_000 // brokers do not have higher ids
-	)
 	var ids []int
 	for _, k := range keys {
 		n, err := strconv.Atoi(k.key)
-		if err == nil && lowest <= n && n <= highest && !slices.Contains(ids, n) {
+		if err == nil && keytext.CoordinatorIDHint(n) != "" && !slices.Contains(ids, n) {
 			ids = append(ids, n)
 		}
 		if len(ids) == maxBadKeys {
@@ -67,6 +63,4 @@ func coordinatorIDs(keys []askedKey) []int {
 	return ids
 }
 
-func coordinatorIDHint(id int) string {
-	return fmt.Sprintf("%d in client logs means broker %d: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key", id, 1<<31-1-id)
-}
+func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + ", not a key" }

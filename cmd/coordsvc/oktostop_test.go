@@ -21,58 +21,117 @@ func failedCall(t *testing.T, retriable string) error {
 	return s.Err()
 }
 
-// A script has what each question returns: S safe, W wait, E an error that may pass, X one
-// that does not. The last one repeats.
-func TestStopGate(t *testing.T) {
+// A script has what each question returns: S safe, W wait, N not safe for good, L wait after a slow
+// read, E an error that may pass, X one that does not. The last one repeats.
+func TestGate(t *testing.T) {
+	const second = time.Second
 	for name, c := range map[string]struct {
-		script string
-		limit  time.Duration
-		took   time.Duration
-		code   int // exit code; 0 if the brokers may stop
+		script           string
+		limit, stableFor time.Duration
+		took             time.Duration
+		code             int // exit code; 0 if the brokers may stop
 	}{
-		"safe from the start":         {"S", time.Minute, 30 * time.Second, exitOK},
-		"safe later":                  {"WWWWS", time.Minute, 42 * time.Second, exitOK},
-		"interrupted after 12 s":      {"SSSSWS", time.Minute, 45 * time.Second, exitOK},
-		"an error starts again":       {"SSES", time.Minute, 39 * time.Second, exitOK},
-		"never safe":                  {"W", time.Minute, time.Minute, exitFailed},
-		"not long enough":             {"WWWWWWWWWWWWWWWS", time.Minute, time.Minute, exitFailed},
-		"no broker until the end":     {"E", time.Minute, time.Minute, exitUnreachable},
-		"a question that is no use":   {"WX", time.Minute, 3 * time.Second, exitUnreachable},
-		"less time than a verdict is": {"S", 10 * time.Second, 9 * time.Second, exitFailed},
+		"safe from the start":       {"S", time.Minute, 30 * second, 30 * second, exitOK},
+		"safe later":                {"WWWWS", time.Minute, 30 * second, 42 * second, exitOK},
+		"interrupted after 12 s":    {"SSSSWS", time.Minute, 30 * second, 45 * second, exitOK},
+		"an error starts again":     {"SSES", time.Minute, 30 * second, 39 * second, exitOK},
+		"never safe":                {"W", time.Minute, 30 * second, time.Minute, exitFailed},
+		"not long enough":           {"WWWWWWWWWWWWWWWS", time.Minute, 30 * second, time.Minute, exitFailed},
+		"no broker until the end":   {"E", time.Minute, 30 * second, time.Minute, exitUnreachable},
+		"a question that is no use": {"WX", time.Minute, 30 * second, 3 * second, exitUnreachable},
+		"both times are the same":   {"S", 10 * second, 10 * second, 10 * second, exitOK},
+		"the first good answer":     {"WS", time.Minute, 0, 3 * second, exitOK},
+		"waiting cannot help":       {"N", time.Minute, 30 * second, 0, exitFailed},
+		"a longer pause":            {"LS", time.Minute, 0, 8 * second, exitOK},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				script := c.script
-				gate := stopGate{progress: new(bytes.Buffer), ask: func() (*coordsvcv1.OkToStopResponse, error) {
+				g := gate{limit: c.limit, stableFor: c.stableFor, progress: new(bytes.Buffer)}
+				began := time.Now()
+				answer, err := g.pass(t.Context(), func() (gateAnswer, error) {
 					next := script[0]
 					if len(script) > 1 {
 						script = script[1:]
 					}
-					switch next {
-					case 'S':
-						return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE, Message: "safe"}, nil
-					case 'W':
-						return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, Message: "wait"}, nil
-					case 'E':
-						return nil, failedCall(t, "true")
-					default:
-						return nil, failedCall(t, "false")
-					}
-				}}
-				began := time.Now()
-				resp, err := gate.wait(t.Context(), c.limit)
+					return play(t, next)
+				})
 				require.Equal(t, c.took, time.Since(began))
 				code := exitOK
 				switch {
 				case err != nil:
 					code = exitCode(err)
-				case resp.GetVerdict() != coordsvcv1.OkToStopResponse_SAFE:
+				case !isGood(answer):
 					code = exitFailed
 				}
 				require.Equal(t, c.code, code, err)
 			})
 		})
 	}
+}
+
+func play(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
+	switch step {
+	case 'S':
+		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE}, nil
+	case 'N':
+		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_NOT_SAFE}, nil
+	case 'E':
+		return nil, failedCall(t, "true")
+	case 'X':
+		return nil, failedCall(t, "false")
+	case 'L':
+		time.Sleep(2 * time.Second)
+	}
+	return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, WaitingHelps: true}, nil
+}
+
+func TestWrongQuestionsAboutStops(t *testing.T) {
+	t.Parallel()
+	s := startStage(t, "staging")
+	for command, want := range map[string]string{
+		"ok-to-stop":                              `name a broker by its id or host, or give --rack`,
+		`ok-to-stop ""`:                           `the argument "" names no broker`,
+		"ok-to-stop 4294967298":                   `4294967298 is not a node id`,
+		"ok-to-stop 2147483645":                   `2147483645 in client logs means broker 2`,
+		"ok-to-stop kafka-9":                      `no running broker has the host "kafka-9"; the nodes are 127.0.0.1:\d+ \(1\), .* and .* \(3\)`,
+		"ok-to-stop 127.0.0.1":                    `the host "127.0.0.1" has several nodes: .*\(1\).*; give their ids, or host:port`,
+		"ok-to-stop --rack=d":                     `--rack: no running broker is in the rack "d"; racks: a, b and c`,
+		"ok-to-stop 2 --ignore-topic=^a.*$":       `--ignore-topic: .* is not a topic name or a pattern`,
+		"ok-to-stop 2 --wait=10s":                 `--wait 10s is shorter than --stable-for 30s`,
+		"is-whole --wait=1m --stable-for=-1s":     `--stable-for is -1s`,
+		"ok-to-stop 2 --stable-for=5s":            `--stable-for needs --wait`,
+		"ok-to-stop " + strings.Repeat("1,", 257): `has more than the limit of 256 entries`,
+	} {
+		got := s.run(t, wordsOf(command)...)
+		require.Equal(t, exitUsage, got.code, "%s: %v", command, got)
+		require.Regexp(t, "^coordsvc: "+want, got.err, command)
+	}
+}
+
+func TestBrokersByHostAndRack(t *testing.T) {
+	t.Parallel()
+	s := startStage(t, "staging")
+	second := strings.Split(s.brokers, ",")[1]
+	for command, want := range map[string]string{
+		"ok-to-stop " + second:  "It is safe to stop broker 2 in cluster coordsvc-demo:",
+		"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
+		"ok-to-stop 1,2,":       "Not safe to stop brokers 1 and 2 in",
+		"ok-to-stop --rack a,c": "Not safe to stop brokers 1 and 3 in",
+		"is-whole " + second:    "The cluster coordsvc-demo is whole: 3 brokers run",
+		"is-whole 7 kafka-8":    `The cluster coordsvc-demo is not whole: broker 7 is not running, and no running broker has the host "kafka-8".`,
+	} {
+		require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
+	}
+}
+
+func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
+	t.Parallel()
+	got := startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")
+	require.Equal(t, exitFailed, got.code, got)
+	require.Contains(t, got.err, "Waiting cannot help")
+	require.Contains(t, got.out, "--ignore-topic scratch")
+	require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
 }
 
 func exitCode(err error) int {
@@ -87,8 +146,8 @@ func TestStopTable(t *testing.T) {
 	next := int32(3)
 	groups := []coordsvcv1.KeyType{coordsvcv1.KeyType_GROUP}
 	var out bytes.Buffer
-	require.NoError(t, printStop(&out, &coordsvcv1.OkToStopResponse{
-		NodeIds: []int32{2}, Message: "Not safe to stop broker 2.", Advice: "Wait.", Outcomes: []*coordsvcv1.StopOutcome{
+	require.NoError(t, printOutcomes(&out, &coordsvcv1.OkToStopResponse{
+		NodeIds: []int32{2}, Outcomes: []*coordsvcv1.StopOutcome{
 			{Fate: coordsvcv1.Fate_NO_COORDINATOR, Partitions: []string{"__consumer_offsets-1"}, Groups: 51},
 			{Fate: coordsvcv1.Fate_MOVES, NextLeader: &next, Partitions: make([]string, 2), Groups: 15, NotCounted: groups},
 			{Fate: coordsvcv1.Fate_STAYS, Partitions: make([]string, 1), NotCounted: groups},
@@ -98,8 +157,6 @@ func TestStopTable(t *testing.T) {
 		lines[i] = strings.TrimRight(lines[i], " ")
 	}
 	require.Equal(t, []string{
-		"Not safe to stop broker 2.",
-		"Wait.",
 		"",
 		"IF BROKER 2 STOPS    PARTITIONS  GROUPS  TRANSACTIONAL IDS",
 		"NO COORDINATOR       1           51      0                  __consumer_offsets-1",

@@ -28,9 +28,11 @@ type sceneRow struct {
 
 var scenes = map[string][]sceneRow{
 	"staging": {
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2: 9 groups in 51 partitions", "SAFE to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups in 51 partitions", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
-		{"ok-to-stop 1 2", "NOT_SAFE COMMITS_FAIL", exitFailed, "Stop fewer brokers", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "Stop fewer brokers", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
+		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
@@ -39,15 +41,46 @@ var scenes = map[string][]sceneRow{
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "Broker 1 coordinates (empty key)"},
 	},
 	"prod-eu": {
-		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
 		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "cannot store its offsets", "1 group cannot commit"},
 	},
 	"healing": {
-		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, "Wait before you stop broker 2", "WAIT to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},
 		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Wait until replicas on broker 2", "NOT SAFE to stop broker 3"},
 	},
+	"catching-up": {
+		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "RECORDS LOST", "orders Writes fail 12 Partition 0 has 2 of 3 in sync and needs 2"},
+		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "The verdict covers 150 internal partitions, 14 partitions of 3 topics and the quorum"},
+	},
+	"scratch": {
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "--ignore-topic scratch", "scratch Goes offline"},
+		{"ok-to-stop 2 --ignore-topic=scr*", "SAFE", exitOK, "coordsvc ignored topic scratch", "--strict --ignore-topic 'scr*' --wait 10m"},
+	},
+	"retired": {
+		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, "--ignore-broker 4", "WAIT before you stop broker 2"},
+		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "coordsvc ignored broker 4", "coordsvc ignored broker 4"},
+	},
+	"controllers": {
+		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Wait until controller 9", "NOT SAFE to stop broker 1"},
+		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the quorum", "ignored the quorum"},
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the quorum of controllers 1, 8 and 9"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop controller 8", "NOT SAFE to stop controller 8"},
+		{"ok-to-stop 9", "SAFE", exitOK, "the quorum keeps its majority", "SAFE to stop controller 9"},
+		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
+	},
+	"no-quorum": {
+		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
+	},
+	"hidden-topic": {
+		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic that ACLs hide", "--topic '*'"},
+		{"ok-to-stop 2 --strict --ignore-topic=salaries", "SAFE", exitOK, "ignored 1 topic", "ignored 1 topic"},
+		{"ok-to-stop 3 --strict", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
+	},
+	"hidden-quorum": {
+		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "--ignore-quorum", "--operation Describe --cluster"},
+	},
 	"outage": {
-		{"ok-to-stop 1", "NOT_SAFE NO_LEADER NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
+		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
 		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "broker 2 is already down", "Broker 2 is already down"},
 		{"explain billing-daily", "NO_LEADER", exitFailed, "Start broker 2.", "billing-daily has no coordinator"},
 		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail", "--group audit-trail"},
@@ -65,10 +98,10 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2", "UNKNOWN PARTITIONS_NOT_SEEN", exitFailed, "grant coordsvc DESCRIBE on TOPIC __consumer_offsets", "--topic __consumer_offsets"},
 	},
 	"no-controller": {
-		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --wait 10m"},
+		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --strict --wait 10m"},
 	},
 	"loading": {
-		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has loaded its keys.", "WAIT to stop broker 2"},
+		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has loaded its keys.", "WAIT before you stop broker 2"},
 	},
 	"hidden-minimum": {
 		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "Grant coordsvc DESCRIBE_CONFIGS", "--operation DescribeConfigs"},
@@ -133,8 +166,9 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 		printed, _ := q.decide(unmarshal(t, terminal.out, q.response()))
 		require.Equal(t, row.decision, printed, "-o json")
 	}
-	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 {
-		s.compareWithAllBrokers(t, stop, url.Values{"timeout": values["timeout"]}.Encode())
+	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 && stop.GetControllers() == nil {
+		values.Del("nodeIds")
+		s.compareWithAllBrokers(t, stop, values.Encode())
 	}
 }
 
@@ -147,8 +181,8 @@ func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopRes
 	got, gotReasons := decideStop(&coordsvcv1.OkToStopResponse{Verdict: list.GetBrokers()[i].GetVerdict(), Reasons: list.GetBrokers()[i].GetReasons()})
 	require.Equal(t, append(wantReasons, want), append(gotReasons, got), "ListPartitions")
 
-	short := map[string]string{"SAFE": "Safe", "WAIT": "Safe, but wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
-	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short+"[^,]", s.page(t, "brokers?"+query)+" ")
+	short := map[string]string{"SAFE": "Safe", "WAIT": "Wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
+	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
 }
 
 // shows ignores the letter case, because a reason may begin a sentence.
@@ -183,12 +217,16 @@ var questions = map[string]question{
 	"partitions": newQuestion("/v1/partitions?", "brokers?", "", decidePartitions),
 }
 
-// query has the arguments, and of the flags only --timeout.
+// parameters has the flags that REST and the console take, too.
+var parameters = map[string]string{
+	"--timeout": "timeout", "--strict": "strict", "--ignore-topic": "ignoreTopics", "--ignore-broker": "ignoreBrokers", "--ignore-quorum": "ignoreQuorum",
+}
+
 func (q question) query(args []string) url.Values {
 	query := url.Values{}
 	for _, arg := range args {
-		if timeout, ok := strings.CutPrefix(arg, "--timeout="); ok {
-			query.Set("timeout", timeout)
+		if flag, value, _ := strings.Cut(arg, "="); parameters[flag] != "" {
+			query.Set(parameters[flag], cmp.Or(value, "true"))
 		} else if !strings.HasPrefix(arg, "--") {
 			query.Add(q.parameter, arg)
 		}

@@ -73,13 +73,16 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 	if metrics != nil {
 		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: cluster.Brokers, Finder: finder.Stats})
 	}
+	rpcs := service.NewCoordinatorService(finder, cluster, service.Limits{
+		MaxKeys:        settings.Lookup.MaxKeys,
+		DefaultTimeout: settings.Lookup.DefaultTimeout,
+		MaxTimeout:     settings.Lookup.MaxTimeout,
+		ReadOnly:       settings.Lookup.ReadOnly,
+	})
+	rpcs.SetName(loaded.Cluster)
 	return &instance{
-		CoordinatorService: service.NewCoordinatorService(finder, cluster, service.Limits{
-			MaxKeys:        settings.Lookup.MaxKeys,
-			DefaultTimeout: settings.Lookup.DefaultTimeout,
-			MaxTimeout:     settings.Lookup.MaxTimeout,
-			ReadOnly:       settings.Lookup.ReadOnly,
-		}),
+		CoordinatorService: rpcs,
+
 		name:    loaded.Cluster,
 		cluster: cluster,
 		finder:  finder,

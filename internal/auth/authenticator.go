@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -223,4 +224,17 @@ func (a *Authenticator) Authorize(caller Caller, cluster string, keyType coordsv
 		clip(caller.String()), len(denied), len(keys), where, clip(keys[denied[0]]))
 	r.Denied = denied
 	return r
+}
+
+// TopicFilter returns a function that reports whether the caller may see the name of a topic in a cluster. It
+// returns nil if there is no policy.
+func (a *Authenticator) TopicFilter(caller Caller, cluster string) func(topic string) bool {
+	if a.policy == nil {
+		return nil
+	}
+	p := a.policy.Get()
+	prefixes := sync.OnceValue(func() []string { return p.topics(caller, cluster) }) // most calls name no topic
+	return func(topic string) bool {
+		return slices.ContainsFunc(prefixes(), func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
+	}
 }

@@ -11,13 +11,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
 )
 
-// policy says which caller may look up which keys. It denies everything that no rule allows.
+// policy says which caller may look up which keys, and see which names of topics. It denies everything
+// that no rule allows.
 //
 //	rules:
 //	  - callers: ["token:payments", "cert:spiffe://prod.example/payments/*"]
 //	    clusters: [prod-eu]              # left out: every cluster
 //	    key-types: [GROUP, TRANSACTION]  # left out: every type
 //	    prefixes: ["payments-"]          # "" is every key
+//	    topic-prefixes: ["payments-"]    # left out: no topic
 type policy struct{ rules []rule }
 
 type rule struct {
@@ -25,6 +27,7 @@ type rule struct {
 	clusters []string             // nil: every cluster
 	keyTypes []coordsvcv1.KeyType // nil: every type
 	prefixes []string
+	topics   []string // prefixes
 }
 
 // allowed returns the prefixes of the keys of this type in the cluster that the caller may look up.
@@ -34,15 +37,26 @@ func (p *policy) allowed(caller Caller, cluster string, keyType coordsvcv1.KeyTy
 	}
 	var prefixes []string
 	for _, r := range p.rules {
-		if (r.clusters == nil || slices.Contains(r.clusters, cluster)) && (r.keyTypes == nil || slices.Contains(r.keyTypes, keyType)) && r.isFor(caller) {
+		if (r.keyTypes == nil || slices.Contains(r.keyTypes, keyType)) && r.isFor(caller, cluster) {
 			prefixes = append(prefixes, r.prefixes...)
 		}
 	}
 	return prefixes
 }
 
-func (r rule) isFor(caller Caller) bool {
-	return slices.ContainsFunc(r.callers, func(p pattern) bool { return slices.ContainsFunc(caller.Names, p.matches) })
+// topics returns the prefixes of the topics in the cluster whose names the caller may see.
+func (p *policy) topics(caller Caller, cluster string) (prefixes []string) {
+	for _, r := range p.rules {
+		if r.isFor(caller, cluster) {
+			prefixes = append(prefixes, r.topics...)
+		}
+	}
+	return prefixes
+}
+
+func (r rule) isFor(caller Caller, cluster string) bool {
+	return (r.clusters == nil || slices.Contains(r.clusters, cluster)) &&
+		slices.ContainsFunc(r.callers, func(p pattern) bool { return slices.ContainsFunc(caller.Names, p.matches) })
 }
 
 // authorize returns the indexes of the keys that the caller may not look up.
@@ -170,13 +184,20 @@ func (r *policyReader) rule(node ast.Node) error {
 			made.prefixes = append(made.prefixes, text)
 			return nil
 		}),
+		"topic-prefixes": texts("topic-prefixes", func(text string) error {
+			if strings.Contains(text, "*") {
+				return fmt.Errorf(`no topic name has a star; write %q, or "" for every topic`, strings.ReplaceAll(text, "*", ""))
+			}
+			made.topics = append(made.topics, text)
+			return nil
+		}),
 	})
 	switch {
 	case err != nil:
 		return err
 	case len(made.callers) == 0:
 		return mistakeAt(node, `a rule has callers, for example ["token:payments"]`)
-	case len(made.prefixes) == 0:
+	case len(made.prefixes) == 0 && len(made.topics) == 0:
 		return mistakeAt(node, `a rule has prefixes, for example ["payments-"], or [""] for every key`)
 	}
 	r.policy.rules = append(r.policy.rules, made)

@@ -117,7 +117,7 @@ func TestPolicyMistakes(t *testing.T) {
 		"rules: {}":                  "rules is a list",
 		"rule:\n":                    `line 1: "rule" is not known here: there is rules`,
 		"text":                       "line 1: rules is expected here",
-		"rules:\n  - a":              "line 2: callers, clusters, key-types, prefixes is expected here",
+		"rules:\n  - a":              "line 2: callers, clusters, key-types, prefixes, topic-prefixes is expected here",
 		"rules:\n  - prefixes: [a]":  "line 2: a rule has callers",
 		"rules:\n  - callers: ['*']": "line 2: a rule has prefixes",
 		"rules:\n  - callers: '*'\n    prefixes: [a]":                                          "line 2: callers is a list",
@@ -215,4 +215,18 @@ func BenchmarkRefusals(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestRulesGrantNamesOfTopics(t *testing.T) {
+	p, err := parsePolicy([]byte(`rules:
+  - {callers: ["*"], prefixes: [""]}
+  - {callers: ["token:ops"], clusters: [eu], topic-prefixes: [orders, pay]}`), []string{"eu", "us"})
+	require.NoError(t, err)
+	ops := Caller{Names: []string{"token:ops"}}
+	require.Equal(t, []string{"orders", "pay"}, p.topics(ops, "eu"))
+	require.Empty(t, p.topics(ops, "us"))
+	require.Empty(t, p.topics(Caller{Names: []string{"token:app"}}, "eu"), "a rule for keys grants no topic")
+
+	_, err = parsePolicy([]byte(`rules: [{callers: ["*"], topic-prefixes: ["pay*"]}]`), nil)
+	require.ErrorContains(t, err, `no topic name has a star; write "pay"`)
 }

@@ -135,3 +135,15 @@ func TestRoutes(t *testing.T) {
 		require.Equal(t, http.StatusNotFound, off.get(path).status, path)
 	}
 }
+
+// The page has the JSON of the response, too.
+func TestPolicyHidesNamesOfTopics(t *testing.T) {
+	c := onCall(t)
+	const path = "ok-to-stop?cluster=prod-eu&nodeIds=2"
+	c.get(path).says(t, http.StatusOK, "12 partitions of topic orders")
+	billing := c.with("Authorization", "Bearer "+consoletest.Billing)
+	page := billing.get(path)
+	page.says(t, http.StatusOK, "12 partitions of 1 topic would have too few")
+	require.NotRegexp(t, `orders[^-]`, page.html, "only groups have names that begin with orders-")
+	billing.get(path+"&ignoreTopics=o*").says(t, http.StatusOK, "12 partitions of 1 topic", "matches no topic whose name")
+}

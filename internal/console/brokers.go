@@ -84,7 +84,7 @@ func (s *brokersScreen) read(p *page) error {
 		return &refusalError{"There is no such column", "The table sorts by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	err := p.fill(&s.req, "sort")
-	s.req.KeyType = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED // verdicts need all types
+	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true // verdicts need all types
 	return err
 }
 
@@ -154,20 +154,25 @@ func (r *brokerRow) state() mark {
 func shortVerdict(b *coordsvcv1.RunningBroker) mark {
 	switch b.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
+		if len(b.GetNotChecked()) > 0 {
+			return mark{warn, "Safe as far as seen"}
+		}
 		return mark{fine, "Safe"}
 	case coordsvcv1.OkToStopResponse_WAIT:
-		return mark{warn, "Safe, but wait"}
+		return mark{warn, "Wait"}
 	case coordsvcv1.OkToStopResponse_UNKNOWN:
 		return mark{warn, "Check"}
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		m := mark{bad, "Not safe"}
-		if b.GetWorstFate() == coordsvcv1.Fate_COMMITS_FAIL {
+		if b.GetWorstFate() == coordsvcv1.Fate_COMMITS_FAIL && b.GetTopicsAtRisk() == 0 {
 			m.Tone = warn
 		}
 		if n := int(b.GetGroupsAtRisk()); n > 0 {
 			m.Text += ": " + groups.count(n)
 		} else if n := int(b.GetTransactionalIdsAtRisk()); n > 0 {
 			m.Text += ": " + english.Count(n, "id")
+		} else if n := int(b.GetTopicsAtRisk()); n > 0 {
+			m.Text += ": " + english.Count(n, "topic")
 		}
 		return m
 	default:

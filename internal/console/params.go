@@ -31,9 +31,9 @@ func (p *page) readParams() (err error) {
 	if p.params, err = url.ParseQuery(strings.ReplaceAll(text, ";", "%3B")); err != nil {
 		return status.Errorf(codes.InvalidArgument, "cannot read the query: %s; write a percent sign as %%25", err)
 	}
-	for _, name := range []string{"nodeIds", "partitions"} { // people write 1,4
+	for _, name := range []string{"nodeIds", "ignoreBrokers", "partitions"} { // people write 1,4
 		if p.params.Has(name) {
-			p.params[name] = strings.Fields(strings.ReplaceAll(strings.Join(p.params[name], " "), ",", " "))
+			p.params[name] = words(p.params[name])
 			if len(p.params[name]) > maxNumbers {
 				delete(p.params, name)
 				return status.Errorf(codes.InvalidArgument, "%s has more than %d numbers", name, maxNumbers)

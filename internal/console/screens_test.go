@@ -57,14 +57,15 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
-			"NOT SAFE to stop broker 2 52 groups in 1 partition would have no coordinator, and 99 groups in 2 partitions could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --wait 10m",
+			"NOT SAFE to stop broker 2 12 partitions of topic orders would have too few in-sync replicas for writes, and 52 groups in 1 partition would have no coordinator, and 99 groups in 2 partitions could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --strict --wait 10m",
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
-		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,": {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
-		"ok-to-stop?cluster=outage&nodeIds=1":             {"1 partition already has no coordinator,", "Start broker 2 Wait until replicas", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
-		"ok-to-stop?cluster=staging&nodeIds=1,2":          {"Stop fewer brokers at the same time Waiting does not help"},
-		"ok-to-stop?cluster=outage&nodeIds=1,3":           {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":            {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
+		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
+		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Start broker 2 Wait until replicas", "Also: 1 partition of topic __consumer_offsets already has no leader", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
+		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"Stop fewer brokers at the same time", "Waiting does not help"},
+		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop",
 			"--operation Describe --operation DescribeConfigs --topic __consumer_offsets --topic __transaction_state --topic __share_group_state Copy Replace User:coordsvc"},
 
@@ -109,11 +110,11 @@ func TestNoAnswer(t *testing.T) {
 func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
 	c := onCall(t)
 	seen := map[string]bool{}
-	for _, cluster := range []string{"prod-eu", "prod-us", "outage", "healing", "empty"} {
+	for _, cluster := range []string{"prod-eu", "prod-us", "outage", "healing", "empty", "retired"} {
 		table := c.get("brokers?cluster=" + cluster)
 		verdicts := table.all(`Stop broker .*</svg><span>([^:<]+)`)
 		for i, link := range table.all(`href="(ok-to-stop[^"]+)`) {
-			require.Contains(t, c.get(link).html, `">`+strings.ToUpper(verdicts[i])+"</span> to stop", link)
+			require.Contains(t, c.get(link).html, `">`+strings.ToUpper(verdicts[i])+"</span> ", link)
 			seen[verdicts[i]] = true
 		}
 	}

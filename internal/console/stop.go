@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 
 	"google.golang.org/grpc/status"
 
@@ -20,6 +23,35 @@ type stopScreen struct {
 	req coordsvcv1.OkToStopRequest
 }
 
+// IgnoresQuorum returns the state of the checkbox.
+func (s *stopScreen) IgnoresQuorum() bool { return s.req.GetIgnoreQuorum() }
+
+// HasExceptions reports whether the form must show them.
+func (s *stopScreen) HasExceptions() bool { return s.exceptionFlags() != nil }
+
+// exceptionFlags returns the exceptions as the terminal takes them.
+func (s *stopScreen) exceptionFlags() (flags []string) {
+	if topics := s.IgnoredTopics(); topics != "" {
+		flags = append(flags, "--ignore-topic", topics)
+	}
+	if brokers := s.IgnoredBrokers(); brokers != "" {
+		flags = append(flags, "--ignore-broker", brokers)
+	}
+	if s.req.GetIgnoreQuorum() {
+		flags = append(flags, "--ignore-quorum")
+	}
+	return flags
+}
+
+// IgnoredTopics, IgnoredBrokers and Hosts return the texts of fields.
+func (s *stopScreen) IgnoredTopics() string { return strings.Join(s.req.GetIgnoreTopics(), ",") }
+
+func (s *stopScreen) IgnoredBrokers() string {
+	return strings.Join(decimals(s.req.GetIgnoreBrokers()), ",")
+}
+
+func (s *stopScreen) Hosts() string { return strings.Join(s.req.GetHosts(), ",") }
+
 type checkbox struct {
 	Node          int32
 	Host          string
@@ -27,10 +59,13 @@ type checkbox struct {
 }
 
 type stopEffects struct {
+	Topics  *affectedTopics
 	Flow    *flow
 	AtRisk  []keyAtRisk
 	AllKeys []link
 	Moves   bool
+	// Covered says what the verdict rests on.
+	Covered string
 }
 
 type keyAtRisk struct {
@@ -52,6 +87,14 @@ func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 
 func (s *stopScreen) read(p *page) error {
 	err := p.fill(&s.req)
+	s.req.Strict, s.req.IgnoreTopics = true, words(s.req.GetIgnoreTopics())
+	s.req.Hosts = slices.DeleteFunc(words(s.req.GetHosts()), func(word string) bool { // the field also takes ids
+		node, err := strconv.ParseInt(word, 10, 32)
+		if err == nil {
+			s.req.NodeIds = append(s.req.NodeIds, int32(node))
+		}
+		return err == nil
+	})
 	s.req.NodeIds = distinct(s.req.GetNodeIds())
 	s.Boxes, p.Form = p.checkboxes(s.req.GetNodeIds()), s
 	if len(s.req.GetNodeIds()) > 0 {
@@ -71,15 +114,30 @@ func (s *stopScreen) read(p *page) error {
 	return err
 }
 
+// words splits texts at commas and blanks.
+func words(texts []string) []string {
+	return strings.Fields(strings.ReplaceAll(strings.Join(texts, " "), ",", " "))
+}
+
 func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
-	nodes := s.req.GetNodeIds()
-	if len(nodes) == 0 {
+	names := slices.Concat(decimals(s.req.GetNodeIds()), s.req.GetHosts())
+	if len(names)+len(s.req.GetRacks()) == 0 {
 		return p.invite("May these brokers stop?", "Choose the brokers that will stop at the same time.")
 	}
+	flags := append([]string{"--strict"}, s.exceptionFlags()...)
+	for _, rack := range s.req.GetRacks() {
+		flags = append(flags, "--rack", rack)
+	}
 	resp, err := p.api.OkToStop(ctx, &s.req)
+	subject := "these brokers"
+	if err == nil {
+		subject = nameNodes(resp)
+	} else if len(s.req.GetHosts())+len(s.req.GetRacks()) == 0 {
+		subject = nameBrokers(s.req.GetNodeIds())
+	}
 	a := &answer{
-		Headline: say(" to stop " + nameBrokers(nodes)),
-		Copies:   &copies{"ok-to-stop", p.command("ok-to-stop", decimals(nodes)), p.curl("/v1/brokers:okToStop", p.query("nodeIds", nodes)), resp},
+		Headline: say(" to stop " + subject),
+		Copies:   &copies{"ok-to-stop", p.command("ok-to-stop", names, flags...), p.curl("/v1/brokers:okToStop", s.query(p)), resp},
 	}
 	if causeOf(err) == "NO_BROKER_REMAINS" {
 		a.Tone, a.Verdict, a.Cause = bad, "NOT SAFE", "No broker would remain, so no key would have a coordinator."
@@ -87,41 +145,67 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return a, nil
 	}
 	if err != nil {
-		return nil, withHeadline(err, english.Capitalized(nameBrokers(nodes))+" cannot be stopped")
+		return nil, withHeadline(err, english.Capitalized(subject)+" cannot be stopped")
 	}
 	all := partitions(resp.GetPartitions())
-	p.showVerdict(a, resp)
-	a.Stop = &stopEffects{Flow: newFlow(p, resp), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil}
+	showVerdict(a, resp, p.command("ok-to-stop", names, append(flags, "--wait", "10m")...))
+	a.Stop = &stopEffects{
+		Topics: newAffectedTopics(resp.GetTopics()), Flow: newFlow(p, resp), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil, Covered: covered(resp),
+	}
 	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Notices = append(a.Notices, p.notSeen(slices.Concat(resp.GetGaps(), gaps))...)
 	return a, nil
 }
 
-// showVerdict adds the verdict with its reasons and its advice.
-func (p *page) showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse) {
-	nodes := resp.GetNodeIds()
-	wait := p.command("ok-to-stop", decimals(nodes), "--wait", "10m")
+// query returns the question as REST takes it.
+func (s *stopScreen) query(p *page) url.Values {
+	params := p.query("nodeIds", s.req.GetNodeIds(), "ignoreBrokers", s.req.GetIgnoreBrokers(), "strict", true)
+	params["hosts"], params["racks"], params["ignoreTopics"] = s.req.GetHosts(), s.req.GetRacks(), s.req.GetIgnoreTopics()
+	if s.req.GetIgnoreQuorum() {
+		params.Set("ignoreQuorum", "true")
+	}
+	return params
+}
+
+func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
+	if len(resp.GetControllers()) > 0 {
+		return english.Nodes(resp.GetNodeIds(), resp.GetControllers())
+	}
+	return nameBrokers(resp.GetNodeIds())
+}
+
+// showVerdict adds the verdict with its reasons and its advice. wait is the command that waits for SAFE.
+func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	a.Cause, a.Fix = sentence(resp.GetCause()), adviceBox(resp.GetAdvice())
 	switch resp.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
-		them := english.Form(len(nodes), "it", "them")
+		them := english.Form(len(resp.GetNodeIds()), "it", "them")
 		a.Tone, a.Verdict = good, "SAFE"
 		a.Fix = &fix{Title: "Stop " + them + " now", Text: "In a script, run this before you stop " + them + ":", Command: wait}
+		if len(resp.GetNotChecked()) > 0 {
+			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+" as far as coordsvc can see")
+		}
 	case coordsvcv1.OkToStopResponse_WAIT:
-		a.Tone, a.Verdict = warn, "SAFE, BUT WAIT"
+		a.Tone, a.Verdict, a.Headline = warn, "WAIT", say(" before you stop "+nameNodes(resp))
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		a.Tone, a.Verdict = bad, "NOT SAFE"
 	default:
-		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameBrokers(nodes)+" may stop")
+		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameNodes(resp)+" may stop")
 	}
 	if resp.GetWaitingHelps() {
 		a.Fix.Command = wait
-		a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameBrokers(nodes) + ":"
+		a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameNodes(resp) + ":"
 	}
 	for _, reason := range resp.GetReasons() {
 		if reason.GetVerdict() != resp.GetVerdict() { // the cause has the others
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Also:", Text: reason.GetMessage() + "."})
 		}
+	}
+	if ignored := resp.GetIgnored().GetSummary(); ignored != "" && len(resp.GetReasons()) > 0 { // the cause of SAFE names them
+		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
+	}
+	for _, warning := range resp.GetWarnings() {
+		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Note:", Text: warning})
 	}
 }
 

@@ -37,7 +37,7 @@ func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 	if len(resp.GetOutcomes()) == 0 {
 		return nil
 	}
-	nodes := resp.GetNodeIds()
+	nodes := without(resp.GetNodeIds(), resp.GetControllers())
 	f := &flow{Who: english.Form(len(nodes), "Broker "+decimal(nodes[0]), english.Count(len(nodes), "broker")), Verb: english.Form(len(nodes), "stops", "stop")}
 	byName := map[string]*partition{}
 	for _, part := range resp.GetPartitions() {

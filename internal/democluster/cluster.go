@@ -1,5 +1,5 @@
 // Package democluster plays a Kafka cluster in this process, for coordsvc demo and for tests.
-// It has internal topics, groups and transactional ids, but stores no records.
+// It has topics, a quorum, groups and transactional ids, but stores no records.
 // It answers only the requests that coordsvc sends.
 package democluster
 
@@ -20,7 +20,8 @@ type Cluster struct {
 	layout  Layout
 	running []kafkawire.MetadataBroker
 	addrs   []string
-	topics  []kafkawire.MetadataTopic // by key type
+	topics  []kafkawire.MetadataTopic // the internal ones by key type, then the others
+	byName  map[string]Topic          // of users
 	// By coordinator:
 	groups       map[int32][]kafkawire.ListedGroup
 	transactions map[int32][]kafkawire.ListedTransaction
@@ -37,6 +38,10 @@ func Start(layout Layout) (*Cluster, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Cluster{layout: layout, topics: layout.topics(), stop: stop}
 	c.placeKeys()
+	c.byName = map[string]Topic{}
+	for _, topic := range layout.Topics {
+		c.byName[topic.Name] = topic
+	}
 	listeners := map[int32]net.Listener{}
 	for node := int32(1); node <= layout.Brokers; node++ {
 		if slices.Contains(layout.Down, node) {

@@ -15,30 +15,56 @@ type Layout struct {
 	// Brokers is the number of brokers. Their node ids count from 1.
 	Brokers                  int32
 	Groups, TransactionalIDs []string
-	// Down are the brokers that do not run.
+	// Down are the brokers and controllers that do not run.
 	Down []int32
 	// Crashed are the brokers that refuse connections, although the others still list them.
 	Crashed []int32
 	// Lagging has the replicas that are not in sync, by partition of __consumer_offsets.
 	Lagging map[int32][]int32
+	// Topics are the topics of users.
+	Topics []Topic
+	// Voters are the KRaft controllers. The first one that is not down leads. Default: brokers 1 to 3.
+	Voters []int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
 	Listen func(node int32) (net.Listener, error)
 	// Alter can change or delay each response. It may be nil.
 	Alter func(node int32, resp kafkawire.Response)
 }
 
+// A Topic is a topic of users. All its partitions are alike.
+type Topic struct {
+	Name       string
+	Partitions int32
+	Replicas   []int32
+	// Lagging are the replicas that are not in sync, and Adding those that a reassignment adds.
+	Lagging, Adding []int32
+	MinInSync       int32
+	Unclean         bool
+	// Hidden means that an ACL denies coordsvc to describe the topic.
+	Hidden bool
+}
+
 const (
 	partitionCount = 50
 	replicaCount   = 3
-	minInSync      = "2"
+	minInSync      = 2
 )
 
 func rackOf(node int32) string { return string('a' + (node-1)%replicaCount) }
 
+// topics returns the internal topics by key type, then the topics of users.
 func (l *Layout) topics() []kafkawire.MetadataTopic {
-	return []kafkawire.MetadataTopic{
+	all := []kafkawire.MetadataTopic{
 		l.topic("__consumer_offsets", l.Lagging), l.topic("__transaction_state", nil), l.topic("__share_group_state", nil),
 	}
+	for _, t := range l.Topics {
+		topic := kafkawire.MetadataTopic{Name: t.Name}
+		for index := range max(1, t.Partitions) {
+			topic.Partitions = append(topic.Partitions, l.elect(index, t.Replicas, slices.Concat(t.Lagging, t.Adding)))
+		}
+		all = append(all, topic)
+	}
+	return all
 }
 
 func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
@@ -50,13 +76,19 @@ func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.Metadat
 }
 
 func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataPartition {
-	p := kafkawire.MetadataPartition{Partition: index}
+	var replicas []int32
 	for i := range min(replicaCount, l.Brokers) {
-		p.Replicas = append(p.Replicas, (index+i)%l.Brokers+1)
+		replicas = append(replicas, (index+i)%l.Brokers+1)
 	}
 	if index/l.Brokers%2 == 1 { // so that several brokers take over from one
-		slices.Reverse(p.Replicas[1:])
+		slices.Reverse(replicas[1:])
 	}
+	return l.elect(index, replicas, lagging)
+}
+
+// elect returns a partition whose first in-sync replica leads.
+func (l *Layout) elect(index int32, replicas, lagging []int32) kafkawire.MetadataPartition {
+	p := kafkawire.MetadataPartition{Partition: index, Replicas: replicas}
 	for _, node := range p.Replicas {
 		if slices.Contains(l.Down, node) {
 			p.OfflineReplicas = append(p.OfflineReplicas, node)

@@ -2,7 +2,6 @@ package democluster
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -23,9 +22,17 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 		}
 		return resp, err
 	case kafkawire.APIKeyDescribeACLs:
-		return &kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled}, nil
+		return c.describeACLs(), nil
+	case kafkawire.APIKeyDescribeCluster:
+		return c.describeCluster(), nil
+	case kafkawire.APIKeyDescribeQuorum:
+		return c.describeQuorum(), nil
+	case kafkawire.APIKeyListPartitionReassignments:
+		return c.listReassignments(), nil
+	case kafkawire.APIKeyDescribeLogDirs:
+		return c.describeLogDirs(node), nil
 	case kafkawire.APIKeyDescribeConfigs:
-		return decoded(body, v, new(kafkawire.DescribeConfigsRequest), describeConfigs)
+		return decoded(body, v, new(kafkawire.DescribeConfigsRequest), c.describeConfigs)
 	case kafkawire.APIKeyListGroups:
 		return &kafkawire.ListGroupsResponse{Groups: c.groups[node]}, nil
 	case kafkawire.APIKeyListTransactions:
@@ -54,6 +61,7 @@ func apiVersions() kafkawire.Response {
 	for _, key := range []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListGroups, kafkawire.APIKeyAPIVersions,
 		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,
+		kafkawire.APIKeyDescribeCluster, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyListPartitionReassignments, kafkawire.APIKeyDescribeLogDirs,
 	} {
 		versions := kafkawire.Supported(key)
 		resp.APIs = append(resp.APIs, kafkawire.APIVersionRange{Key: key, Min: versions.Min, Max: versions.Max})
@@ -61,21 +69,9 @@ func apiVersions() kafkawire.Response {
 	return resp
 }
 
-func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
-	resp := &kafkawire.MetadataResponse{
-		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID, ClusterOperations: kafkawire.ACLOperationDescribe,
-	}
-	for _, topic := range c.topics {
-		if req.AllTopics || slices.Contains(req.Topics, topic.Name) {
-			resp.Topics = append(resp.Topics, topic)
-		}
-	}
-	return resp
-}
-
 // leader returns the coordinator of a key, or NoNode.
 func (c *Cluster) leader(t kafkawire.KeyType, key string) int32 {
-	if t < 0 || int(t) >= len(c.topics) {
+	if t < 0 || t > kafkawire.KeyTypeShare {
 		return kafkawire.NoNode
 	}
 	if t == kafkawire.KeyTypeShare {
@@ -95,16 +91,6 @@ func (c *Cluster) findCoordinator(req *kafkawire.FindCoordinatorRequest) *kafkaw
 			}
 		}
 		resp.Coordinators = append(resp.Coordinators, row)
-	}
-	return resp
-}
-
-func describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawire.Response {
-	resp := new(kafkawire.DescribeConfigsResponse)
-	for _, resource := range req.Resources {
-		resp.Resources = append(resp.Resources, kafkawire.DescribedConfigs{
-			Type: resource.Type, Name: resource.Name, Settings: []kafkawire.ConfigSetting{{Name: "min.insync.replicas", Value: minInSync}},
-		})
 	}
 	return resp
 }

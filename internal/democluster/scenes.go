@@ -7,26 +7,42 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
+// Orders is a healthy topic on brokers 1 to 3.
+var Orders = Topic{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, MinInSync: 2}
+
 // Scene returns a cluster in a state that tests ask about. It panics for an unknown name.
 // cmd/coordsvc/scenes_test.go has the right answers for the scenes.
 func Scene(name string) Layout {
 	groups, ids := Names(2386), Names(540)
 	lagging := map[int32][]int32{43: {1, 3}, 4: {3}, 9: {3}} // billing-daily is in partition 43
+	catchingUp := []Topic{
+		{Name: "orders", Partitions: 12, Replicas: []int32{2, 3, 1}, Lagging: []int32{1}, MinInSync: 2},
+		{Name: "clicks", Replicas: []int32{2, 1}, Lagging: []int32{1}, MinInSync: 1, Unclean: true},
+		{Name: "moving", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1},
+	}
+	retired := []Topic{{Name: "logs", Replicas: []int32{2, 3, 4}, MinInSync: 1}}
 	layout, ok := map[string]Layout{
-		"staging":        {Brokers: 3, Groups: Names(20)},
-		"prod-eu":        {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging},
+		"staging":        {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}},
+		"catching-up":    {Brokers: 3, Groups: Names(20), Topics: catchingUp},
+		"scratch":        {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}},
+		"retired":        {Brokers: 4, Down: []int32{4}, Alter: failInternalTopics(kafkawire.ErrUnknownTopicOrPartition), Topics: retired},
+		"controllers":    {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{9}},
+		"no-quorum":      {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{8, 9}},
+		"hidden-topic":   {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "salaries", Replicas: []int32{2}, Hidden: true}}},
+		"hidden-quorum":  {Brokers: 3, Groups: Names(20), Alter: denyQuorum},
+		"prod-eu":        {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging, Topics: catchingUp[:1]},
 		"prod-us":        {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
 		"outage":         {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
-		"healing":        {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}},
-		"empty":          {Brokers: 3, Alter: failTopics(kafkawire.ErrUnknownTopicOrPartition)},
-		"hidden":         {Brokers: 3, Groups: groups, Alter: failTopics(kafkawire.ErrTopicAuthorizationFailed)},
+		"healing":        {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}, Topics: []Topic{{Name: "logs", Replicas: []int32{1, 2, 3}, Lagging: []int32{2}, MinInSync: 1}}},
+		"empty":          {Brokers: 3, Alter: failInternalTopics(kafkawire.ErrUnknownTopicOrPartition)},
+		"hidden":         {Brokers: 3, Groups: groups, Alter: failInternalTopics(kafkawire.ErrTopicAuthorizationFailed)},
 		"crashed":        {Brokers: 3, Groups: groups, Crashed: []int32{2}},
 		"gone":           {Brokers: 3, Down: []int32{1, 2, 3}},
 		"no-controller":  {Brokers: 3, Groups: Names(20), Alter: dropController},
 		"loading":        {Brokers: 3, Groups: Names(20), Alter: loadOnBrokerOne},
 		"hidden-minimum": {Brokers: 3, Groups: Names(20), Alter: denySettings},
 		"redpanda":       {Brokers: 3, Groups: Names(20), Alter: playRedpanda},
-		"old-single":     {Brokers: 1, Groups: Names(20), Alter: offerMetadataV9},
+		"old-single":     {Brokers: 1, Groups: Names(20), Alter: playKafka27},
 		"no-address":     {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
 		"poisoned":       {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
@@ -74,11 +90,13 @@ func dropAddresses(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func failTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
+func failInternalTopics(code kafkawire.ErrorCode) func(int32, kafkawire.Response) {
 	return func(_ int32, resp kafkawire.Response) {
 		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 			for i := range m.Topics {
-				m.Topics[i] = kafkawire.MetadataTopic{Name: m.Topics[i].Name, ErrorCode: code}
+				if m.Topics[i].Internal {
+					m.Topics[i] = kafkawire.MetadataTopic{Name: m.Topics[i].Name, ErrorCode: code}
+				}
 			}
 		}
 	}
@@ -104,16 +122,25 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
+func denyQuorum(_ int32, resp kafkawire.Response) {
+	if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
+		*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
+	}
+}
+
 func playRedpanda(_ int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ClusterID = "redpanda.demo"
 	}
 }
 
-// offerMetadataV9 plays Kafka 2.7, which requires min.insync.replicas even of a partition with fewer replicas.
-func offerMetadataV9(_ int32, resp kafkawire.Response) {
+// playKafka27 has no quorum, and requires min.insync.replicas even of a partition with fewer replicas.
+func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
 		offered.APIs[i].Max = 9
+		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool {
+			return api.Key == kafkawire.APIKeyDescribeCluster || api.Key == kafkawire.APIKeyDescribeQuorum
+		})
 	}
 }

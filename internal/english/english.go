@@ -3,6 +3,7 @@ package english
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -35,6 +36,15 @@ func And[T any](items []T) string { return list(items, " and ") }
 // Or returns "1, 2 or 3".
 func Or[T any](items []T) string { return list(items, " or ") }
 
+// Some returns "a, b and 3 more": at most limit of the items, which are the first of total things.
+func Some(items []string, limit, total int) string {
+	items = items[:min(limit, len(items))]
+	if more := total - len(items); more > 0 {
+		return strings.Join(items, ", ") + " and " + Number(more) + " more"
+	}
+	return And(items)
+}
+
 func list[T any](items []T, beforeLast string) string {
 	var text strings.Builder
 	for i, item := range items {
@@ -52,6 +62,19 @@ func list[T any](items []T, beforeLast string) string {
 
 // Brokers returns "broker 2", or "brokers 1, 2 and 3".
 func Brokers(nodes []int32) string { return Form(len(nodes), "broker ", "brokers ") + And(nodes) }
+
+// Nodes returns "brokers 1 and 2", or "broker 1 and controller 9". The controllers are among the nodes.
+func Nodes(nodes, controllers []int32) string {
+	brokers := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return slices.Contains(controllers, node) })
+	var parts []string
+	if len(brokers) > 0 {
+		parts = append(parts, Brokers(brokers))
+	}
+	if len(controllers) > 0 {
+		parts = append(parts, Form(len(controllers), "controller ", "controllers ")+And(controllers))
+	}
+	return And(parts)
+}
 
 // Capitalized returns text with an upper-case first letter.
 func Capitalized(text string) string {

@@ -22,6 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 // authenticate refuses callers without valid credentials. gRPC health needs none, like
@@ -70,6 +71,9 @@ func policy(a *access, clusters Clusters) step {
 			recordOf(ctx).cluster = cluster
 			if err := a.authorize(*caller, cluster, req); err != nil {
 				return nil, err
+			}
+			if maySee := a.auth.TopicFilter(*caller, cluster); maySee != nil {
+				ctx = service.WithTopicFilter(ctx, maySee)
 			}
 			resp, err := handler(ctx, req)
 			if list, ok := resp.(*coordsvcv1.ListKeysResponse); ok && err == nil {
@@ -126,9 +130,10 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 	case *coordsvcv1.GetCoordinatorRequest:
 		err = a.auth.Authorize(caller, cluster, r.GetKeyType(), []string{r.GetKey()})
 		field = func(int) string { return "key" }
-	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.ListClustersRequest:
-		// Allowed for every authenticated caller, in every cluster: these responses have
-		// brokers and numbers of keys, but no names of keys.
+	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
+		// Allowed for every authenticated caller, in every cluster.
+	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
+		// The same. These responses have no names of keys, and only the names of topics that the policy grants.
 	case *coordsvcv1.ListKeysRequest:
 		// Allowed for every authenticated caller, because hideKeys removes names.
 	default:

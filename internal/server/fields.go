@@ -63,6 +63,9 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 		return refuseTwice(field)
 	}
 	switch {
+	case field.IsList() && field.Kind() == protoreflect.Int32Kind && strings.Contains(value, ","): // people write 1,2
+		f.values[name] = append(f.values[name], strings.Fields(strings.ReplaceAll(value, ",", " "))...)
+		return nil
 	case field.Enum() != nil:
 		canonical, err := enumValue(field, value)
 		if err != nil {

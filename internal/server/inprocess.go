@@ -38,6 +38,10 @@ func (p *inProcess) OkToStop(ctx context.Context, request *coordsvcv1.OkToStopRe
 	return intercept(ctx, p, coordsvcv1.CoordinatorService_OkToStop_FullMethodName, p.service.OkToStop, request)
 }
 
+func (p *inProcess) IsWhole(ctx context.Context, request *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	return intercept(ctx, p, coordsvcv1.CoordinatorService_IsWhole_FullMethodName, p.service.IsWhole, request)
+}
+
 func (p *inProcess) ListKeys(ctx context.Context, request *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
 	return intercept(ctx, p, coordsvcv1.CoordinatorService_ListKeys_FullMethodName, p.service.ListKeys, request)
 }

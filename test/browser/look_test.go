@@ -75,7 +75,7 @@ var views = map[string]string{
 	"brokers-hidden": "brokers?cluster=hidden",
 	"stop-not-safe":  "ok-to-stop?cluster=prod-eu&nodeIds=2",
 	"stop-safe":      "ok-to-stop?cluster=prod-us&nodeIds=1,4,7",
-	"stop-wait":      "ok-to-stop?cluster=healing&nodeIds=2",
+	"stop-wait":      "ok-to-stop?cluster=retired&nodeIds=2&ignoreTopics=scratch-*",
 	"stop-unknown":   "ok-to-stop?cluster=hidden&nodeIds=2",
 	"stop-all":       "ok-to-stop?cluster=outage&nodeIds=1,3",
 	"stop-outage":    "ok-to-stop?cluster=outage&nodeIds=3",

@@ -25,7 +25,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// The tokens of token:oncall, who may see all keys, and of token:billing, who may see those that
+// The tokens of token:oncall, who may see all keys and topics, and of token:billing, who may see the keys that
 // start with billing-.
 const (
 	OnCall  = "oncall-0123456789abcdef0123456789abcdef"
@@ -49,7 +49,7 @@ type scene struct {
 }
 
 func (s *Site) scenes() (scenes []scene) {
-	for _, name := range []string{"prod-eu", "prod-us", "staging", "outage", "healing", "empty", "hidden", "crashed", "gone"} {
+	for _, name := range []string{"prod-eu", "prod-us", "staging", "outage", "healing", "empty", "hidden", "crashed", "gone", "retired"} {
 		layout := democluster.Scene(name)
 		if name == "staging" {
 			layout.Groups, layout.Alter = append(layout.Groups, Hostile...), s.delay
@@ -78,7 +78,7 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	cfg.Clusters, cfg.DrainDelay, cfg.DefaultTimeout = clusters, 0, cfg.MaxTimeout
 	cfg.GRPCAddress, cfg.HTTPAddress, cfg.AdminAddress = "127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Auth.TokenFile = File(t, "oncall:"+OnCall+"\nbilling:"+Billing+"\n")
-	cfg.Auth.PolicyFile = File(t, `rules: [{callers: ["token:oncall"], prefixes: [""]}, {callers: ["token:billing"], prefixes: [billing-]}]`)
+	cfg.Auth.PolicyFile = File(t, `rules: [{callers: ["token:oncall"], prefixes: [""], topic-prefixes: [""]}, {callers: ["token:billing"], prefixes: [billing-]}]`)
 	for _, change := range changes {
 		change(&cfg)
 	}

@@ -2,10 +2,12 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -73,10 +75,15 @@ func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) erro
 		}
 		err = ask(lease)
 		lease.Release()
-		if err == nil || attempt == maxAttempts || pool.KindOf(err) == pool.Unsupported || pause(ctx, retryPause) != nil {
+		if err == nil || attempt == maxAttempts || isFinal(err) || pause(ctx, retryPause) != nil {
 			return err
 		}
 	}
+}
+
+// isFinal reports whether the release of the broker cannot serve the request.
+func isFinal(err error) bool {
+	return pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
 }
 
 func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {

@@ -22,11 +22,13 @@ type Count struct {
 	Gaps       []Gap
 
 	loading []int32
+	skipped []int32 // leaders that got no request
 }
 
-// Covers reports whether Keys has all keys of a partition whose leader got a request.
+// Covers reports whether Keys has all keys of a partition.
 func (c *Count) Covers(p *partitions.Partition) bool {
-	return p.Leader != kafkawire.NoNode && !slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Brokers == nil || slices.Contains(g.Brokers, p.Leader) })
+	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) &&
+		!slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Brokers == nil || slices.Contains(g.Brokers, p.Leader) })
 }
 
 // count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
@@ -37,10 +39,12 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 	for t := range view.Topics {
 		topic, count := &view.Topics[t], new(Count)
 		counts[topic.KeyType] = count
-		switch nodes := leaders(topic); {
+		nodes := leaders(topic)
+		count.skipped = slices.DeleteFunc(topic.Leaders(), func(node int32) bool { return slices.Contains(nodes, node) })
+		switch {
 		case !Listable(topic.KeyType):
 		case len(nodes) > 0:
-			wait.Go(func() { *count = i.countTopic(ctx, view, topic, nodes) })
+			wait.Go(func() { i.countTopic(ctx, view, topic, nodes, count) })
 		case topic.State != Missing && topic.Size() == 0: // view.Gaps say why
 			count.Incomplete = view.Brokers
 		}
@@ -49,7 +53,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 	return counts
 }
 
-func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32) (c Count) {
+func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
 	c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -62,7 +66,6 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 			c.loading = append(c.loading, of.Node)
 		}
 	}
-	return c
 }
 
 // Count returns the number of keys in each partition of the topic, by its index. The

@@ -3,10 +3,8 @@ package inspect
 import (
 	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // ErrNoTopic means that the cluster has no internal topic yet, so no broker coordinates
@@ -23,19 +21,9 @@ type WrongBrokersError struct{ Problem string }
 
 func (e *WrongBrokersError) Error() string { return e.Problem }
 
-// CheckRunning returns a [*WrongBrokersError] if one of the brokers is unknown or down.
-func (view *View) CheckRunning(nodes []int32) error {
-	running := "running brokers: " + english.And(view.Brokers)
-	for _, node := range nodes {
-		if slices.Contains(view.Brokers, node) {
-			continue
-		}
-		for t := range view.Topics {
-			if slices.ContainsFunc(view.Topics[t].Partitions, func(p partitions.Partition) bool { return slices.Contains(p.Replicas, node) }) {
-				return &WrongBrokersError{fmt.Sprintf("broker %d is already down; %s", node, running)}
-			}
-		}
-		return &WrongBrokersError{fmt.Sprintf("the cluster has no broker %d; %s", node, running)}
-	}
-	return nil
+// codeError is an error code in a response.
+type codeError kafkawire.ErrorCode
+
+func (e codeError) Error() string {
+	return fmt.Sprintf("the broker returned %s: %s", kafkawire.ErrorCode(e).Name(), kafkawire.ErrorCode(e).Meaning())
 }

@@ -25,11 +25,13 @@ func (i *Inspector) TopicExists(ctx context.Context, t kafkawire.KeyType, key st
 		return true, nil
 	}
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
-		view, v, err := readView(ctx, lease, t)
+		types := []kafkawire.KeyType{t}
+		m, err := readInternalTopics(ctx, lease, types)
 		if err != nil {
 			return nil, err
 		}
-		return view, view.checkAuthorizer(ctx, lease, v)
+		view := newView(m, types)
+		return view, view.checkAuthorizer(ctx, lease, m.release.Metadata)
 	})
 	if err != nil {
 		return false, err

@@ -114,7 +114,7 @@ func (i *Inspector) explain(ctx context.Context, t kafkawire.KeyType, keys []str
 	return all, nil
 }
 
-func fill(all []Explanation, e Explanation) []Explanation {
+func fill[T any](all []T, e T) []T {
 	for i := range all {
 		all[i] = e
 	}
@@ -249,7 +249,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 // Kafka 4.0, and with ZooKeeper.
 func registered(ctx context.Context, lease *pool.Lease) int {
 	const withFenced kafkawire.Version = 2
-	if v, err := lease.Version(kafkawire.APIKeyDescribeCluster); err != nil || v < withFenced {
+	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {
 		return 0
 	}
 	var resp kafkawire.DescribeClusterResponse

@@ -30,15 +30,24 @@ const (
 	GapNextLeaders GapKind = "NEXT_LEADERS"
 	GapKeys        GapKind = "KEYS"
 	GapBroker      GapKind = "BROKER"
+
+	GapTopics        GapKind = "TOPICS"
+	GapTopicSettings GapKind = "TOPIC_SETTINGS"
+	GapReassignments GapKind = "REASSIGNMENTS"
+	GapQuorum        GapKind = "QUORUM"
 )
 
 // A Cause says why coordsvc could not see a fact. The zero value means that it could.
 type Cause struct {
 	Text       string
 	MissingACL ACL // zero if no ACL helps
+	// Failed reports that a request failed, so another attempt may show the fact.
+	Failed bool
 
 	loading bool // the broker is still loading its keys
 }
+
+func failed(err error) Cause { return Cause{Text: reason(err), Failed: true} }
 
 var stillLoading = Cause{Text: "still loading", loading: true}
 

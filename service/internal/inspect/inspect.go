@@ -1,13 +1,20 @@
-// Package inspect reads what a Kafka cluster knows about the partitions behind keys,
-// and which keys are in them. It sends requests that never create a topic.
+// Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys.
+// It sends requests that never create a topic.
 //
-//	view.go     partitions, and the settings and permissions that matter for them
-//	keys.go     groups and transactional ids of one broker
-//	count.go    the number of keys in each partition
-//	survey.go   which brokers respond, and which are loading
-//	explain.go  the findings of explain
-//	gap.go      facts that coordsvc could not see
-//	shared.go   concurrent calls share one list of keys
+//	metadata.go    the requests for Metadata
+//	view.go        the partitions behind keys, and the settings and permissions that matter for them
+//	keys.go        groups and transactional ids of one broker
+//	count.go       the number of keys in each partition
+//	explain.go     the findings of explain
+//	facts.go       everything that a verdict needs, from the files below
+//	nodes.go       brokers and controllers by id, host and rack
+//	quorum.go      the voters of KRaft
+//	survey.go      which brokers respond, and which are loading
+//	topics.go      the partitions of users' topics, and their reassignments
+//	settings.go    min.insync.replicas of these topics
+//	visibility.go  topics that ACLs hide
+//	gap.go         facts that coordsvc could not see
+//	shared.go      concurrent calls share one read
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".
@@ -25,8 +32,12 @@ import (
 // never answers a call with what it read before the call began.
 type Inspector struct {
 	cluster *pool.Cluster
-	lists   lists
 	seen    seen
+
+	lists     shared[listID, *keyList]
+	snapshots shared[struct{}, *snapshot]
+	quorums   shared[struct{}, *Quorum]
+	stored    shared[int32, []string] // names of topics, by broker
 }
 
 // New returns an Inspector. The cluster remains the caller's.
@@ -34,6 +45,14 @@ func New(cluster *pool.Cluster) *Inspector { return &Inspector{cluster: cluster}
 
 // errStarting means that a broker has just started and does not know the cluster yet.
 var errStarting = errors.New("the broker has just started and does not list any broker yet")
+
+// halfOf returns a context with half of the remaining time, for a request that must not starve the next one.
+func halfOf(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(deadline)/2)
+	}
+	return context.WithCancel(ctx)
+}
 
 // pause waits for d. It returns an error if ctx ends first, or has no time left for d.
 func pause(ctx context.Context, d time.Duration) error {

@@ -31,14 +31,15 @@ type script struct {
 	authorizer kafkawire.ErrorCode // returned by DescribeAcls
 	minInSync  kafkawire.DescribedConfigs
 
-	named  atomic.Bool // a request for Metadata named a topic
-	listed atomic.Int32
+	allTopics atomic.Int32 // requests for them
+	named     atomic.Bool  // a request for Metadata named a topic
+	listed    atomic.Int32
 }
 
 // simulate runs a test that waits for pauses or timeouts, in simulated time.
 func simulate(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(keepFor) // until the goroutines of the lists have ended
+		defer time.Sleep(keepFor + controllerTimeout) // until the goroutines of shared reads have ended
 		test(t)
 	})
 }
@@ -113,7 +114,8 @@ func (s *script) describe(r *kafkatest.Request) {
 		resp.ClusterOperations = s.operations
 	}
 	if req.AllTopics {
-		resp.Topics = s.topics
+		s.allTopics.Add(1)
+		resp.Topics = slices.DeleteFunc(slices.Clone(s.topics), func(t kafkawire.MetadataTopic) bool { return t.ErrorCode != kafkawire.ErrNone })
 	}
 	for _, name := range req.Topics {
 		s.named.Store(true)
@@ -199,10 +201,15 @@ func TestNotSeen(t *testing.T) {
 		}, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}},
 		"an old broker does not tell hidden from missing": {func(s *script) {
 			s.metadata, s.authorizer, s.topics = 9, kafkawire.ErrClusterAuthorizationFailed, nil
+			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 		}, []string{
 			"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets",
 			"the partitions of __transaction_state, if it exists: grant coordsvc DESCRIBE on TOPIC __transaction_state",
 		}},
+		"but its settings do": {func(s *script) {
+			s.metadata, s.authorizer, s.topics = 9, kafkawire.ErrNone, nil
+			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrUnknownTopicOrPartition}
+		}, nil},
 		"the settings are hidden": {func(s *script) {
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
 		}, []string{"min.insync.replicas of __consumer_offsets: grant coordsvc DESCRIBE_CONFIGS on TOPIC __consumer_offsets (Kafka before 0.11 does not return it)"}},

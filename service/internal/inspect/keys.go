@@ -29,6 +29,21 @@ type Keys struct {
 	Incomplete Cause
 }
 
+// A listID names the list of one type of keys on one broker.
+type listID struct {
+	node    int32
+	keyType kafkawire.KeyType
+	// loadingOnly is for a list without keys, which only says whether the broker is loading.
+	loadingOnly bool
+}
+
+// A keyList is the response of one broker to ListGroups or ListTransactions.
+type keyList struct {
+	keys    []Key
+	loading bool // the broker has not loaded all keys yet
+	denied  bool // coordsvc may not list keys
+}
+
 // Listable reports whether Kafka can list the keys of a type.
 func Listable(t kafkawire.KeyType) bool {
 	return t == kafkawire.KeyTypeGroup || t == kafkawire.KeyTypeTransaction
@@ -194,7 +209,7 @@ func newList(keys []Key, code kafkawire.ErrorCode) (*keyList, error) {
 	case kafkawire.ErrClusterAuthorizationFailed: // up to Kafka 2.0
 		return &keyList{denied: true}, nil
 	default:
-		return nil, fmt.Errorf("the broker returned %s: %s", code.Name(), code.Meaning())
+		return nil, codeError(code)
 	}
 }
 

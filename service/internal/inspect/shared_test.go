@@ -10,7 +10,7 @@ import (
 
 func TestWithoutLinger(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		var l lists
+		var l shared[listID, *keyList]
 		took := func(ctx context.Context) time.Duration {
 			began := time.Now()
 			_, err := l.get(ctx, listID{}, began, func() (*keyList, error) { return new(keyList), nil })

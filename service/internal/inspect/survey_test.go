@@ -52,14 +52,6 @@ func TestBrokerThatStarts(t *testing.T) {
 	require.NotContains(t, texts(notSeen), want)
 }
 
-func TestCheckRunning(t *testing.T) {
-	_, view := newScript(t).view(t)
-	require.NoError(t, view.CheckRunning([]int32{3, 1}))
-	require.EqualError(t, view.CheckRunning([]int32{1, 7}), "the cluster has no broker 7; running brokers: 1, 2 and 3")
-	view.Brokers = []int32{1, 2}
-	require.EqualError(t, view.CheckRunning([]int32{3}), "broker 3 is already down; running brokers: 1 and 2")
-}
-
 func TestHiddenKeysNameTheirACL(t *testing.T) {
 	s := newScript(t)
 	s.operations = 1 << 3

@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +16,8 @@ type View struct {
 	// Brokers are the node ids of the running brokers, sorted.
 	Brokers []int32
 	Topics  []Topic
+	// ClusterID is "" before Kafka 0.10.1.
+	ClusterID string
 	// Gaps are the facts that the view lacks. They keep a verdict from being SAFE.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
@@ -25,7 +26,9 @@ type View struct {
 	// rules of its own.
 	Redpanda bool
 
-	began time.Time // when the call for this view began
+	began      time.Time // when the call for this view began
+	addresses  []kafkawire.MetadataBroker
+	controller int32 // with KRaft, Metadata names an arbitrary broker
 }
 
 // A Topic is one internal topic.
@@ -77,81 +80,61 @@ const (
 	Hidden
 )
 
-// namesTopics is the first version of Metadata in which a request may name an internal
-// topic. A broker that speaks nothing higher than v9 creates the topic, whatever the
-// request says, so it gets a request for all topics instead.
-const namesTopics kafkawire.Version = 10
-
 // View reads the topics behind keys of the given types.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
-		view, v, err := readView(ctx, lease, types...)
-		if err != nil || view.Redpanda {
-			return view, err
-		}
-		if err := view.checkAuthorizer(ctx, lease, v); err != nil {
+		m, err := readInternalTopics(ctx, lease, types)
+		if err != nil {
 			return nil, err
 		}
-		return view, view.readMinInSync(ctx, lease)
+		return completeView(ctx, lease, m, types)
 	})
 	if err != nil {
 		return nil, err
 	}
-	if !view.Redpanda {
-		view.reportHidden()
-	}
 	view.began = began
+	return view, nil
+}
+
+// completeView adds to Metadata what other requests show.
+func completeView(ctx context.Context, lease *pool.Lease, m *metadata, types []kafkawire.KeyType) (*View, error) {
+	view := newView(m, types)
+	if view.Redpanda {
+		return view, nil
+	}
+	if err := view.checkAuthorizer(ctx, lease, m.release.Metadata); err != nil {
+		return nil, err
+	}
+	if err := view.readMinInSync(ctx, lease); err != nil {
+		return nil, err
+	}
+	view.reportHidden()
 	return view, nil
 }
 
 // Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
 func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
 	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
-		view, _, err := readView(ctx, lease, t)
+		types := []kafkawire.KeyType{t}
+		m, err := readInternalTopics(ctx, lease, types)
 		if err != nil {
 			return nil, err
 		}
-		return view.Topics[0].Partitions, nil
+		return newView(m, types).Topics[0].Partitions, nil
 	})
 }
 
-// readView returns what Metadata says, and the version of the response.
-func readView(ctx context.Context, lease *pool.Lease, types ...kafkawire.KeyType) (*View, kafkawire.Version, error) {
-	v, err := lease.Version(kafkawire.APIKeyMetadata)
-	if err != nil {
-		return nil, v, err
-	}
-	req := &kafkawire.MetadataRequest{AllTopics: true, ClusterOperations: true}
-	if v >= namesTopics {
-		v = namesTopics // later versions lack the permissions on the cluster
-		req.AllTopics = false
-		for _, t := range types {
-			req.Topics = append(req.Topics, partitions.Topic(t))
-		}
-	}
-	resp := new(kafkawire.MetadataResponse)
-	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, v, 1); err != nil {
-		return nil, v, err
-	}
-	if len(resp.Brokers) == 0 {
-		return nil, v, errStarting
-	}
-	return newView(resp, v, types), v, nil
-}
-
-func newView(m *kafkawire.MetadataResponse, v kafkawire.Version, types []kafkawire.KeyType) *View {
+func newView(m *metadata, types []kafkawire.KeyType) *View {
+	v := m.release.Metadata
 	view := &View{
 		SeesAllGroups: m.ClusterOperations&kafkawire.ACLOperationDescribe != 0,
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
+		ClusterID:     m.ClusterID, Brokers: m.running, addresses: m.Brokers, controller: m.ControllerID,
 	}
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "the next leaders", Cause: Cause{Text: "the cluster has no controller now, so no leader can move"}})
 	}
-	for i := range m.Brokers {
-		view.Brokers = append(view.Brokers, m.Brokers[i].NodeID)
-	}
-	slices.Sort(view.Brokers)
 	if view.Redpanda {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions behind keys",
 			Cause: Cause{Text: "this cluster is Redpanda, which assigns keys to partitions by rules of its own"}})
@@ -159,11 +142,13 @@ func newView(m *kafkawire.MetadataResponse, v kafkawire.Version, types []kafkawi
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
 		var code kafkawire.ErrorCode
-		topic.Partitions, code = partitions.Read(m, v, topic.Name)
+		topic.Partitions, code = partitions.Read(&m.MetadataResponse, m.release, topic.Name)
 		switch {
 		case len(topic.Partitions) > 0:
 			topic.State = Present
 		case v >= namesTopics && code != kafkawire.ErrTopicAuthorizationFailed:
+			topic.State = Missing
+		case v < namesTopics && t == kafkawire.KeyTypeShare: // these releases have no share groups
 			topic.State = Missing
 		default:
 			topic.State = Hidden
@@ -193,7 +178,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease, v kafk
 		return err
 	}
 	if acls.ErrorCode != kafkawire.ErrSecurityDisabled {
-		return nil
+		return view.findMissing(ctx, lease, v)
 	}
 	view.SeesAllGroups = true
 	for i := range view.Topics {
@@ -204,42 +189,37 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease, v kafk
 	return nil
 }
 
-const minInSyncSetting = "min.insync.replicas"
-
-func (view *View) readMinInSync(ctx context.Context, lease *pool.Lease) error {
-	var req kafkawire.DescribeConfigsRequest
-	for i := range view.Topics {
-		if view.Topics[i].State == Present {
-			req.Resources = append(req.Resources, kafkawire.ConfigResource{
-				Type: kafkawire.ConfigResourceTopic, Name: view.Topics[i].Name, Settings: []string{minInSyncSetting},
-			})
-		}
-	}
-	if len(req.Resources) == 0 {
+// findMissing tells missing topics from hidden ones if Metadata of version v does not. DescribeConfigs
+// checks the permission first, and never creates a topic.
+func (view *View) findMissing(ctx context.Context, lease *pool.Lease, v kafkawire.Version) error {
+	if v >= namesTopics {
 		return nil
 	}
-	var resp kafkawire.DescribeConfigsResponse
-	if err := lease.Do(ctx, &req, &resp); err != nil && pool.KindOf(err) != pool.Unsupported {
-		return err
-	}
+	settings, err := describeSettings(ctx, lease, view.names(Hidden))
 	for i := range view.Topics {
-		t := &view.Topics[i]
-		j := slices.IndexFunc(resp.Resources, func(c kafkawire.DescribedConfigs) bool { return c.Name == t.Name })
-		if j >= 0 {
-			t.MinInSync = positive(resp.Resources[j].Settings, minInSyncSetting)
+		if settings[view.Topics[i].Name].deleted {
+			view.Topics[i].State = Missing
 		}
 	}
-	return nil
+	return err
 }
 
-// positive returns the value of a setting that is a positive number, or 0.
-func positive(settings []kafkawire.ConfigSetting, name string) int32 {
-	for _, s := range settings {
-		if n, err := strconv.ParseInt(s.Value, 10, 32); s.Name == name && err == nil && n > 0 {
-			return int32(n)
+// names returns the names of the topics in a state.
+func (view *View) names(state TopicState) (names []string) {
+	for i := range view.Topics {
+		if view.Topics[i].State == state {
+			names = append(names, view.Topics[i].Name)
 		}
 	}
-	return 0
+	return names
+}
+
+func (view *View) readMinInSync(ctx context.Context, lease *pool.Lease) error {
+	settings, err := describeSettings(ctx, lease, view.names(Present))
+	for i := range view.Topics {
+		view.Topics[i].MinInSync = settings[view.Topics[i].Name].MinInSync
+	}
+	return err
 }
 
 // reportHidden names what the view lacks.

@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A Partition is one partition of an internal topic, as a broker describes it.
+// A Partition is one partition of a topic, as a broker describes it.
 type Partition struct {
 	Index int32
 	// Leader is [kafkawire.NoNode] if no leader is visible.
@@ -28,48 +28,62 @@ type Partition struct {
 	// connection.
 	Offline []int32
 
-	// order lists the in-sync replicas in the order in which Kafka elects them.
-	order []int32
-	// capped reports that Kafka never requires more in-sync replicas than there are
-	// replicas. Brokers before 2.8 do.
-	capped bool
+	release Release
 }
 
-// Read returns the partitions of a topic, sorted by index, from a Metadata response
-// of version v.
-func Read(m *kafkawire.MetadataResponse, v kafkawire.Version, topic string) (list []Partition, code kafkawire.ErrorCode) {
+// A Release has the traits of a release of Kafka that decide how to read its partitions.
+type Release struct {
+	// Metadata is the version of the response.
+	Metadata kafkawire.Version
+	// CapsMinInSync reports that Kafka never requires more in-sync replicas than a partition has
+	// replicas. Brokers before 3.7 do.
+	CapsMinInSync bool
+}
+
+// Read returns the partitions of a topic, sorted by index.
+func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partition, code kafkawire.ErrorCode) {
 	i := slices.IndexFunc(m.Topics, func(t kafkawire.MetadataTopic) bool { return t.Name == topic })
 	if i < 0 {
 		return nil, kafkawire.ErrUnknownTopicOrPartition
 	}
+	reader := Reader{r, nodes(m.Brokers)}
 	for j := range m.Topics[i].Partitions {
-		list = append(list, read(&m.Topics[i].Partitions[j], v, m.Brokers))
+		list = append(list, reader.Read(&m.Topics[i].Partitions[j]))
 	}
 	slices.SortFunc(list, func(a, b Partition) int { return cmp.Compare(a.Index, b.Index) })
 	return list, m.Topics[i].ErrorCode
 }
 
-func read(m *kafkawire.MetadataPartition, v kafkawire.Version, brokers []kafkawire.MetadataBroker) Partition {
-	p := Partition{Index: m.Partition, Leader: m.Leader, Replicas: m.Replicas, InSync: m.ISR, Offline: m.OfflineReplicas}
+// A Reader reads the partitions of one Metadata response, which lists the Running brokers.
+type Reader struct {
+	Release
+
+	Running []int32
+}
+
+// Read returns one partition.
+func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
+	p := Partition{Index: m.Partition, Leader: m.Leader, Replicas: m.Replicas, InSync: m.ISR, Offline: m.OfflineReplicas, release: r.Release}
 	if p.Leader < 0 {
 		p.Leader = kafkawire.NoNode
 	}
-	if v < 5 {
+	if r.Metadata < 5 {
 		// These versions do not list offline replicas, but a broker that is down is not in the list of brokers.
-		p.Offline = without(m.Replicas, nodes(brokers))
+		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
 		// Brokers from 2.0 to 2.6 return this code for a dead leader, too. They all speak versions below 10.
-		p.Hidden = v >= 10 || len(without(p.InSync, p.Offline)) > 0
-	}
-	p.capped = v >= 10
-	p.order = both(p.Replicas, p.InSync)
-	if v == 0 {
-		// Only brokers before 0.10 speak nothing higher. They elect the first in-sync
-		// replica in the order of the in-sync replicas.
-		p.order = p.InSync
+		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	return p
+}
+
+// electable returns the in-sync replicas in the order in which Kafka elects them.
+func (p *Partition) electable() []int32 {
+	if p.release.Metadata == 0 { // only brokers before 0.10 speak nothing higher
+		return p.InSync
+	}
+	return both(p.Replicas, p.InSync)
 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
@@ -106,7 +120,7 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
 	}
-	left := without(p.order, stopping)
+	left := without(p.electable(), stopping)
 	leader, fate = p.Leader, Stays
 	if slices.Contains(stopping, leader) {
 		leader, fate = kafkawire.NoNode, Moves
@@ -126,7 +140,7 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 // Required returns how many replicas must be in sync for a commit. minInSync is the topic's
 // min.insync.replicas.
 func (p *Partition) Required(minInSync int32) int {
-	if p.capped {
+	if p.release.CapsMinInSync {
 		return min(int(minInSync), len(p.Replicas))
 	}
 	return int(minInSync)
@@ -152,8 +166,13 @@ func (p *Partition) ToStart() []int32 {
 }
 
 // without returns the elements of list that are not in others, in their order.
-func without(list, others []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(list), func(n int32) bool { return slices.Contains(others, n) })
+func without(list, others []int32) (kept []int32) {
+	for _, n := range list {
+		if !slices.Contains(others, n) {
+			kept = append(kept, n)
+		}
+	}
+	return kept
 }
 
 // both returns the elements of list that are also in others, in their order.

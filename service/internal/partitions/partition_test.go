@@ -20,7 +20,7 @@ func one(t *testing.T, v kafkawire.Version, p kafkawire.MetadataPartition, broke
 	for _, id := range brokers {
 		m.Brokers = append(m.Brokers, kafkawire.MetadataBroker{NodeID: id})
 	}
-	list, code := Read(m, v, "__consumer_offsets")
+	list, code := Read(m, Release{Metadata: v, CapsMinInSync: v >= 10}, "__consumer_offsets")
 	require.Equal(t, kafkawire.ErrNone, code)
 	require.Len(t, list, 1)
 	return list[0]
@@ -55,7 +55,7 @@ func TestFateIfBrokersStop(t *testing.T) {
 		"no leader, and a stopping broker -1":     {leaderless, 10, []int32{none}, 1, none, NoCoordinator},
 		"before 0.10, the order of the in-sync":   {three, 0, []int32{2}, 1, 1, Moves},
 		"one replica, and more would be required": {alone, 10, []int32{1}, 2, 2, Stays},
-		"the same before 2.8":                     {alone, 9, []int32{1}, 2, 2, CommitsFail},
+		"the same before 3.7":                     {alone, 9, []int32{1}, 2, 2, CommitsFail},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := one(t, c.version, c.partition, 1, 2, 3)
@@ -109,11 +109,11 @@ func TestReadSortsAndReportsTheTopic(t *testing.T) {
 		{Name: "a", Partitions: []kafkawire.MetadataPartition{{Partition: 2}, {Partition: 0}, {Partition: 1}}},
 		{Name: "b", ErrorCode: kafkawire.ErrTopicAuthorizationFailed},
 	}}
-	list, code := Read(m, 10, "a")
+	list, code := Read(m, Release{Metadata: 10}, "a")
 	require.Equal(t, kafkawire.ErrNone, code)
 	require.EqualValues(t, []int32{0, 1, 2}, []int32{list[0].Index, list[1].Index, list[2].Index})
-	_, code = Read(m, 10, "b")
+	_, code = Read(m, Release{Metadata: 10}, "b")
 	require.Equal(t, kafkawire.ErrTopicAuthorizationFailed, code)
-	_, code = Read(m, 10, "c")
+	_, code = Read(m, Release{Metadata: 10}, "c")
 	require.Equal(t, kafkawire.ErrUnknownTopicOrPartition, code)
 }

@@ -6,23 +6,22 @@ import (
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
-// failure returns the reason for failing partitions, or nil if there are none. The predicate says
-// what happens to them. Waiting helps only if the stop would be safe with all replicas in sync.
+// failure returns the reason for failing partitions of internal topics, or nil if there are none.
+// The predicate says what happens to them.
 func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	if failing == nil {
 		return nil
 	}
-	const tooFew = " Waiting does not help, because too few replicas would remain."
+	var t tally
+	for _, p := range failing {
+		s.count(&t, p.Topic.Name, &p.placement, WritesFail)
+	}
 	message := failing.String() + " " + predicate
 	switch unreachable := filter(failing, Partition.lacksListener); {
-	case slices.ContainsFunc(failing, func(p Partition) bool { return len(p.Replicas) == 1 }):
-		return &Reason{Message: message, Advice: "Give the internal topics more replicas." + tooFew}
-	case slices.ContainsFunc(failing, func(p Partition) bool { return len(p.Replicas) <= p.needed() }):
-		return &Reason{Message: message, Advice: "Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew}
-	case slices.ContainsFunc(failing, func(p Partition) bool { return len(s.remaining(p.Replicas)) < p.needed() }):
-		return &Reason{Message: message, Advice: "Stop fewer brokers at the same time." + tooFew}
+	case t.obstacle != noObstacle:
+		return &Reason{Message: message, Advice: t.advice()}
 	case unreachable != nil:
-		nodes := unreachable.brokers(Partition.ToStart)
+		nodes := unreachable.brokers(func(p Partition) []int32 { return p.ToStart() })
 		return &Reason{Message: message, Brokers: nodes,
 			Advice: "Add the listener that coordsvc uses to " + english.Brokers(nodes) + ", or connect coordsvc to a listener that every broker has."}
 	default:
@@ -30,28 +29,47 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	}
 }
 
-// waitForReplicas returns a reason that ends when all replicas run and are in sync.
-func (s *Stop) waitForReplicas(message string) *Reason {
-	lagging := s.Partitions.brokers(Partition.Lagging)
-	advice := "Wait until every partition has a leader."
-	if lagging != nil {
-		advice = "Wait until replicas on " + english.Brokers(lagging) + " are back in sync."
+// topicFailure is failure for the partitions of a tally.
+func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
+	switch message := t.String() + " " + predicate; {
+	case t.partitions == 0:
+		return nil
+	case t.obstacle != noObstacle:
+		return &Reason{Message: message, Advice: t.advice()}
+	default:
+		return s.waitForReplicas(message)
 	}
-	return &Reason{Message: message, Advice: s.startAdvice() + advice, Brokers: distinct(slices.Concat(lagging, s.down())), WaitingHelps: true}
 }
 
-// down returns the brokers that do not run and that the partitions need.
-func (s *Stop) down() []int32 {
-	return s.Partitions.brokers(func(p Partition) []int32 {
-		// The last in-sync replica stays in sync while it is down.
-		return filter(p.Offline, func(node int32) bool { return p.leaderless() || !slices.Contains(p.InSync, node) })
-	})
+// advice is for a tally with an obstacle.
+func (t *tally) advice() string {
+	topics := t.lasting.String()
+	remedy := map[obstacle]string{
+		oneReplica:         "Give " + topics + " more replicas",
+		tooFewReplicas:     "Give " + topics + " more replicas or a lower min.insync.replicas",
+		tooManyStop:        "Stop fewer brokers at the same time",
+		needsIgnoredBroker: "Move the replicas of " + topics + " away from the ignored brokers",
+	}[t.obstacle]
+	patterns := "PATTERN"
+	if t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count {
+		patterns = commas(t.lasting.Names)
+	}
+	return remedy + ", or accept the risk with --ignore-topic " + patterns + "."
+}
+
+// waitForReplicas returns a reason that ends when all replicas run and are in sync.
+func (s *Stop) waitForReplicas(message string) *Reason {
+	advice := "Wait until every partition has a leader, and reassignments have finished."
+	if s.lagging != nil {
+		advice = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
+	}
+	return &Reason{Message: message, Advice: s.startAdvice() + advice, Brokers: distinct(slices.Concat(s.lagging, s.down)), WaitingHelps: true}
 }
 
 // startAdvice returns "" if no broker is down. Otherwise it ends with a blank.
 func (s *Stop) startAdvice() string {
-	if down := s.down(); down != nil {
-		return "Start " + english.Brokers(down) + ". "
+	if s.down != nil {
+		return "Start " + english.Brokers(s.down) + ". "
 	}
 	return ""
 }

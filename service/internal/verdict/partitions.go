@@ -11,7 +11,8 @@ import (
 
 // A Partition is a partition of an internal topic, and what the stop does to it.
 type Partition struct {
-	*partitions.Partition
+	placement
+
 	Topic *inspect.Topic
 
 	// NextLeader is the leader after the stop, or [kafkawire.NoNode].
@@ -22,11 +23,6 @@ type Partition struct {
 
 	counted bool // Keys is complete
 }
-
-func (p Partition) leaderless() bool { return p.Leader == kafkawire.NoNode }
-
-// needed returns how many in-sync replicas the partition needs to serve its keys.
-func (p Partition) needed() int { return max(1, p.Required(p.Topic.MinInSync)) }
 
 // lacksListener reports whether the leader, now or after the stop, lacks the listener of coordsvc.
 func (p Partition) lacksListener() bool {

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -11,53 +12,84 @@ import (
 // NoBrokerRemains names the reason against stopping all brokers.
 const NoBrokerRemains = "NO_BROKER_REMAINS"
 
-// rules has every objection to a stop. To add one, write a function that returns nil unless it
-// objects, and give it a row. Programs depend on the names, so a name never changes its meaning.
-//
-// If the rule needs a new fact from Kafka, add the fact to inspect.View or inspect.Survey. Give
-// the rule a row in TestRules, and a scene in cmd/coordsvc/scenes_test.go.
-var rules = []struct {
+type rule struct {
 	name    string
 	verdict Verdict
 	check   func(*Stop) *Reason
-}{
+}
+
+// stopRules has every objection to a stop. To add one, write a function that returns nil unless it
+// objects, and give it a row. Programs depend on the names, so a name never changes its meaning.
+//
+// If the rule needs a new fact from Kafka, add the fact to inspect.Facts. Give the rule a row in
+// TestRules, and a scene in cmd/coordsvc/scenes_test.go.
+var stopRules = slices.Concat([]rule{
 	{NoBrokerRemains, NotSafe, noBrokerRemains},
+	{"RECORDS_LOST", NotSafe, recordsLost},
+	{"TOPICS_OFFLINE", NotSafe, topicsOffline},
+	{"WRITES_FAIL", NotSafe, writesFail},
 	{"NO_LEADER", NotSafe, noLeader},
 	{"NO_COORDINATOR", NotSafe, noCoordinator},
 	{"COMMITS_FAIL", NotSafe, commitsFail},
+	{"NO_MAJORITY", NotSafe, noMajority},
+	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
+}, commonRules)
+
+// wholeRules has everything that keeps a cluster from being whole.
+var wholeRules = slices.Concat([]rule{
+	{"BROKER_DOWN", Wait, brokerDown},
+	{"VOTERS_LAGGING", Wait, votersLagging},
+}, commonRules)
+
+var commonRules = []rule{
 	{"REDPANDA", Unknown, redpanda},
 	{"NO_CONTROLLER", Unknown, noController},
+	{"QUORUM_SILENT", Unknown, quorumSilent},
 	{"PARTITIONS_NOT_SEEN", Unknown, partitionsNotSeen},
-	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
+	{"TOPICS_NOT_SEEN", Unknown, topicsNotSeen},
+	{"QUORUM_NOT_SEEN", Unknown, quorumNotSeen},
 	{"FACT_NOT_SEEN", Unknown, factNotSeen},
 	{"BROKER_SILENT", Unknown, brokerSilent},
+	{"ALREADY_FAILING", Wait, alreadyFailing},
 	{"REPLICAS_LAGGING", Wait, replicasLagging},
 	{"LOADING", Wait, loading},
 }
 
 func noBrokerRemains(s *Stop) *Reason {
-	if !s.StopsAll() {
+	if len(s.remaining(s.facts.Brokers)) > 0 {
 		return nil
 	}
 	return &Reason{Message: "no broker would remain", Advice: "Start another broker first."}
 }
 
+func recordsLost(s *Stop) *Reason {
+	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would lose acknowledged records in an unclean election")
+}
+
+func topicsOffline(s *Stop) *Reason {
+	return s.topicFailure(&s.Topics.tallies[Offline], "would go offline")
+}
+
+func writesFail(s *Stop) *Reason {
+	return s.topicFailure(&s.Topics.tallies[WritesFail], "would have too few in-sync replicas for writes")
+}
+
 func noLeader(s *Stop) *Reason {
-	lost := filter(s.Partitions, Partition.leaderless)
+	lost := filter(s.failing, Partition.leaderless)
 	return s.failure(lost, english.Form(len(lost), "already has", "already have")+" no coordinator")
 }
 
 func noCoordinator(s *Stop) *Reason {
-	lost := filter(s.Partitions, func(p Partition) bool { return p.Fate == partitions.NoCoordinator && !p.leaderless() })
+	lost := filter(s.failing, func(p Partition) bool { return p.Fate == partitions.NoCoordinator && !p.leaderless() })
 	return s.failure(lost, "would have no coordinator")
 }
 
 func commitsFail(s *Stop) *Reason {
-	return s.failure(s.Partitions.WithFate(partitions.CommitsFail), "could not commit")
+	return s.failure(s.failing.WithFate(partitions.CommitsFail), "could not commit")
 }
 
 func redpanda(s *Stop) *Reason {
-	if !s.view.Redpanda {
+	if !s.facts.Redpanda {
 		return nil
 	}
 	return &Reason{
@@ -67,7 +99,7 @@ func redpanda(s *Stop) *Reason {
 }
 
 func noController(s *Stop) *Reason {
-	if !slices.ContainsFunc(s.view.Gaps, func(g inspect.Gap) bool { return g.Kind == inspect.GapNextLeaders }) {
+	if !slices.ContainsFunc(s.facts.Gaps, func(g inspect.Gap) bool { return g.Kind == inspect.GapNextLeaders }) {
 		return nil
 	}
 	return &Reason{
@@ -102,7 +134,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 // factNotSeen keeps a gap in the view from being SAFE because no other rule knows its kind.
 func factNotSeen(s *Stop) *Reason {
 	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync}
-	for _, gap := range s.view.Gaps {
+	for _, gap := range s.facts.Gaps {
 		if !slices.Contains(withRule, gap.Kind) {
 			return &Reason{Message: "coordsvc could not see " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
 		}
@@ -111,7 +143,7 @@ func factNotSeen(s *Stop) *Reason {
 }
 
 func brokerSilent(s *Stop) *Reason {
-	nodes := s.silent()
+	nodes := s.silent
 	if nodes == nil {
 		return nil
 	}
@@ -122,16 +154,39 @@ func brokerSilent(s *Stop) *Reason {
 	}
 }
 
-func replicasLagging(s *Stop) *Reason {
-	nodes := s.Partitions.brokers(Partition.Lagging)
-	if nodes == nil {
+func brokerDown(s *Stop) *Reason {
+	absent := filter(s.expected, func(node int32) bool {
+		return !slices.Contains(s.facts.Brokers, node) && !slices.Contains(s.facts.Controllers(), node) && !slices.Contains(s.IgnoreBrokers, node)
+	})
+	var clauses []string
+	nodes := distinct(slices.Concat(absent, s.down))
+	if nodes != nil {
+		clauses = append(clauses, english.Brokers(nodes)+english.Form(len(nodes), " is", " are")+" not running")
+	}
+	if s.absentHosts != nil {
+		clauses = append(clauses, "no running broker has the host "+english.Or(s.absentHosts))
+	}
+	if clauses == nil {
 		return nil
 	}
-	return s.waitForReplicas("replicas on " + english.Brokers(nodes) + " are not in sync")
+	return &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker runs.", Brokers: nodes, WaitingHelps: true}
+}
+
+func alreadyFailing(s *Stop) *Reason {
+	t := &s.unsettled[AlreadyFailing]
+	return s.topicFailure(t, english.Form(t.partitions, "already has", "already have")+" no leader or too few in-sync replicas")
+}
+
+func replicasLagging(s *Stop) *Reason {
+	t := &s.unsettled[Lagging]
+	if t.partitions == 0 {
+		return nil
+	}
+	return s.waitForReplicas("replicas on " + english.Brokers(distinct(t.awaited)) + " are not in sync in " + t.String())
 }
 
 func loading(s *Stop) *Reason {
-	nodes := s.survey.Loading
+	nodes := s.loading
 	if nodes == nil {
 		return nil
 	}

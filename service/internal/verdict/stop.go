@@ -3,107 +3,147 @@ package verdict
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Stop has the facts about brokers that stop together. The rules read them.
+// A Stop has the facts about nodes that stop together. The rules read them. For the question
+// whether a cluster is whole, no node stops and every partition counts.
 type Stop struct {
-	// Brokers are the brokers that stop, sorted.
-	Brokers []int32
-	// Partitions are the partitions that these brokers lead or follow.
-	Partitions Partitions
+	*Judge
 
-	view   *inspect.View
-	survey *inspect.Survey // nil before Judge; Silent and Loading have only involved brokers
+	// Nodes are the Brokers and the Controllers that stop. All three are sorted.
+	Nodes, Brokers, Controllers []int32
+	// Partitions are the partitions of internal topics that the brokers lead or follow.
+	Partitions Partitions
+	Topics     UserTopics
+	Ignored    Ignored
+
+	whole       bool
+	expected    []int32 // nodes that a whole cluster must have
+	absentHosts []string
+
+	failing    Partitions     // internal ones that the stop would break
+	unsettled  [effects]tally // of all topics; only Lagging and AlreadyFailing
+	noSettings []unseenSettings
+
+	// These are brokers. The verdict relies on the involved ones, and would change if the others recovered.
+	involved, silent, loading, lagging, down []int32
 }
 
-// NewStop predicts the fate of each partition. The view must have all key types.
-func NewStop(view *inspect.View, brokers []int32) *Stop {
-	s := &Stop{Brokers: distinct(brokers), view: view}
-	for t := range view.Topics {
-		topic := &view.Topics[t]
+// LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
+// a topic whose keys would notice the stop.
+func LeadersOfChanged(nodes []int32) func(*inspect.Topic) []int32 {
+	return func(topic *inspect.Topic) (leaders []int32) {
 		for i := range topic.Partitions {
-			if p := &topic.Partitions[i]; p.Hosts(s.Brokers) {
-				next, fate := p.IfStopped(s.Brokers, topic.MinInSync)
-				s.Partitions = append(s.Partitions, Partition{Partition: p, Topic: topic, NextLeader: next, Fate: fate})
+			p := &topic.Partitions[i]
+			if _, fate := p.IfStopped(nodes, topic.MinInSync); p.Hosts(nodes) && fate != partitions.Stays && p.Leader >= 0 {
+				leaders = append(leaders, p.Leader)
 			}
 		}
+		return distinct(leaders)
 	}
+}
+
+func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
+	s := &Stop{Judge: j, Nodes: distinct(nodes), whole: whole}
+	s.Brokers = filter(s.Nodes, s.runs)
+	s.Controllers = filter(s.Nodes, func(node int32) bool { return !s.runs(node) })
+	s.Ignored = Ignored{Brokers: distinct(j.IgnoreBrokers), Quorum: j.IgnoreQuorum, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic)}
+	for i := range j.facts.Topics {
+		s.addInternalTopic(&j.facts.Topics[i])
+	}
+	// A broker does not wait for itself, and its keys matter only if it shares their partitions.
+	s.loading = distinct(s.remaining(filter(j.facts.Survey.Loading, s.isInvolved)))
+	s.addUserTopics()
+	for _, topic := range s.hiddenTopics() {
+		if s.ignored[topic] {
+			s.Ignored.Topics.add(topic, false)
+		}
+	}
+	if whole {
+		s.involved = j.facts.Brokers
+	} else if s.stopsVoter() {
+		s.involved = union(s.involved, s.remaining(j.facts.Quorum.Voters))
+	}
+	s.silent = filter(j.facts.Brokers, func(node int32) bool { return j.facts.Survey.Silent[node] != "" && s.isInvolved(node) })
+	s.lagging, s.down = distinct(s.lagging), distinct(s.down)
 	return s
 }
 
-// StopsAll reports whether no running broker would remain.
-func (s *Stop) StopsAll() bool { return len(s.remaining(s.view.Brokers)) == 0 }
+func (s *Stop) addInternalTopic(topic *inspect.Topic) {
+	count, moves := s.facts.Survey.Counts[topic.KeyType], s.facts.Moves.ByTopic[topic.Name]
+	for _, partition := range topic.Partitions {
+		if !s.concerns(&partition) {
+			continue
+		}
+		p := Partition{placement: placement{Partition: partition, minInSync: topic.MinInSync, move: moves[partition.Index]}, Topic: topic}
+		if p.NextLeader, p.Fate = p.IfStopped(s.Brokers, topic.MinInSync); p.Fate != partitions.Stays {
+			p.Keys, p.counted = count.Keys[p.Index], count.Covers(&partition)
+		}
+		s.Partitions = append(s.Partitions, p)
+		if s.ignored[topic.Name] {
+			s.Ignored.Topics.add(topic.Name, true)
+			continue
+		}
+		effect := s.effectOn(&p.placement)
+		if s.touches(&p.placement) && p.Fate >= partitions.CommitsFail {
+			s.failing, effect = append(s.failing, p), WritesFail
+		} else if effect >= WritesFail { // the fate counts on a broker that has just died
+			effect = Lagging
+		}
+		s.note(topic.Name, &p.placement, effect)
+	}
+}
+
+// note records what the rules need of a partition of any topic.
+func (s *Stop) note(topic string, p *placement, effect Effect) {
+	for _, node := range p.InSync {
+		if (!s.stops(node) || node == p.Leader) && !s.isInvolved(node) {
+			s.involved = append(s.involved, node)
+		}
+	}
+	if effect == NoEffect {
+		return
+	}
+	if effect <= AlreadyFailing {
+		s.count(&s.unsettled[effect], topic, p, effect)
+	}
+	switch effect {
+	case Lagging:
+		s.lagging = union(s.lagging, s.awaited(p))
+	case AlreadyFailing:
+		s.lagging = union(s.lagging, s.behind(p))
+	default:
+		s.lagging = union(s.lagging, s.remaining(s.behind(p)))
+	}
+	s.down = union(s.down, filter(p.Replicas, func(node int32) bool {
+		// The last in-sync replica stays in sync while it is down.
+		return !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && (p.leaderless() && !p.Hidden || !s.inSync(p, node))
+	}))
+}
+
+func (s *Stop) concerns(p *partitions.Partition) bool {
+	return s.whole || slices.ContainsFunc(p.Replicas, s.stops)
+}
+
+// readsTopics reports whether partitions matter. A node that is only a controller has none.
+func (s *Stop) readsTopics() bool { return s.whole || s.Brokers != nil }
+
+func (s *Stop) stops(node int32) bool      { return slices.Contains(s.Nodes, node) }
+func (s *Stop) isInvolved(node int32) bool { return slices.Contains(s.involved, node) }
+
+func (j *Judge) runs(node int32) bool {
+	_, found := slices.BinarySearch(j.facts.Brokers, node)
+	return found
+}
 
 // remaining returns the nodes that do not stop.
 func (s *Stop) remaining(nodes []int32) []int32 {
-	return filter(nodes, func(node int32) bool { return !slices.Contains(s.Brokers, node) })
-}
-
-// LeadersOfChanged returns the brokers whose keys of the topic the survey must count.
-func (s *Stop) LeadersOfChanged(topic *inspect.Topic) []int32 {
-	changed := filter(s.Partitions, func(p Partition) bool { return p.Topic == topic && p.Fate != partitions.Stays && !p.leaderless() })
-	return changed.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
-}
-
-// Involved returns the running brokers that the verdict relies on: the leaders of the partitions,
-// and the in-sync replicas that remain. The survey must check them.
-func (s *Stop) Involved() []int32 {
-	nodes := s.Partitions.brokers(func(p Partition) []int32 { return append(s.remaining(p.InSync), p.Leader) })
-	return filter(nodes, func(node int32) bool { return slices.Contains(s.view.Brokers, node) })
-}
-
-// addSurvey drops what the survey says about brokers that are not involved. So a survey of all
-// brokers gives the same verdict as a survey for this stop.
-func (s *Stop) addSurvey(survey *inspect.Survey) {
-	s.survey = &inspect.Survey{Counts: survey.Counts, Silent: map[int32]string{}}
-	for _, node := range s.Involved() {
-		if why, silent := survey.Silent[node]; silent {
-			s.survey.Silent[node] = why
-		} else if slices.Contains(survey.Loading, node) {
-			s.survey.Loading = append(s.survey.Loading, node)
-		}
-	}
-	for i := range s.Partitions {
-		if p := &s.Partitions[i]; p.Fate != partitions.Stays {
-			count := survey.Counts[p.Topic.KeyType]
-			p.Keys, p.counted = count.Keys[p.Index], count.Covers(p.Partition)
-		}
-	}
-}
-
-// silent returns the involved brokers that did not respond.
-func (s *Stop) silent() []int32 { return slices.Sorted(maps.Keys(s.survey.Silent)) }
-
-// gaps returns all facts that coordsvc could not see, whether they decide or not.
-func (s *Stop) gaps() []inspect.Gap {
-	gaps := slices.Clone(s.view.Gaps)
-	for t := range s.view.Topics {
-		gaps = append(gaps, s.view.Topics[t].Leaderless(func(p *partitions.Partition) bool { return p.Hosts(s.Brokers) })...)
-	}
-	for _, node := range s.silent() {
-		gaps = append(gaps, inspect.Gap{
-			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d works", node), Cause: inspect.Cause{Text: s.survey.Silent[node]}, Brokers: []int32{node},
-		})
-	}
-	for _, topic := range s.view.Topics {
-		gaps = append(gaps, s.survey.Counts[topic.KeyType].Gaps...)
-	}
-	return gaps
-}
-
-// topicsWithGap returns the names of the topics of which the view lacks this kind of fact.
-func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string) {
-	for _, gap := range s.view.Gaps {
-		if gap.Kind == kind && gap.Topic != nil {
-			names = append(names, gap.Topic.Name)
-		}
-	}
-	return names
+	return filter(nodes, func(node int32) bool { return !s.stops(node) })
 }
 
 // filter returns nil if it keeps nothing.
@@ -117,3 +157,18 @@ func filter[List ~[]T, T any](list List, keep func(T) bool) (kept List) {
 }
 
 func distinct[T cmp.Ordered](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// union appends the nodes that the list lacks.
+func union(list, nodes []int32) []int32 {
+	for _, node := range nodes {
+		if !slices.Contains(list, node) {
+			list = append(list, node)
+		}
+	}
+	return list
+}
+
+// commas returns "1,2", as flags take a list.
+func commas[T any](list []T) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(list), "[]"), " ", ",")
+}

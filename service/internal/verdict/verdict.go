@@ -1,12 +1,18 @@
-// Package verdict decides whether brokers may stop, and says why. It does no I/O: package inspect
-// reads the facts. The API, the terminal and the console only show the report.
+// Package verdict decides whether brokers may stop, or whether a cluster is whole, and says why. It
+// does no I/O: package inspect reads the facts. The API, the terminal and the console only show the report.
 //
 //	rules.go       the rules; add a new one here
-//	advice.go      what helps against failing partitions
 //	verdict.go     how the reasons of the rules become one verdict and one sentence
 //	stop.go        the facts that rules read
-//	partitions.go  lists of partitions, and their keys
-//	outcomes.go    the partitions, grouped by what happens to them
+//	effect.go      what a stop does to one partition of any topic
+//	topics.go      the same, added up over topics
+//	quorum.go      the rules for the KRaft quorum
+//	doubts.go      facts that coordsvc could not see, and which of them decide
+//	options.go     strictness and exceptions
+//	advice.go      what helps against failing partitions
+//	warnings.go    what the operator should know, whatever the verdict is
+//	partitions.go  lists of internal partitions, and their keys
+//	outcomes.go    the same partitions, grouped by what happens to them
 package verdict
 
 import (
@@ -59,39 +65,72 @@ type Report struct {
 	// WaitingHelps reports that there are reasons, and that waiting helps against all of them.
 	WaitingHelps bool
 	Outcomes     []Outcome
-	Gaps         []inspect.Gap
+	// Gaps has every fact that coordsvc could not see. NotChecked has those that could change the
+	// verdict, but did not make it Unknown.
+	Gaps, NotChecked []inspect.Gap
+	Warnings         []string
 }
 
-// headlines has the formats of Report.Message, for the brokers and the cause.
-var headlines = map[Verdict]string{
-	Safe:    "It is safe to stop %s: %s.",
-	Wait:    "Wait before you stop %s: %s.",
-	Unknown: "coordsvc cannot tell whether it is safe to stop %s, because %s.",
-	NotSafe: "Not safe to stop %s: %s.",
-}
-
-// Judge applies all rules. The worst reason decides.
-func (s *Stop) Judge(survey *inspect.Survey) *Report {
-	s.addSurvey(survey)
-	r := &Report{Stop: s, Verdict: Safe, Reasons: s.reasons(), Outcomes: s.outcomes(), Gaps: s.gaps()}
-	if r.Reasons == nil {
-		r.Cause = s.safeCause()
-	} else {
-		r.summarize()
+// headlines has the formats of Report.Message, for the subject and the cause.
+var (
+	stopHeadlines = map[Verdict]string{
+		Safe:    "It is safe to stop %s: %s.",
+		Wait:    "Wait before you stop %s: %s.",
+		Unknown: "coordsvc cannot tell whether it is safe to stop %s, because %s.",
+		NotSafe: "Not safe to stop %s: %s.",
 	}
-	r.Message = fmt.Sprintf(headlines[r.Verdict], english.Brokers(s.Brokers), r.Cause)
+	wholeHeadlines = map[Verdict]string{
+		Safe:    "The %s: %s.",
+		Wait:    "The %s is not whole: %s.",
+		Unknown: "coordsvc cannot tell whether the %s is whole, because %s.",
+	}
+)
+
+// Stop says whether the nodes may stop together.
+func (j *Judge) Stop(nodes []int32) *Report {
+	r := j.newStop(nodes, false).report(stopRules)
+	subject := english.Nodes(r.Nodes, r.Controllers)
+	if name := j.clusterName(); name != "" {
+		subject += " in cluster " + name
+	}
+	if r.Verdict == Safe {
+		subject, r.Cause = subject+r.proviso(), r.safeCause()
+	}
+	r.Message = fmt.Sprintf(stopHeadlines[r.Verdict], subject, r.Cause)
 	return r
 }
 
-func (s *Stop) reasons() (reasons []Reason) {
+// Whole says whether the cluster has recovered. Its verdict is never NotSafe. The nodes must run, and
+// no running node has one of the absent hosts.
+func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
+	s := j.newStop(nil, true)
+	s.expected, s.absentHosts = distinct(nodes), absentHosts
+	r := s.report(wholeRules)
+	subject := strings.TrimSpace("cluster " + j.clusterName())
+	if r.Verdict == Safe {
+		subject, r.Cause = subject+" is whole"+r.proviso(), cmp.Or(r.limits(), english.Count(len(j.facts.Brokers), "broker")+
+			english.Form(len(j.facts.Brokers), " runs", " run")+", and no replica lags")
+	}
+	r.Message = fmt.Sprintf(wholeHeadlines[r.Verdict], subject, r.Cause)
+	return r
+}
+
+func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterID) }
+
+// report applies the rules. The worst reason decides.
+func (s *Stop) report(rules []rule) *Report {
+	r := &Report{Stop: s, Verdict: Safe, Outcomes: s.outcomes(), Gaps: s.gaps(), NotChecked: s.notChecked(), Warnings: s.warnings()}
 	for _, rule := range rules {
 		if reason := rule.check(s); reason != nil {
 			reason.Name, reason.Verdict = rule.name, rule.verdict
-			reasons = append(reasons, *reason)
+			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
-	slices.SortStableFunc(reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
-	return reasons
+	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
+	if r.Reasons != nil {
+		r.summarize()
+	}
+	return r
 }
 
 // summarize derives the verdict and its words from the reasons.
@@ -99,13 +138,20 @@ func (r *Report) summarize() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
 	r.Cause = join(deciding, ", and ", func(reason Reason) string { return reason.Message })
+	if r.NotChecked != nil {
+		r.Cause += ", and " + notCheckedClause(r.NotChecked)
+	}
 
-	lasts := func(reason Reason) bool { return !reason.WaitingHelps }
-	r.WaitingHelps = !slices.ContainsFunc(r.Reasons, lasts)
-	if lasting := filter(deciding, lasts); lasting != nil { // advice to wait would mislead
+	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
+	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advice to wait would mislead
 		deciding, r.Advice = lasting, r.startAdvice()
 	}
 	r.Advice += join(deciding, " ", func(reason Reason) string { return reason.Advice })
+	if !r.WaitingHelps {
+		r.Advice += " Waiting does not help."
+	} else if r.Verdict == Wait && r.down != nil {
+		r.Advice += fmt.Sprintf(" If %s will not return, add --ignore-broker %s.", english.Brokers(r.down), commas(r.down))
+	}
 }
 
 // join joins one text of each reason, without repeating a text.
@@ -119,12 +165,41 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 	return strings.Join(texts, separator)
 }
 
-func (s *Stop) safeCause() string {
-	if moving := s.Partitions.WithFate(partitions.Moves); moving != nil {
+// proviso follows the word "safe" or "whole" if it rests on less than all facts.
+func (r *Report) proviso() string {
+	switch {
+	case r.NotChecked != nil:
+		return " as far as coordsvc can see"
+	case r.Ignored.String() != "":
+		return ", apart from your exceptions"
+	default:
+		return ""
+	}
+}
+
+// limits says what a good verdict leaves out, or returns "".
+func (r *Report) limits() string {
+	var clauses []string
+	if r.NotChecked != nil {
+		clauses = append(clauses, notCheckedClause(r.NotChecked))
+	}
+	if ignored := r.Ignored.String(); ignored != "" {
+		clauses = append(clauses, "coordsvc ignored "+ignored)
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+func (r *Report) safeCause() string {
+	switch moving := r.Partitions.WithFate(partitions.Moves); {
+	case r.limits() != "":
+		return r.limits()
+	case r.Brokers == nil:
+		return "the quorum keeps its majority"
+	case moving != nil:
 		return moving.String() + " will get another coordinator"
-	}
-	if slices.ContainsFunc(s.view.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }) {
+	case slices.ContainsFunc(r.facts.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }):
 		return "no coordinator changes"
+	default:
+		return "the cluster has no internal topic yet, so no broker coordinates a key"
 	}
-	return "the cluster has no internal topic yet, so no broker coordinates a key"
 }

@@ -11,17 +11,24 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A cluster has three brokers and three partitions. Broker n leads partition n-1, which has 500 n groups.
+// A cluster has three brokers, which are also its voters, and three internal partitions. Broker n
+// leads partition n-1, which has 500 n groups.
 type cluster struct {
-	view   inspect.View
-	survey inspect.Survey
-	parts  []kafkawire.MetadataPartition
+	inspect.Facts
+
+	view    inspect.View
+	survey  inspect.Survey
+	parts   []kafkawire.MetadataPartition
+	options Options
 }
 
 type change func(*cluster)
 
-func judge(brokers []int32, changes ...change) *Report {
+var release = partitions.Release{Metadata: 10, CapsMinInSync: true}
+
+func newJudge(changes ...change) *Judge {
 	c := &cluster{
+		Facts:  inspect.Facts{Quorum: &inspect.Quorum{Leader: 1, Voters: []int32{1, 2, 3}}},
 		view:   inspect.View{Brokers: []int32{1, 2, 3}, Topics: []inspect.Topic{{Name: "__consumer_offsets", MinInSync: 2}}},
 		survey: inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {Keys: map[int32]uint32{0: 500, 1: 1000, 2: 1500}}}},
 	}
@@ -31,9 +38,12 @@ func judge(brokers []int32, changes ...change) *Report {
 	for _, apply := range changes {
 		apply(c)
 	}
-	c.view.Topics[0].Partitions, _ = partitions.Read(&kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{{Partitions: c.parts}}}, 12, "")
-	return NewStop(&c.view, brokers).Judge(&c.survey)
+	c.view.Topics[0].Partitions, _ = partitions.Read(&kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{{Partitions: c.parts}}}, release, "")
+	c.View, c.Survey = &c.view, &c.survey
+	return NewJudge(&c.Facts, c.options)
 }
+
+func judge(nodes []int32, changes ...change) *Report { return newJudge(changes...).Stop(nodes) }
 
 func inSync(partition int, nodes ...int32) change {
 	return func(c *cluster) { c.parts[partition].ISR = nodes }
@@ -41,6 +51,10 @@ func inSync(partition int, nodes ...int32) change {
 
 func replicas(partition int, nodes ...int32) change {
 	return func(c *cluster) { c.parts[partition].Replicas, c.parts[partition].ISR = nodes, nodes }
+}
+
+func down(node int32) change {
+	return func(c *cluster) { c.view.Brokers = filter(c.view.Brokers, func(n int32) bool { return n != node }) }
 }
 
 func minInSync(n int32) change { return func(c *cluster) { c.view.Topics[0].MinInSync = n } }
@@ -51,28 +65,51 @@ func notSeen(kind inspect.GapKind) change {
 
 func oneLoads(c *cluster)      { c.survey.Loading = []int32{1} }
 func threeIsSilent(c *cluster) { c.survey.Silent = map[int32]string{3: "connection refused"} }
+func noQuorum(c *cluster)      { c.Quorum = &inspect.Quorum{} }
 func noTopic(c *cluster)       { c.view.Topics[0].State, c.parts = inspect.Missing, nil }
 
 func lastReplicaIsDown(c *cluster) {
 	c.parts[2].Leader, c.parts[2].ISR, c.parts[2].OfflineReplicas = kafkawire.NoNode, []int32{3}, []int32{3}
 	delete(c.survey.Counts[kafkawire.KeyTypeGroup].Keys, 2)
+	c.view.Brokers, c.Quorum = []int32{1, 2}, &inspect.Quorum{}
 }
 
 func hideGroups(c *cluster) {
 	c.survey.Counts[kafkawire.KeyTypeGroup].Gaps = []inspect.Gap{{Kind: inspect.GapKeys}}
 }
 
+// A ruling has a report and what it must say.
+type ruling struct {
+	got             *Report
+	verdict         Verdict
+	reasons         string
+	waitingHelps    bool
+	message, advice string
+}
+
+func checkRulings(t *testing.T, rulings map[string]ruling) {
+	t.Helper()
+	for name, c := range rulings {
+		t.Run(name, func(t *testing.T) {
+			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
+			require.Equal(t, c.verdict, c.got.Verdict)
+			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
+			require.Equal(t, c.message, c.got.Message)
+			if c.verdict != Safe && !c.waitingHelps {
+				c.advice += " Waiting does not help."
+			}
+			require.Equal(t, c.advice, c.got.Advice)
+		})
+	}
+}
+
+const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, because "
+
+var two = []int32{2}
+
 func TestRules(t *testing.T) {
-	const tooFew = " Waiting does not help, because too few replicas would remain."
-	const unknown = "coordsvc cannot tell whether it is safe to stop broker 2, because "
-	two := []int32{2}
-	for name, c := range map[string]struct {
-		got             *Report
-		verdict         Verdict
-		reasons         string
-		waitingHelps    bool
-		message, advice string
-	}{
+	const accept = ", or accept the risk with --ignore-topic __consumer_offsets."
+	checkRulings(t, map[string]ruling{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
 		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
@@ -86,32 +123,39 @@ func TestRules(t *testing.T) {
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
 			"Not safe to stop broker 2: no broker would remain.", "Start another broker first."},
 		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
-			"Wait before you stop broker 2: replicas on broker 3 are not in sync, and broker 1 is still loading keys.",
+			"Wait before you stop broker 2: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading keys.",
 			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has loaded its keys."},
 		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
 			unknown + "there is no response from broker 3, which Kafka lists as running.",
 			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
-		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT REPLICAS_LAGGING", true,
+		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
-		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2)), NotSafe, "COMMITS_FAIL REPLICAS_LAGGING", false,
-			"Not safe to stop brokers 2 and 3: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time." + tooFew},
-		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL REPLICAS_LAGGING", false,
+		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
+			"Not safe to stop brokers 2 and 3: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time" + accept},
+		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
-			"Give the internal topics more replicas." + tooFew},
+			"Give topic __consumer_offsets more replicas" + accept},
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
 			"Not safe to stop broker 2: 500 groups in 1 partition could not commit.",
-			"Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew},
-		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }),
-			NotSafe, "NO_COORDINATOR REPLICAS_LAGGING", false, "Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
-			"Start broker 3. Give the internal topics more replicas, or lower their min.insync.replicas." + tooFew},
-		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent), Safe, "", false,
+			"Give topic __consumer_offsets more replicas or a lower min.insync.replicas" + accept},
+		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
+			NotSafe, "NO_COORDINATOR", false, "Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			"Start broker 3. Give topic __consumer_offsets more replicas or a lower min.insync.replicas" + accept},
+		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent, noQuorum), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
 		"a gap without a rule": {judge(two, func(c *cluster) {
 			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not see the racks.", "Upgrade Kafka."},
-		"no leader": {judge(two, lastReplicaIsDown), NotSafe, "NO_LEADER REPLICAS_LAGGING", true,
-			"Not safe to stop broker 2: 1 partition already has no coordinator.", "Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync."},
+		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
+			"Wait before you stop broker 2: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
+			"Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync. If broker 3 will not return, add --ignore-broker 3."},
+		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
+			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
+		}), NotSafe, "NO_LEADER", true,
+			"Not safe to stop broker 2: 1 partition already has no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
+		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
 		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
 			"Add the listener that coordsvc uses to broker 3, or connect coordsvc to a listener that every broker has."},
@@ -123,15 +167,7 @@ func TestRules(t *testing.T) {
 			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic. Kafka before 0.11 does not return this setting."},
 		"Redpanda": {judge(two, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
 			unknown + "this cluster is Redpanda, which assigns keys to partitions by rules of its own.", "Check the cluster with the tools of Redpanda."},
-	} {
-		t.Run(name, func(t *testing.T) {
-			require.Equal(t, c.verdict, c.got.Verdict)
-			require.Equal(t, c.reasons, join(c.got.Reasons, " ", func(r Reason) string { return r.Name }))
-			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
-			require.Equal(t, c.message, c.got.Message)
-			require.Equal(t, c.advice, c.got.Advice)
-		})
-	}
+	})
 }
 
 func TestOutcomes(t *testing.T) {
@@ -159,6 +195,6 @@ func TestOutcomes(t *testing.T) {
 }
 
 func TestGaps(t *testing.T) {
-	require.Equal(t, "[groups in 1 partition of __consumer_offsets without a leader: no broker lists them whether broker 3 works: connection refused]",
-		fmt.Sprint(judge([]int32{2}, lastReplicaIsDown, threeIsSilent).Gaps))
+	require.Equal(t, "[whether broker 1 works: connection refused groups in 1 partition of __consumer_offsets without a leader: no broker lists them]",
+		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.survey.Silent = map[int32]string{1: "connection refused"} }).Gaps))
 }

@@ -44,6 +44,24 @@ var (
 )
 
 type (
+	Effect = client.Effect
+)
+
+const (
+	Effect_EFFECT_UNSPECIFIED     = client.Effect_EFFECT_UNSPECIFIED
+	Effect_EFFECT_LAGGING         = client.Effect_EFFECT_LAGGING
+	Effect_EFFECT_ALREADY_FAILING = client.Effect_EFFECT_ALREADY_FAILING
+	Effect_EFFECT_WRITES_FAIL     = client.Effect_EFFECT_WRITES_FAIL
+	Effect_EFFECT_OFFLINE         = client.Effect_EFFECT_OFFLINE
+	Effect_EFFECT_RECORDS_LOST    = client.Effect_EFFECT_RECORDS_LOST
+)
+
+var (
+	Effect_name  = client.Effect_name
+	Effect_value = client.Effect_value
+)
+
+type (
 	Fate = client.Fate
 )
 
@@ -186,6 +204,34 @@ type (
 )
 
 type (
+	UserTopics = client.UserTopics
+)
+
+type (
+	EffectTotal = client.EffectTotal
+)
+
+type (
+	AffectedTopic = client.AffectedTopic
+)
+
+type (
+	Quorum = client.Quorum
+)
+
+type (
+	Ignored = client.Ignored
+)
+
+type (
+	IsWholeRequest = client.IsWholeRequest
+)
+
+type (
+	IsWholeResponse = client.IsWholeResponse
+)
+
+type (
 	StopReason = client.StopReason
 )
 
@@ -215,6 +261,7 @@ const (
 	CoordinatorService_ListBrokers_FullMethodName      = client.CoordinatorService_ListBrokers_FullMethodName
 	CoordinatorService_ListPartitions_FullMethodName   = client.CoordinatorService_ListPartitions_FullMethodName
 	CoordinatorService_OkToStop_FullMethodName         = client.CoordinatorService_OkToStop_FullMethodName
+	CoordinatorService_IsWhole_FullMethodName          = client.CoordinatorService_IsWhole_FullMethodName
 	CoordinatorService_ListKeys_FullMethodName         = client.CoordinatorService_ListKeys_FullMethodName
 	CoordinatorService_ListClusters_FullMethodName     = client.CoordinatorService_ListClusters_FullMethodName
 )

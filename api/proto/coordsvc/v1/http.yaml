@@ -20,6 +20,8 @@ http:
       get: /v1/partitions
     - selector: coordsvc.v1.CoordinatorService.OkToStop
       get: /v1/brokers:okToStop
+    - selector: coordsvc.v1.CoordinatorService.IsWhole
+      get: /v1/cluster:isWhole
     - selector: coordsvc.v1.CoordinatorService.ListKeys
       get: /v1/keys
     - selector: coordsvc.v1.CoordinatorService.ListClusters

@@ -116,7 +116,7 @@ openapiOptions:
     - message: coordsvc.v1.RunningBroker
       option:
         jsonSchema:
-          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted, noResponse, reasons]
+          required: [nodeId, verdict, worstFate, groupsAtRisk, transactionalIdsAtRisk, notCounted, noResponse, reasons, notChecked, topicsAtRisk]
     - message: coordsvc.v1.ListKeysResponse
       option:
         jsonSchema:
@@ -128,7 +128,31 @@ openapiOptions:
     - message: coordsvc.v1.OkToStopResponse
       option:
         jsonSchema:
-          required: [verdict, message, advice, partitions, notSeen, gaps, reasons, outcomes, cause, waitingHelps, nodeIds]
+          required: [verdict, message, advice, partitions, notSeen, gaps, reasons, outcomes, cause, waitingHelps, nodeIds, controllers, topics, notChecked, ignored, warnings, cluster, clusterId]
+    - message: coordsvc.v1.UserTopics
+      option:
+        jsonSchema:
+          required: [checkedTopics, checkedPartitions, totals, worst, affectedTopics]
+    - message: coordsvc.v1.EffectTotal
+      option:
+        jsonSchema:
+          required: [effect, topics, partitions]
+    - message: coordsvc.v1.AffectedTopic
+      option:
+        jsonSchema:
+          required: [topic, effect, partitions, examplePartition, replicas, inSync, waitingHelps]
+    - message: coordsvc.v1.Quorum
+      option:
+        jsonSchema:
+          required: [voters, lagging]
+    - message: coordsvc.v1.Ignored
+      option:
+        jsonSchema:
+          required: [topics, topicCount, brokers, quorum, summary]
+    - message: coordsvc.v1.IsWholeResponse
+      option:
+        jsonSchema:
+          required: [whole, message, advice, reasons, waitingHelps, notSeen, gaps, notChecked, ignored, warnings]
     - message: coordsvc.v1.StopReason
       option:
         jsonSchema:
@@ -193,10 +217,9 @@ openapiOptions:
     - field: coordsvc.v1.OkToStopRequest.timeout
       option:
         pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
-    - field: coordsvc.v1.OkToStopRequest.node_ids
+    - field: coordsvc.v1.IsWholeRequest.timeout
       option:
-        required: [nodeIds]
-        minItems: 1
+        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
     - field: coordsvc.v1.ListKeysRequest.timeout
       option:
         pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"

@@ -1,0 +1,192 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// gateFlags are the flags of ok-to-stop and is-whole.
+type gateFlags struct {
+	Strict       bool           `help:"Fail if an ACL hides topics or the quorum. By default, the answer rests on what coordsvc can see, and says so."`
+	Wait         time.Duration  `placeholder:"TIME" help:"Repeat the question until the answer has been good for --stable-for, at most for this time."`
+	StableFor    *time.Duration `placeholder:"TIME" help:"How long the answer must stay good before --wait ends. Default: 30s."`
+	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Accept that these topics fail. * stands for any text. For an internal topic, begin with __."`
+	IgnoreBroker []int32        `placeholder:"ID" help:"Do not wait for the replicas of a broker that will not return."`
+	IgnoreQuorum bool           `help:"Do not check the KRaft quorum."`
+}
+
+const (
+	// defaultStableFor gives leaders and replicas time to settle after a restart.
+	defaultStableFor = 30 * time.Second
+	// The pause between two questions is slowFactor times the duration of the last one, within these bounds.
+	minPause, maxPause = 3 * time.Second, 15 * time.Second
+	slowFactor         = 3
+)
+
+// gate checks the flags.
+func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
+	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
+	if f.StableFor != nil {
+		g.stableFor = *f.StableFor
+	}
+	switch {
+	case f.Wait < 0:
+		return nil, failf(exitUsage, "--wait is %s; it must be greater than zero", f.Wait)
+	case g.stableFor < 0:
+		return nil, failf(exitUsage, "--stable-for is %s; it must not be negative", g.stableFor)
+	case f.Wait == 0 && f.StableFor != nil:
+		return nil, failf(exitUsage, "--stable-for needs --wait; add --wait 10m")
+	case f.Wait > 0 && f.Wait < g.stableFor:
+		return nil, failf(exitUsage, "--wait %s is shorter than --stable-for %s, so it cannot succeed; wait longer, or lower --stable-for", f.Wait, g.stableFor)
+	}
+	return g, nil
+}
+
+// A gateAnswer is the response of OkToStop or IsWhole.
+type gateAnswer interface {
+	proto.Message
+	GetMessage() string
+	GetAdvice() string
+	GetReasons() []*coordsvcv1.StopReason
+	GetWaitingHelps() bool
+	GetIgnored() *coordsvcv1.Ignored
+	GetWarnings() []string
+	GetNotSeen() []string
+}
+
+func isGood(a gateAnswer) bool {
+	if stop, ok := a.(*coordsvcv1.OkToStopResponse); ok {
+		return stop.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE
+	}
+	return a.(*coordsvcv1.IsWholeResponse).GetWhole()
+}
+
+// A gate repeats a question until the answer has been good for some time. Without a limit, it asks once.
+type gate struct {
+	limit, stableFor time.Duration
+	progress         io.Writer
+}
+
+// pass returns the last answer. While brokers restart, a question may fail. So an error only counts if it is
+// about the question itself, or if the time is over.
+func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAnswer, error) {
+	if g.limit == 0 {
+		return ask()
+	}
+	asked := time.Now()
+	end := asked.Add(g.limit)
+	var goodSince time.Time
+	for last := ""; ; asked = time.Now() {
+		answer, err := ask()
+		state := answer.GetMessage()
+		switch {
+		case err != nil && !mayPass(err):
+			return nil, err
+		case err != nil:
+			state, goodSince = lookupFailure(err).Error(), time.Time{}
+		case !isGood(answer) && !answer.GetWaitingHelps():
+			fmt.Fprintln(g.progress, "Waiting cannot help, so --wait ends now.")
+			return answer, nil
+		case !isGood(answer):
+			goodSince = time.Time{}
+		case goodSince.IsZero():
+			goodSince = asked
+		}
+		next := end
+		if !goodSince.IsZero() {
+			if next = goodSince.Add(g.stableFor); !asked.Before(next) {
+				return answer, nil
+			}
+		}
+		if state != last {
+			fmt.Fprintln(g.progress, time.Now().Format(time.TimeOnly)+" "+displayText(state))
+			last = state
+		}
+		if !asked.Before(end) {
+			if !goodSince.IsZero() {
+				err = failf(exitFailed, "the answer had been good for %s, not for %s, when --wait ended", asked.Sub(goodSince).Round(time.Second), g.stableFor)
+			}
+			return answer, err
+		}
+		pause := min(max(minPause, slowFactor*time.Since(asked)), maxPause)
+		select {
+		case <-time.After(min(pause, time.Until(next), time.Until(end))):
+		case <-ctx.Done():
+			return nil, errInterrupted
+		}
+	}
+}
+
+// finishGate prints the answer, and returns the exit code as an error. tables prints what follows the sentences.
+func finishGate(inv *invocation, format string, answer gateAnswer, tables func(io.Writer) error) error {
+	var err error
+	if format == "json" {
+		err = printJSON(inv.out, answer)
+	} else {
+		if _, err = io.WriteString(inv.out, sentencesOf(answer)); err == nil && tables != nil {
+			err = tables(inv.out)
+		}
+		printNotSeen(inv.err, answer.GetNotSeen())
+	}
+	switch {
+	case err != nil:
+		return outputFailure(err)
+	case !isGood(answer):
+		return &failure{code: exitFailed} // the output says why
+	default:
+		return nil
+	}
+}
+
+func sentencesOf(a gateAnswer) string {
+	lines := []string{a.GetMessage()}
+	if a.GetAdvice() != "" {
+		lines = append(lines, a.GetAdvice())
+	}
+	for _, reason := range a.GetReasons() {
+		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() { // the message has the others
+			lines = append(lines, "Also: "+reason.GetMessage()+".")
+		}
+	}
+	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !isGood(a) { // a good message names them
+		lines = append(lines, "Ignored: "+ignored+".")
+	}
+	for _, warning := range a.GetWarnings() {
+		lines = append(lines, "Warning: "+warning)
+	}
+	var text strings.Builder
+	for _, line := range lines {
+		text.WriteString(displayText(line) + "\n")
+	}
+	return text.String()
+}
+
+// splitNodes reads arguments such as 2, 1,2 and kafka-2.example.
+func splitNodes(args []string) (ids []int32, hosts []string, err error) {
+	for _, arg := range args {
+		words := strings.Fields(strings.ReplaceAll(arg, ",", " "))
+		if len(words) == 0 {
+			return nil, nil, failf(exitUsage, "the argument %q names no broker; was a variable not set?", arg)
+		}
+		for _, word := range words {
+			id, err := strconv.ParseInt(word, 10, 32)
+			switch {
+			case err == nil:
+				ids = append(ids, int32(id))
+			case strings.Trim(word, "-0123456789") == "":
+				return nil, nil, failf(exitUsage, "%s is not a node id; name each broker by its id or its host", word)
+			default:
+				hosts = append(hosts, word)
+			}
+		}
+	}
+	return ids, hosts, nil
+}

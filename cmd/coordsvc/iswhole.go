@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+type isWholeCmd struct {
+	lookupSettings
+	gateFlags
+
+	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as GET /v1/cluster:isWhole returns it. Default: table."`
+
+	Nodes []string `arg:"" optional:"" name:"broker" help:"Node ids or hosts that must run, even if they have no replica."`
+}
+
+// Help is shown by kong under the usage.
+func (isWholeCmd) Help() string {
+	return `A cluster is whole if every broker with a replica runs, every replica is in sync, and every KRaft voter has caught up. With --wait, the command ends a rolling restart: it checks that the last broker has returned.
+
+Examples:
+
+    coordsvc is-whole --kafka-brokers kafka-1.example:9092
+    coordsvc is-whole 1 2 3 --strict --wait 10m
+
+Exit codes: 0 whole; 1 not whole, or coordsvc cannot tell; 2 wrong usage; 3 the cluster cannot be reached.`
+}
+
+// Run asks once, or until the cluster is whole.
+func (c *isWholeCmd) Run(inv *invocation) error {
+	g, err := c.gate(inv.err)
+	if err != nil {
+		return err
+	}
+	req := &coordsvcv1.IsWholeRequest{Strict: c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum}
+	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
+		return err
+	}
+	var answer gateAnswer
+	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+		req.Timeout = timeout
+		answer, err = g.pass(ctx, func() (gateAnswer, error) { return api.IsWhole(ctx, req) })
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return finishGate(inv, c.Output, answer, nil)
+}

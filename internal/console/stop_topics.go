@@ -1,0 +1,67 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// affectedTopics is the table of the topics that speak against a stop.
+type affectedTopics struct {
+	Rows []affectedTopic
+	More int
+}
+
+type affectedTopic struct {
+	Name, Example string
+	Effect        mark
+	Partitions    int
+}
+
+var effectMarks = map[coordsvcv1.Effect]mark{
+	coordsvcv1.Effect_EFFECT_RECORDS_LOST:    {bad, "Loses records"},
+	coordsvcv1.Effect_EFFECT_OFFLINE:         {bad, "Goes offline"},
+	coordsvcv1.Effect_EFFECT_WRITES_FAIL:     {bad, "Writes fail"},
+	coordsvcv1.Effect_EFFECT_ALREADY_FAILING: {warn, "Already fails"},
+	coordsvcv1.Effect_EFFECT_LAGGING:         {warn, "A replica lags"},
+}
+
+// newAffectedTopics returns nil if the response names no topic.
+func newAffectedTopics(topics *coordsvcv1.UserTopics) *affectedTopics {
+	if len(topics.GetWorst()) == 0 {
+		return nil
+	}
+	table := &affectedTopics{More: int(topics.GetAffectedTopics()) - len(topics.GetWorst())}
+	for _, t := range topics.GetWorst() {
+		example := fmt.Sprintf("Partition %d has %d of %d in sync", t.GetExamplePartition(), len(t.GetInSync()), len(t.GetReplicas()))
+		if t.RequiredInSync != nil {
+			example += fmt.Sprintf(" and needs %d", t.GetRequiredInSync())
+		}
+		table.Rows = append(table.Rows, affectedTopic{t.GetTopic(), example, effectMarks[t.GetEffect()], int(t.GetPartitions())})
+	}
+	return table
+}
+
+// covered says what a verdict rests on.
+func covered(resp *coordsvcv1.OkToStopResponse) string {
+	var parts []string
+	if n := len(resp.GetPartitions()); n > 0 {
+		parts = append(parts, english.Count(n, "internal partition"))
+	}
+	if t := resp.GetTopics(); t.GetCheckedTopics() > 0 {
+		parts = append(parts, english.Count(int(t.GetCheckedPartitions()), "partition")+" of "+english.Count(int(t.GetCheckedTopics()), "topic"))
+	}
+	if q := resp.GetQuorum(); q != nil && !resp.GetIgnored().GetQuorum() {
+		parts = append(parts, "the quorum of "+english.Nodes(q.GetVoters(), q.GetVoters()))
+	}
+	if parts == nil {
+		return ""
+	}
+	where := ""
+	if name := cmp.Or(resp.GetCluster(), resp.GetClusterId()); name != "" {
+		where = " in cluster " + name
+	}
+	return "The verdict covers " + english.And(parts) + where + "."
+}

@@ -1,0 +1,103 @@
+package democluster
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file has the responses about topics and about the cluster as a whole.
+
+func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
+	resp := &kafkawire.MetadataResponse{
+		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID, ClusterOperations: kafkawire.ACLOperationDescribe,
+	}
+	for _, topic := range c.topics {
+		switch named, hidden := slices.Contains(req.Topics, topic.Name), c.byName[topic.Name].Hidden; {
+		case named && hidden:
+			resp.Topics = append(resp.Topics, kafkawire.MetadataTopic{Name: topic.Name, ErrorCode: kafkawire.ErrTopicAuthorizationFailed})
+		case named || req.AllTopics && !hidden:
+			resp.Topics = append(resp.Topics, topic)
+		}
+	}
+	return resp
+}
+
+func (c *Cluster) describeConfigs(req *kafkawire.DescribeConfigsRequest) kafkawire.Response {
+	resp := new(kafkawire.DescribeConfigsResponse)
+	for _, resource := range req.Resources {
+		topic, ok := c.byName[resource.Name]
+		if !ok {
+			topic.MinInSync = minInSync
+		}
+		resp.Resources = append(resp.Resources, kafkawire.DescribedConfigs{Type: resource.Type, Name: resource.Name, Settings: []kafkawire.ConfigSetting{
+			{Name: "min.insync.replicas", Value: strconv.Itoa(int(topic.MinInSync))},
+			{Name: "unclean.leader.election.enable", Value: strconv.FormatBool(topic.Unclean)},
+		}})
+	}
+	return resp
+}
+
+// describeACLs shows an authorizer only if a topic is hidden.
+func (c *Cluster) describeACLs() kafkawire.Response {
+	if slices.ContainsFunc(c.layout.Topics, func(t Topic) bool { return t.Hidden }) {
+		return new(kafkawire.DescribeACLsResponse)
+	}
+	return &kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled}
+}
+
+func (c *Cluster) describeLogDirs(node int32) kafkawire.Response {
+	dir := kafkawire.LogDir{Path: "/data"}
+	for _, topic := range c.layout.Topics {
+		if slices.Contains(topic.Replicas, node) {
+			dir.Topics = append(dir.Topics, kafkawire.LogDirTopic{Name: topic.Name, Partitions: []int32{0}})
+		}
+	}
+	return &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{dir}}
+}
+
+func (c *Cluster) listReassignments() kafkawire.Response {
+	resp := new(kafkawire.ListPartitionReassignmentsResponse)
+	for _, topic := range c.layout.Topics {
+		if topic.Adding != nil {
+			moved := kafkawire.ReassignedTopic{Name: topic.Name}
+			for index := range max(1, topic.Partitions) {
+				moved.Partitions = append(moved.Partitions, kafkawire.Reassignment{Partition: index, Replicas: topic.Replicas, Adding: topic.Adding})
+			}
+			resp.Topics = append(resp.Topics, moved)
+		}
+	}
+	return resp
+}
+
+func (c *Cluster) describeCluster() kafkawire.Response {
+	resp := &kafkawire.DescribeClusterResponse{ClusterID: "coordsvc-demo"}
+	for _, broker := range c.running {
+		resp.Brokers = append(resp.Brokers, kafkawire.ClusterBroker{MetadataBroker: broker})
+	}
+	return resp
+}
+
+// describeQuorum times out without a majority, as Kafka does after a minute.
+func (c *Cluster) describeQuorum() kafkawire.Response {
+	const now = 1_000_000 // milliseconds
+	voters := c.layout.Voters
+	if voters == nil {
+		voters = []int32{1, 2, 3}[:min(replicaCount, c.layout.Brokers)]
+	}
+	quorum := new(kafkawire.QuorumPartition)
+	var running []int32
+	for _, node := range voters {
+		voter := kafkawire.QuorumReplica{NodeID: node, LastFetchMillis: -1, LastCaughtUpMillis: -1}
+		if !slices.Contains(c.layout.Down, node) {
+			running, voter.LastFetchMillis, voter.LastCaughtUpMillis = append(running, node), now, now
+		}
+		quorum.Voters = append(quorum.Voters, voter)
+	}
+	if 2*len(running) <= len(voters) {
+		return &kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
+	}
+	quorum.Leader = running[0]
+	return &kafkawire.DescribeQuorumResponse{Partition: quorum}
+}

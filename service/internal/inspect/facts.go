@@ -1,0 +1,151 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// AllKeyTypes are in the order in which responses list them.
+var AllKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
+
+// Facts are everything that a verdict needs. [Inspector.Facts] reads the view and the quorum, which say
+// what the nodes are. [Inspector.Complete] reads the rest for the brokers that may stop.
+type Facts struct {
+	*View
+
+	Quorum *Quorum
+	Survey *Survey
+
+	// UserTopics are sorted by name. If there is no list, TopicsNotSeen says why.
+	UserTopics    []UserTopic
+	TopicsNotSeen Cause
+	Visibility    map[int32]Visibility
+	Moves         Moves
+
+	snapshot *snapshot // nil if the view did not need one
+}
+
+// Facts reads the internal topics of all key types, and the quorum.
+func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
+	began := time.Now()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	quorum := make(chan *Quorum, 1)
+	go func() { quorum <- i.quorum(ctx, began) }()
+	f := new(Facts)
+	view, err := anyBroker(ctx, i.cluster, readSmallView)
+	if err == nil && view == nil {
+		if f.snapshot, err = i.snapshot(ctx, began); err == nil {
+			view = f.snapshot.view.clone()
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	view.began = began
+	f.View, f.Quorum = view, <-quorum
+	return f, nil
+}
+
+// readSmallView returns nil if the broker would have to list all topics. Calls share that read.
+func readSmallView(ctx context.Context, lease *pool.Lease) (*View, error) {
+	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+		return nil, nil //nolint:nilnil // the caller then takes the view of a snapshot
+	}
+	m, err := readInternalTopics(ctx, lease, AllKeyTypes)
+	if err != nil {
+		return nil, err
+	}
+	return completeView(ctx, lease, m, AllKeyTypes)
+}
+
+// clone returns a view whose topics the caller may change, except for their partitions.
+func (view *View) clone() *View {
+	c := *view
+	c.Topics, c.Gaps = slices.Clone(view.Topics), slices.Clip(view.Gaps)
+	return &c
+}
+
+// Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
+// counted returns the brokers whose keys of a topic the survey counts.
+func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32) {
+	var survey sync.WaitGroup
+	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
+	var raised []int32
+	if len(brokers) > 0 && !f.Redpanda {
+		raised = i.readUserTopics(ctx, f, brokers)
+	}
+	survey.Wait()
+	for n, minInSync := range raised {
+		f.Topics[n].MinInSync = minInSync
+	}
+}
+
+// readUserTopics returns min.insync.replicas for each topic of the view, which the survey still reads.
+func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int32) (internal []int32) {
+	s := f.snapshot
+	if s == nil {
+		var err error
+		if s, err = i.snapshot(ctx, f.began); err != nil {
+			f.TopicsNotSeen = failed(err)
+			return nil
+		}
+	}
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	wait.Go(func() { f.Visibility = i.visibility(ctx, s, f.began, brokers) })
+
+	reader := &partitions.Reader{Release: s.release, Running: s.running}
+	f.UserTopics = make([]UserTopic, 0, len(s.Topics))
+	names, hosted := make([]string, 0, len(s.Topics)), make([]int, 0, len(s.Topics)) // hosted has indexes of f.UserTopics
+	for n := range s.Topics {
+		if topic := NewUserTopic(&s.Topics[n], reader); !IsInternal(topic.Name) {
+			if topic.IsOn(brokers) {
+				names, hosted = append(names, topic.Name), append(hosted, len(f.UserTopics))
+			}
+			f.UserTopics = append(f.UserTopics, topic)
+		}
+	}
+	present := f.names(Present)
+	settings := i.agreedSettings(ctx, s, append(names, present...))
+	for n, at := range hosted {
+		f.UserTopics[at].Settings = settings[n]
+	}
+	f.UserTopics = slices.DeleteFunc(f.UserTopics, func(t UserTopic) bool { return t.deleted })
+	for _, topic := range f.Topics {
+		if n := slices.Index(present, topic.Name); n >= 0 && topic.MinInSync > 0 {
+			topic.MinInSync = max(topic.MinInSync, settings[len(names)+n].MinInSync)
+		}
+		internal = append(internal, topic.MinInSync)
+	}
+	f.Moves = i.moves(ctx, s)
+	return internal
+}
+
+// agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
+func (i *Inspector) agreedSettings(ctx context.Context, s *snapshot, topics []string) []Settings {
+	list := i.settings(ctx, s, topics)
+	if n := slices.IndexFunc(list, func(s Settings) bool { return s.inherited }); n >= 0 {
+		highest := i.highestDefault(ctx, topics[n], s.running)
+		for n := range list {
+			if list[n].inherited {
+				list[n].MinInSync = max(list[n].MinInSync, highest)
+			}
+		}
+	}
+	return list
+}
+
+// ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper.
+func (f *Facts) ActiveController() (node int32, known bool) {
+	if f.Quorum.ZooKeeper {
+		return f.controller, f.controller != kafkawire.NoNode
+	}
+	return f.Quorum.Leader, f.Quorum.Voters != nil
+}

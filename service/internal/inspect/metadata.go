@@ -1,0 +1,66 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// metadata is a Metadata response, with what a reader of its partitions must know.
+type metadata struct {
+	kafkawire.MetadataResponse
+
+	release partitions.Release
+	running []int32 // node ids, sorted
+}
+
+// namesTopics is the first version of Metadata in which a request may name an internal
+// topic. A broker that speaks nothing higher than v9 creates the topic, whatever the
+// request says, so it gets a request for all topics instead.
+const namesTopics kafkawire.Version = 10
+
+// speaks reports whether the broker supports version v of an API, or a later one.
+func speaks(lease *pool.Lease, key kafkawire.APIKey, v kafkawire.Version) bool {
+	highest, err := lease.Version(key)
+	return err == nil && highest >= v
+}
+
+// readInternalTopics returns a response that has at least the topics behind keys of these types.
+func readInternalTopics(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType) (*metadata, error) {
+	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+		return readMetadata(ctx, lease, &kafkawire.MetadataRequest{AllTopics: true})
+	}
+	req := new(kafkawire.MetadataRequest)
+	for _, t := range types {
+		req.Topics = append(req.Topics, partitions.Topic(t))
+	}
+	return readMetadata(ctx, lease, req)
+}
+
+// readMetadata also requests the permissions on the cluster.
+func readMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.MetadataRequest) (*metadata, error) {
+	v, err := lease.Version(kafkawire.APIKeyMetadata)
+	if err != nil {
+		return nil, err
+	}
+	v = min(v, namesTopics) // later versions lack the permissions
+	req.ClusterOperations = true
+	m := &metadata{release: partitions.Release{
+		Metadata:      v,
+		CapsMinInSync: speaks(lease, kafkawire.APIKeyDescribeCluster, 1), // both came with Kafka 3.7
+	}}
+	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{&m.MetadataResponse}, v, 1); err != nil {
+		return nil, err
+	}
+	if len(m.Brokers) == 0 {
+		return nil, errStarting
+	}
+	for i := range m.Brokers {
+		m.running = append(m.running, m.Brokers[i].NodeID)
+	}
+	slices.Sort(m.running)
+	return m, nil
+}

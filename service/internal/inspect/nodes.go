@@ -1,0 +1,140 @@
+package inspect
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// Controllers returns the voters that are not brokers, as far as coordsvc can see.
+func (f *Facts) Controllers() []int32 {
+	return slices.DeleteFunc(slices.Clone(f.Quorum.Voters), func(node int32) bool { return slices.Contains(f.Brokers, node) || f.HasReplica(node) })
+}
+
+// HasReplica reports whether a node has a replica of an internal topic.
+func (view *View) HasReplica(node int32) bool {
+	return slices.ContainsFunc(view.Topics, func(t Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return slices.Contains(p.Replicas, node) })
+	})
+}
+
+// CheckNode returns an error unless the node is a running broker or a controller. While the quorum is
+// silent, any other node may be a controller.
+func (f *Facts) CheckNode(node int32) error {
+	valid := "running brokers: " + english.And(f.Brokers)
+	if controllers := f.Controllers(); len(controllers) > 0 {
+		valid += "; controllers: " + english.And(controllers)
+	}
+	hint := keytext.CoordinatorIDHint(int(node))
+	switch {
+	case slices.Contains(f.Brokers, node):
+		return nil
+	case f.HasReplica(node):
+		return fmt.Errorf("broker %d is already down; %s", node, valid)
+	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
+		return nil
+	case hint != "":
+		return fmt.Errorf("%s; %s", hint, valid)
+	case f.Quorum.NotSeen.Failed && node >= 0:
+		return nil
+	case f.Quorum.NotSeen.MissingACL != ACL{}:
+		return fmt.Errorf("the cluster has no broker %d; %s; if it is a controller, %s", node, valid, f.Quorum.NotSeen.Text)
+	default:
+		return fmt.Errorf("the cluster has no broker %d; %s", node, valid)
+	}
+}
+
+// NodesAt returns the running brokers and the controllers that advertise a host, given as host or host:port.
+// If none has this name, it returns those whose name begins with its labels.
+func (f *Facts) NodesAt(given string) []int32 {
+	host, port, err := net.SplitHostPort(given)
+	if err != nil {
+		host, port = strings.Trim(given, "[]"), ""
+	}
+	host = canonicalHost(host)
+	var exact, begun []int32
+	for _, a := range slices.Concat(f.addresses, f.Quorum.addresses) {
+		advertised := canonicalHost(a.Host)
+		_, notIP := netip.ParseAddr(advertised)
+		switch {
+		case port != "" && port != decimal(a.Port):
+		case advertised == host:
+			exact = append(exact, a.NodeID)
+		case notIP != nil && strings.HasPrefix(advertised, host+"."):
+			begun = append(begun, a.NodeID)
+		}
+	}
+	if exact == nil {
+		exact = begun
+	}
+	slices.Sort(exact)
+	return slices.Compact(exact)
+}
+
+func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ".") }
+
+// NodeAt returns the only node of NodesAt, or an error that lists the valid addresses.
+func (f *Facts) NodeAt(host string) (int32, error) {
+	switch nodes := f.NodesAt(host); len(nodes) {
+	case 1:
+		if !slices.Contains(f.Brokers, nodes[0]) {
+			return nodes[0], f.CheckNode(nodes[0]) // the quorum still has the address of a broker that is down
+		}
+		return nodes[0], nil
+	case 0:
+		return 0, fmt.Errorf("no running broker has the host %s; the nodes are %s", quoted(host), f.listAddresses(nil))
+	default:
+		return 0, fmt.Errorf("the host %s has several nodes: %s; give their ids, or host:port", quoted(host), f.listAddresses(nodes))
+	}
+}
+
+// listAddresses returns one address of each of the nodes, or of all nodes.
+func (f *Facts) listAddresses(nodes []int32) string {
+	all := slices.Concat(f.addresses, f.Quorum.addresses)
+	slices.SortStableFunc(all, func(a, b kafkawire.MetadataBroker) int { return int(a.NodeID) - int(b.NodeID) })
+	var texts []string
+	for _, a := range slices.CompactFunc(all, func(a, b kafkawire.MetadataBroker) bool { return a.NodeID == b.NodeID }) {
+		if nodes == nil || slices.Contains(nodes, a.NodeID) {
+			texts = append(texts, fmt.Sprintf("%s (%d)", net.JoinHostPort(a.Host, decimal(a.Port)), a.NodeID))
+		}
+	}
+	const maxListed = 50 // a gRPC status has a few kilobytes
+	return english.Some(texts, maxListed, len(texts))
+}
+
+// BrokersOf returns the running brokers of a rack, or an error that lists the valid racks. The letter
+// case matters only if two racks differ in nothing else.
+func (view *View) BrokersOf(rack string) ([]int32, error) {
+	byRack := map[string][]int32{}
+	var racks []string
+	for _, a := range view.addresses {
+		if a.Rack != "" && byRack[a.Rack] == nil {
+			racks = append(racks, a.Rack)
+		}
+		byRack[a.Rack] = append(byRack[a.Rack], a.NodeID)
+	}
+	slices.Sort(racks)
+	similar := slices.DeleteFunc(slices.Clone(racks), func(name string) bool { return !strings.EqualFold(name, rack) })
+	switch {
+	case slices.Contains(racks, rack):
+		return byRack[rack], nil
+	case len(similar) == 1:
+		return byRack[similar[0]], nil
+	case racks == nil:
+		return nil, fmt.Errorf("no running broker is in the rack %s, because none has the setting broker.rack", quoted(rack))
+	default:
+		return nil, fmt.Errorf("no running broker is in the rack %s; racks: %s", quoted(rack), english.And(racks))
+	}
+}
+
+func quoted(given string) string {
+	const shownBytes = 100
+	return keytext.Quote(keytext.Shorten(given, shownBytes))
+}

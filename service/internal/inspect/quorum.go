@@ -1,0 +1,110 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Quorum is the state of the KRaft controllers. It has no voters with ZooKeeper, or if NotSeen says why.
+type Quorum struct {
+	Leader int32
+	// Voters are sorted. Lagging are those that are down or behind their leader.
+	Voters, Lagging []int32
+	// ByOffsets reports that the release has no times, so a dead voter of an idle cluster looks current.
+	ByOffsets bool
+	// NotSeen is Failed if the quorum is silent.
+	NotSeen   Cause
+	ZooKeeper bool
+
+	observers []int32 // current ones: brokers, and controllers without a vote
+	addresses []kafkawire.MetadataBroker
+}
+
+const (
+	// controllerTimeout bounds a request that a broker forwards. Without a quorum, the broker would
+	// respond after a minute.
+	controllerTimeout = 5 * time.Second
+	// maxVoterLag is the default of controller.quorum.fetch.timeout.ms.
+	maxVoterLag = 2 * time.Second
+	// apiLeaderAndIsr is offered only by brokers that use ZooKeeper.
+	apiLeaderAndIsr kafkawire.APIKey = 4
+)
+
+// quorum waits for half of the remaining time at most.
+func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	q, err := i.quorums.get(ctx, struct{}{}, began, func() (*Quorum, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), controllerTimeout)
+		defer cancel()
+		return anyBroker(ctx, i.cluster, readQuorum)
+	})
+	if err != nil {
+		return &Quorum{NotSeen: failed(err)}
+	}
+	return q
+}
+
+var errNoLeader = errors.New("it has no leader")
+
+func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
+	lease.ExpectSlow()
+	var resp kafkawire.DescribeQuorumResponse
+	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
+	case pool.KindOf(err) == pool.Unsupported && (lease.Offers(apiLeaderAndIsr) || !speaks(lease, kafkawire.APIKeyMetadata, namesTopics)):
+		return &Quorum{ZooKeeper: true}, nil
+	case pool.KindOf(err) == pool.Unsupported:
+		return &Quorum{NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
+	case err != nil:
+		return nil, err
+	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
+		return &Quorum{NotSeen: missing(describeCluster)}, nil
+	case resp.ErrorCode != kafkawire.ErrNone:
+		return nil, codeError(resp.ErrorCode)
+	}
+	return NewQuorum(&resp)
+}
+
+// NewQuorum reads a response without an error code at its top.
+func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
+	p := resp.Partition
+	if p == nil || p.ErrorCode != kafkawire.ErrNone {
+		return nil, errNoLeader
+	}
+	leader := slices.IndexFunc(p.Voters, func(r kafkawire.QuorumReplica) bool { return r.NodeID == p.Leader })
+	if leader < 0 {
+		return nil, errNoLeader
+	}
+	now := p.Voters[leader].LastCaughtUpMillis // our clock may differ from the leader's
+	q := &Quorum{Leader: p.Leader, ByOffsets: now < 0}
+	current := func(r kafkawire.QuorumReplica) bool {
+		if q.ByOffsets {
+			return r.LogEndOffset >= p.HighWatermark
+		}
+		return r.LastCaughtUpMillis >= 0 && now-r.LastCaughtUpMillis <= maxVoterLag.Milliseconds()
+	}
+	for _, voter := range p.Voters {
+		q.Voters = append(q.Voters, voter.NodeID)
+		if voter.NodeID != p.Leader && !current(voter) {
+			q.Lagging = append(q.Lagging, voter.NodeID)
+		}
+	}
+	for _, observer := range p.Observers {
+		if current(observer) && !q.ByOffsets {
+			q.observers = append(q.observers, observer.NodeID)
+		}
+	}
+	for _, node := range resp.Nodes {
+		for _, l := range node.Listeners {
+			q.addresses = append(q.addresses, kafkawire.MetadataBroker{NodeID: node.NodeID, Host: l.Host, Port: int32(l.Port)})
+		}
+	}
+	slices.Sort(q.Voters)
+	slices.Sort(q.Lagging)
+	return q, nil
+}

@@ -1,0 +1,170 @@
+package inspect
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+const (
+	minInSyncSetting = "min.insync.replicas"
+	uncleanSetting   = "unclean.leader.election.enable"
+)
+
+// Settings are those of one topic that matter for a stop.
+type Settings struct {
+	// MinInSync is min.insync.replicas. If it is 0, NotSeen says why.
+	MinInSync int32
+	NotSeen   *Cause
+	// Unclean reports that a replica may become leader although it is not in sync.
+	Unclean bool
+
+	inherited bool // MinInSync is the default of the broker that responded
+	deleted   bool // the topic does not exist
+}
+
+// describeSettings returns an entry for each topic, unless the request fails.
+func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	var req kafkawire.DescribeConfigsRequest
+	names := []string{minInSyncSetting, uncleanSetting}
+	for _, topic := range topics {
+		req.Resources = append(req.Resources, kafkawire.ConfigResource{Type: kafkawire.ConfigResourceTopic, Name: topic, Settings: names})
+	}
+	var resp kafkawire.DescribeConfigsResponse
+	absent := notReturned
+	if err := lease.Do(ctx, &req, &resp); pool.KindOf(err) == pool.Unsupported {
+		absent = &Cause{Text: "Kafka before 0.11 does not return it"}
+	} else if err != nil {
+		return nil, err
+	}
+	all := make(map[string]Settings, len(topics))
+	for _, topic := range topics {
+		all[topic] = Settings{NotSeen: absent}
+	}
+	for i := range resp.Resources {
+		all[resp.Resources[i].Name] = readSettings(&resp.Resources[i])
+	}
+	return all, nil
+}
+
+// Thousands of topics share each cause.
+var (
+	notReturned    = &Cause{Text: "the broker does not return it"}
+	settingsDenied = new(missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", "*"}))
+)
+
+func readSettings(d *kafkawire.DescribedConfigs) (s Settings) {
+	switch d.ErrorCode {
+	case kafkawire.ErrNone:
+	case kafkawire.ErrUnknownTopicOrPartition:
+		return Settings{deleted: true}
+	case kafkawire.ErrTopicAuthorizationFailed:
+		return Settings{NotSeen: settingsDenied}
+	default:
+		return Settings{NotSeen: new(failed(codeError(d.ErrorCode)))}
+	}
+	if s.MinInSync = positive(d.Settings, minInSyncSetting); s.MinInSync == 0 {
+		s.NotSeen = notReturned
+	}
+	for _, setting := range d.Settings {
+		s.inherited = s.inherited || setting.Name == minInSyncSetting && setting.Inherited
+		s.Unclean = s.Unclean || setting.Name == uncleanSetting && setting.Value == "true"
+	}
+	return s
+}
+
+// positive returns the value of a setting that is a positive number, or 0.
+func positive(settings []kafkawire.ConfigSetting, name string) int32 {
+	for _, s := range settings {
+		if n, err := strconv.ParseInt(s.Value, 10, 32); s.Name == name && err == nil && n > 0 {
+			return int32(n)
+		}
+	}
+	return 0
+}
+
+const (
+	// topicsPerRequest keeps a request for settings near a tenth of a second of a broker's time.
+	topicsPerRequest = 1000
+	// requestsInFlight is the maximum number of such requests of one snapshot.
+	requestsInFlight = 3
+)
+
+// settings returns the settings of the topics, in their order. It requests only those that no other
+// call on this snapshot has read.
+func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) []Settings {
+	list := make([]Settings, len(topics))
+	if err := s.lock(ctx); err != nil {
+		return fill(list, Settings{NotSeen: new(failed(err))})
+	}
+	defer s.unlock()
+	var unread []string
+	for _, topic := range topics {
+		if _, read := s.settings[topic]; !read {
+			unread = append(unread, topic)
+		}
+	}
+	var failure *Cause
+	if err := i.readSettings(ctx, s.settings, unread); err != nil {
+		failure = new(failed(err))
+	}
+	for n, topic := range topics {
+		var read bool
+		if list[n], read = s.settings[topic]; !read {
+			list[n].NotSeen = failure
+		}
+	}
+	return list
+}
+
+func (i *Inspector) readSettings(ctx context.Context, into map[string]Settings, topics []string) error {
+	var mu sync.Mutex
+	var requests errgroup.Group
+	requests.SetLimit(requestsInFlight)
+	for some := range slices.Chunk(topics, topicsPerRequest) {
+		requests.Go(func() error {
+			read, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+				lease.ExpectSlow()
+				return describeSettings(ctx, lease, some)
+			})
+			mu.Lock()
+			defer mu.Unlock()
+			maps.Copy(into, read)
+			return err
+		})
+	}
+	return requests.Wait()
+}
+
+// highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
+// a value of its own. The leader's value counts, and brokers disagree while a rolling restart changes
+// it. A broker that does not respond is left to the survey.
+func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) int32 {
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	values := make([]int32, len(brokers))
+	var wait sync.WaitGroup
+	for n, node := range brokers {
+		wait.Go(func() {
+			lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+			if err != nil {
+				return
+			}
+			defer lease.Release()
+			settings, _ := describeSettings(ctx, lease, []string{topic})
+			values[n] = settings[topic].MinInSync
+		})
+	}
+	wait.Wait()
+	return slices.Max(append(values, 0))
+}

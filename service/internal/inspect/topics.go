@@ -1,0 +1,201 @@
+package inspect
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A snapshot is Metadata of all topics. Concurrent calls share it.
+type snapshot struct {
+	*metadata
+
+	view       *View // of all key types
+	authorizer bool  // ACLs may hide topics
+
+	locked   chan struct{} // guards the fields below, which calls fill as they need them
+	settings map[string]Settings
+	moves    *Moves
+}
+
+func (s *snapshot) lock(ctx context.Context) error {
+	select {
+	case s.locked <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (s *snapshot) unlock() { <-s.locked }
+
+// snapshot returns Metadata that was requested after the call began.
+func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, error) {
+	return i.snapshots.get(ctx, struct{}{}, began, i.readSnapshot)
+}
+
+// readSnapshot asks another broker too if one does not respond to a small request. The large request
+// goes to one broker at a time, because it may take seconds and megabytes.
+func (i *Inspector) readSnapshot() (*snapshot, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	defer cancel()
+	turn := make(chan struct{}, 1)
+	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
+		if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 always has all topics
+			if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
+				return nil, err
+			}
+		}
+		select {
+		case turn <- struct{}{}:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		defer func() {
+			if err != nil {
+				<-turn
+			}
+		}()
+		return newSnapshot(ctx, lease)
+	})
+}
+
+func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
+	lease.ExpectSlow()
+	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}}
+	if s.authorizer, err = lease.HasAuthorizer(ctx); err != nil {
+		return nil, err
+	}
+	if s.metadata, err = readMetadata(ctx, lease, &kafkawire.MetadataRequest{AllTopics: true}); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(s.Topics, func(a, b kafkawire.MetadataTopic) int { return strings.Compare(a.Name, b.Name) })
+	internal := s.metadata
+	if s.release.Metadata >= namesTopics { // only a request by name tells hidden topics from missing ones
+		if internal, err = readInternalTopics(ctx, lease, AllKeyTypes); err != nil {
+			return nil, err
+		}
+	}
+	s.view, err = completeView(ctx, lease, internal, AllKeyTypes)
+	return s, err
+}
+
+// has reports whether Metadata lists a topic.
+func (s *snapshot) has(topic string) bool {
+	_, found := slices.BinarySearchFunc(s.Topics, topic, func(t kafkawire.MetadataTopic, name string) int { return strings.Compare(t.Name, name) })
+	return found
+}
+
+// IsInternal reports whether a topic stores keys.
+func IsInternal(topic string) bool {
+	return slices.ContainsFunc(AllKeyTypes, func(t kafkawire.KeyType) bool { return partitions.Topic(t) == topic })
+}
+
+// A UserTopic is a topic that is not internal.
+type UserTopic struct {
+	Name string
+	// Settings are zero unless the topic has a replica on a broker that may stop.
+	Settings
+
+	described *kafkawire.MetadataTopic
+	reader    *partitions.Reader
+}
+
+// NewUserTopic returns a topic of a Metadata response.
+func NewUserTopic(t *kafkawire.MetadataTopic, r *partitions.Reader) UserTopic {
+	return UserTopic{Name: t.Name, described: t, reader: r}
+}
+
+// All returns the partitions. They are made one by one, because a cluster has up to hundreds of thousands.
+func (t *UserTopic) All() iter.Seq[partitions.Partition] {
+	return func(yield func(partitions.Partition) bool) {
+		for i := range t.described.Partitions {
+			if !yield(t.reader.Read(&t.described.Partitions[i])) {
+				return
+			}
+		}
+	}
+}
+
+// IsOn reports whether one of the brokers has a replica of the topic.
+func (t *UserTopic) IsOn(brokers []int32) bool {
+	for i := range t.described.Partitions {
+		if slices.ContainsFunc(t.described.Partitions[i].Replicas, func(node int32) bool { return slices.Contains(brokers, node) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Moves are the reassignments in progress.
+type Moves struct {
+	ByTopic map[string]map[int32]kafkawire.Reassignment
+	// NotSeen is zero if the list is complete, or if the release has no such list.
+	NotSeen Cause
+}
+
+// lags reports whether a replica of any topic is not in sync.
+func (s *snapshot) lags() bool {
+	return slices.ContainsFunc(s.Topics, func(t kafkawire.MetadataTopic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p kafkawire.MetadataPartition) bool { return len(p.ISR) < len(p.Replicas) })
+	})
+}
+
+// moves asks the controller only if a replica lags, and only once for a snapshot.
+func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
+	if !s.lags() {
+		return Moves{}
+	}
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	if err := s.lock(ctx); err != nil {
+		return Moves{NotSeen: failed(err)}
+	}
+	defer s.unlock()
+	if s.moves == nil {
+		moves, err := i.readMoves(ctx, s.ControllerID)
+		if err != nil {
+			return Moves{NotSeen: failed(err)}
+		}
+		s.moves = &moves
+	}
+	return *s.moves
+}
+
+// readMoves asks the broker that Metadata names as controller. With KRaft, it forwards the request.
+func (i *Inspector) readMoves(ctx context.Context, controller int32) (Moves, error) {
+	if controller == kafkawire.NoNode {
+		return Moves{}, nil
+	}
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &controller})
+	if err != nil {
+		return Moves{}, err
+	}
+	defer lease.Release()
+	lease.ExpectSlow()
+	var resp kafkawire.ListPartitionReassignmentsResponse
+	switch err := lease.Do(ctx, &kafkawire.ListPartitionReassignmentsRequest{TimeoutMillis: int32(controllerTimeout.Milliseconds())}, &resp); {
+	case pool.KindOf(err) == pool.Unsupported: // before Kafka 2.4
+		return Moves{}, nil
+	case err != nil:
+		return Moves{}, err
+	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
+		return Moves{NotSeen: missing(describeCluster)}, nil
+	case resp.ErrorCode != kafkawire.ErrNone:
+		return Moves{}, codeError(resp.ErrorCode)
+	}
+	moves := Moves{ByTopic: map[string]map[int32]kafkawire.Reassignment{}}
+	for _, topic := range resp.Topics {
+		moves.ByTopic[topic.Name] = map[int32]kafkawire.Reassignment{}
+		for _, move := range topic.Partitions {
+			moves.ByTopic[topic.Name][move.Partition] = move
+		}
+	}
+	return moves, nil
+}

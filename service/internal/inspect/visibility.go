@@ -1,0 +1,140 @@
+package inspect
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// Visibility says whether ACLs hide topics of a broker. Metadata omits them without an error.
+// The zero value means that they hide none.
+type Visibility struct {
+	// Hidden are the names of the hidden topics. No response may contain them.
+	Hidden []string
+	// Unlisted is not zero if the broker did not list what it stores, so Hidden is not known.
+	Unlisted Cause
+	// Likely reports that an Unlisted broker probably hides nothing, because coordsvc may describe
+	// a topic of a random name. Only an ACL that denies single topics can then hide some.
+	Likely bool
+}
+
+// DescribeTopics is the cause of topics that ACLs hide.
+var DescribeTopics = missing(ACL{"DESCRIBE", "TOPIC", "*"})
+
+// visibility compares Metadata with the log directories of the brokers, which list every topic
+// whatever the ACLs of topics say.
+func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time, brokers []int32) map[int32]Visibility {
+	all := map[int32]Visibility{}
+	if !s.authorizer {
+		return all
+	}
+	wildcard := sync.OnceValues(func() (bool, error) {
+		denied, err := i.deniedTopics(ctx, []string{rand.Text()})
+		return denied == nil, err
+	})
+	var mu sync.Mutex
+	var wait sync.WaitGroup
+	for _, node := range brokers {
+		wait.Go(func() {
+			v := i.hiddenOn(ctx, s, began, node)
+			if v.Unlisted != (Cause{}) {
+				v = v.guess(wildcard())
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all[node] = v
+		})
+	}
+	wait.Wait()
+	return all
+}
+
+// guess completes the visibility of a broker that did not list its topics.
+func (v Visibility) guess(wildcard bool, err error) Visibility {
+	switch {
+	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
+		return Visibility{Unlisted: Cause{Text: "Kafka before 0.11 does not show whether ACLs hide topics"}}
+	case err != nil:
+		return Visibility{Unlisted: failed(err)}
+	case !wildcard:
+		return Visibility{Unlisted: DescribeTopics}
+	default:
+		return Visibility{Unlisted: v.Unlisted, Likely: !v.Unlisted.Failed}
+	}
+}
+
+func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, node int32) Visibility {
+	soon, cancel := halfOf(ctx)
+	defer cancel()
+	stored, err := i.stored.get(soon, node, began, func() ([]string, error) { return i.readStored(node) })
+	switch {
+	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
+		return Visibility{Unlisted: missing(describeCluster)}
+	case pool.KindOf(err) == pool.Unsupported:
+		return Visibility{Unlisted: Cause{Text: "the broker does not list its log directories"}}
+	case err != nil:
+		return Visibility{Unlisted: failed(err)}
+	}
+	// A topic is also missing if somebody has just created or deleted it. So we ask again, by name.
+	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })
+	hidden, err := i.deniedTopics(ctx, omitted)
+	if err != nil {
+		return Visibility{Unlisted: failed(err)}
+	}
+	return Visibility{Hidden: hidden}
+}
+
+// readStored returns the names of the topics in the log directories of a broker. Several calls may wait
+// for the result.
+func (i *Inspector) readStored(node int32) (topics []string, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	defer cancel()
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return nil, err
+	}
+	defer lease.Release()
+	lease.ExpectSlow()
+	var resp kafkawire.DescribeLogDirsResponse
+	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), &resp); {
+	case err != nil:
+		return nil, err
+	case resp.ErrorCode != kafkawire.ErrNone:
+		return nil, codeError(resp.ErrorCode)
+	case len(resp.Dirs) == 0: // below v3, the response has no error code
+		return nil, codeError(kafkawire.ErrClusterAuthorizationFailed)
+	}
+	for _, dir := range resp.Dirs {
+		for _, topic := range dir.Topics {
+			topics = append(topics, topic.Name)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics), nil
+}
+
+// deniedTopics returns the topics that coordsvc may not describe. It creates none of them.
+func (i *Inspector) deniedTopics(ctx context.Context, topics []string) ([]string, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (denied []string, err error) {
+		lease.ExpectSlow()
+		m, err := readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: topics})
+		if err != nil {
+			return nil, err
+		}
+		for _, topic := range m.Topics {
+			if topic.ErrorCode == kafkawire.ErrTopicAuthorizationFailed {
+				denied = append(denied, topic.Name)
+			}
+		}
+		return denied, nil
+	})
+}

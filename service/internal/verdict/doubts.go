@@ -1,0 +1,159 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A doubt is a gap in the topics of users or in the quorum. It could change the verdict. If it does
+// not decide, the first sentence names it.
+type doubt struct {
+	inspect.Gap
+
+	decides bool // the verdict is Unknown
+}
+
+// unseenSettings are topics whose settings are missing for the same cause.
+type unseenSettings struct {
+	cause  inspect.Cause
+	topics TopicList
+}
+
+func (s *Stop) noteSettings(topic *inspect.UserTopic) {
+	if topic.MinInSync > 0 || s.whole {
+		return
+	}
+	i := slices.IndexFunc(s.noSettings, func(u unseenSettings) bool { return u.cause == *topic.NotSeen })
+	if i < 0 {
+		i, s.noSettings = len(s.noSettings), append(s.noSettings, unseenSettings{cause: *topic.NotSeen})
+	}
+	s.noSettings[i].topics.add(topic.Name, s.maySee(topic.Name))
+}
+
+// concerned returns the brokers whose topics matter.
+func (s *Stop) concerned() []int32 {
+	if s.whole {
+		return s.facts.Brokers
+	}
+	return s.Brokers
+}
+
+// hiddenTopics returns the topics of the concerned brokers that ACLs hide.
+func (s *Stop) hiddenTopics() (topics []string) {
+	for _, node := range s.concerned() {
+		topics = append(topics, s.facts.Visibility[node].Hidden...)
+	}
+	return distinct(topics)
+}
+
+// topicDoubts makes a failed request decide in both modes, and a missing permission only if the question is strict.
+func (s *Stop) topicDoubts() (doubts []doubt) {
+	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
+		if !slices.ContainsFunc(doubts, func(d doubt) bool { return d.Fact == fact && d.Cause == cause }) {
+			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
+		}
+	}
+	if s.Ignored.everyTopic || !s.readsTopics() {
+		return nil
+	}
+	if s.facts.TopicsNotSeen != (inspect.Cause{}) {
+		add(inspect.GapTopics, "the topics of users", s.facts.TopicsNotSeen, true)
+	}
+	if hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] }); hidden != nil {
+		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" that ACLs hide", inspect.DescribeTopics, s.Strict)
+	}
+	for _, node := range s.concerned() {
+		if v := s.facts.Visibility[node]; v.Likely {
+			add(inspect.GapTopics, "topics that a DENY ACL may hide", v.Unlisted, false)
+		} else if v.Unlisted != (inspect.Cause{}) {
+			add(inspect.GapTopics, "topics that ACLs may hide", v.Unlisted, s.Strict)
+		}
+	}
+	for _, u := range s.noSettings {
+		add(inspect.GapTopicSettings, "min.insync.replicas of "+u.topics.String(), u.cause, s.Strict || u.cause.Failed)
+	}
+	return doubts
+}
+
+func topicsNotSeen(s *Stop) *Reason {
+	deciding := filter(s.topicDoubts(), func(d doubt) bool { return d.decides })
+	if deciding == nil {
+		return nil
+	}
+	r := &Reason{WaitingHelps: true}
+	var facts, advice []string
+	for _, d := range deciding {
+		facts = append(facts, d.Fact)
+		switch r.WaitingHelps = r.WaitingHelps && d.Cause.Failed; {
+		case d.Cause.Failed:
+			advice = append(advice, "A request to a broker failed: "+d.Cause.Text+". Ask again, with a longer --timeout if the cluster is large.")
+		case d.Cause == inspect.DescribeTopics:
+			advice = append(advice, english.Capitalized(d.Cause.Text)+", and remove each ACL that denies it.")
+		default:
+			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
+		}
+	}
+	if !r.WaitingHelps {
+		advice = append(advice, "To accept the risk, name the topics with --ignore-topic, or omit --strict.")
+	}
+	r.Message, r.Advice = "it cannot see "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
+	return r
+}
+
+func (s *Stop) doubts() []doubt { return slices.Concat(s.topicDoubts(), s.quorumDoubts()) }
+
+func (s *Stop) notChecked() (gaps []inspect.Gap) {
+	for _, d := range s.doubts() {
+		if !d.decides {
+			gaps = append(gaps, d.Gap)
+		}
+	}
+	return gaps
+}
+
+func notCheckedClause(gaps []inspect.Gap) string {
+	var facts []string
+	for _, gap := range gaps {
+		facts = append(facts, gap.Fact+" ("+gap.Cause.Text+")")
+	}
+	return "coordsvc did not check " + english.And(facts)
+}
+
+// gaps returns all facts that coordsvc could not see, whether they decide or not.
+func (s *Stop) gaps() []inspect.Gap {
+	gaps := slices.Clone(s.facts.Gaps)
+	for _, d := range s.doubts() {
+		gaps = append(gaps, d.Gap)
+	}
+	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether a reassignment adds the lagging replicas", Cause: why})
+	}
+	for _, node := range s.silent {
+		gaps = append(gaps, inspect.Gap{
+			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d works", node), Cause: inspect.Cause{Text: s.facts.Survey.Silent[node]}, Brokers: []int32{node},
+		})
+	}
+	if s.whole || s.Brokers == nil { // the answer has no numbers of keys
+		return gaps
+	}
+	for t := range s.facts.Topics {
+		topic := &s.facts.Topics[t]
+		gaps = slices.Concat(gaps, topic.Leaderless(func(p *partitions.Partition) bool { return p.Hosts(s.Brokers) }), s.facts.Survey.Counts[topic.KeyType].Gaps)
+	}
+	return gaps
+}
+
+// topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind of fact.
+func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string) {
+	for _, gap := range s.facts.Gaps {
+		if gap.Kind == kind && gap.Topic != nil && s.readsTopics() && !s.ignored[gap.Topic.Name] {
+			names = append(names, gap.Topic.Name)
+		}
+	}
+	return names
+}

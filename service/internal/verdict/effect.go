@@ -1,0 +1,127 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// An Effect is what speaks against a stop in one partition. A greater one is worse. The numbers are
+// those of the API, which describes them.
+type Effect int
+
+// The effects.
+const (
+	NoEffect Effect = iota
+	Lagging
+	AlreadyFailing
+	WritesFail
+	Offline
+	RecordsLost
+	effects // their number
+)
+
+// A placement is a partition of any topic, with the other facts that decide about it.
+type placement struct {
+	partitions.Partition
+
+	minInSync int32 // 0 if it is not known
+	unclean   bool
+	move      kafkawire.Reassignment // zero if there is none
+}
+
+// leaderless is also true if the leader lacks the listener of coordsvc.
+func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
+
+// needed returns how many in-sync replicas the partition needs for a write.
+func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
+
+// effectOn has the rule for a partition with a replica on a stopping broker. The first true case counts.
+func (s *Stop) effectOn(p *placement) Effect {
+	touched, left := s.touches(p), 0
+	for _, node := range p.InSync {
+		if !s.stops(node) && s.inSync(p, node) {
+			left++
+		}
+	}
+	switch {
+	case touched && left == 0 && p.unclean && s.remaining(p.Replicas) != nil:
+		return RecordsLost
+	case touched && left == 0:
+		return Offline
+	case touched && left < p.needed():
+		return WritesFail
+	case (p.leaderless() && !p.Hidden || !s.whole && left < p.needed()) && !s.givenUp(p):
+		return AlreadyFailing
+	case (touched || s.whole) && s.awaited(p) != nil:
+		return Lagging
+	default:
+		return NoEffect
+	}
+}
+
+// touches reports whether the stop removes an in-sync replica.
+func (s *Stop) touches(p *placement) bool { return slices.ContainsFunc(p.InSync, s.stops) }
+
+// inSync does not believe a cluster with ZooKeeper, which lists a dead broker as in sync for a moment.
+// With KRaft, an in-sync replica that is not among the brokers only lacks the listener of coordsvc.
+func (s *Stop) inSync(p *placement, node int32) bool {
+	return slices.Contains(p.InSync, node) && (!s.facts.Quorum.ZooKeeper || s.runs(node))
+}
+
+// behind returns the replicas that are not in sync, and may catch up.
+func (s *Stop) behind(p *placement) []int32 {
+	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
+}
+
+// awaited returns the replicas that make a stop wait. A reassignment may need hours to add one.
+func (s *Stop) awaited(p *placement) []int32 {
+	return filter(s.behind(p), func(node int32) bool { return !s.stops(node) && !slices.Contains(p.move.Adding, node) })
+}
+
+// gone reports whether an ignored broker has left the partition for good.
+func (s *Stop) gone(p *placement, node int32) bool {
+	return slices.Contains(s.IgnoreBrokers, node) && (!s.runs(node) || !s.inSync(p, node))
+}
+
+// givenUp reports whether a failing partition cannot recover without an ignored broker.
+func (s *Stop) givenUp(p *placement) bool {
+	stays := func(node int32) bool { return !s.gone(p, node) }
+	if p.leaderless() && !slices.ContainsFunc(p.ToStart(), stays) {
+		return true
+	}
+	left := len(filter(p.Replicas, stays))
+	return left < len(p.Replicas) && left < p.needed()
+}
+
+// An obstacle is the reason why a stop would harm a partition even with all replicas in sync.
+type obstacle int
+
+// The advice is for the greatest obstacle.
+const (
+	noObstacle obstacle = iota
+	needsIgnoredBroker
+	tooManyStop
+	tooFewReplicas
+	oneReplica
+)
+
+func (s *Stop) obstacleOf(p *placement) obstacle {
+	final := *p // after the reassignment
+	final.Replicas = filter(p.Replicas, func(node int32) bool { return !slices.Contains(p.move.Removing, node) })
+	switch left := s.remaining(final.Replicas); {
+	case len(left) == len(final.Replicas):
+		return noObstacle
+	case len(final.Replicas) == 1:
+		return oneReplica
+	case len(final.Replicas) <= final.needed():
+		return tooFewReplicas
+	case len(left) < final.needed():
+		return tooManyStop
+	case len(filter(left, func(node int32) bool { return !s.gone(p, node) })) < final.needed():
+		return needsIgnoredBroker
+	default:
+		return noObstacle
+	}
+}

@@ -1,0 +1,146 @@
+package verdict
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A model is a cluster as sets of bits, one bit for each node. It shares no code with the rules.
+type model struct {
+	running, voters, current uint
+	capped                   bool
+	partitions               []modelPartition // the first one is internal
+}
+
+type modelPartition struct {
+	replicas, inSync, adding uint
+	minimum                  int
+}
+
+const modelBrokers, modelNodes = 5, 8 // the other nodes are only controllers
+
+func members(set uint) (list []int32) {
+	for node := range int32(modelNodes) {
+		if set&(1<<node) != 0 {
+			list = append(list, node)
+		}
+	}
+	return list
+}
+
+func size(set uint) int { return len(members(set)) }
+
+// draw returns a subset that has each member with probability p.
+func draw(r *rand.Rand, set uint, p float64) (subset uint) {
+	for _, node := range members(set) {
+		if r.Float64() < p {
+			subset |= 1 << node
+		}
+	}
+	return subset
+}
+
+func drawModel(r *rand.Rand) model {
+	const brokers, all = 1<<modelBrokers - 1, 1<<modelNodes - 1
+	m := model{running: draw(r, brokers, 0.95), voters: draw(r, all, 0.6), capped: r.IntN(2) == 0}
+	m.current = draw(r, m.voters&(m.running|^uint(brokers)), 0.95)
+	for range 1 + r.IntN(3) {
+		p := modelPartition{replicas: draw(r, brokers, 0.7) | 1<<r.IntN(modelBrokers), minimum: 1 + r.IntN(2)}
+		p.inSync = draw(r, p.replicas&m.running, 0.85)
+		p.adding = draw(r, p.replicas&^p.inSync, 0.3)
+		m.partitions = append(m.partitions, p)
+	}
+	return m
+}
+
+func (m model) writable(p modelPartition) bool {
+	if m.capped {
+		p.minimum = min(p.minimum, size(p.replicas))
+	}
+	return size(p.inSync) >= p.minimum
+}
+
+// stop applies the stop, and looks at what is left.
+func (m model) stop(nodes uint) Verdict {
+	verdict := Safe
+	if m.voters != 0 && 2*size(m.current&^nodes) <= size(m.voters) || m.running&^nodes == 0 {
+		return NotSafe
+	}
+	for _, before := range m.partitions {
+		after := before
+		after.inSync &^= nodes
+		switch changed := after != before; {
+		case before.replicas&nodes == 0:
+		case changed && !m.writable(after):
+			return NotSafe
+		case !m.writable(after), changed && after.inSync|after.adding|nodes != after.replicas|nodes:
+			verdict = Wait
+		}
+	}
+	return verdict
+}
+
+// healed returns the cluster after everything has caught up.
+func (m model) healed() model {
+	m.running, m.current, m.partitions = 1<<modelBrokers-1, m.voters, slices.Clone(m.partitions)
+	for i := range m.partitions {
+		m.partitions[i].inSync, m.partitions[i].adding = m.partitions[i].replicas, 0
+	}
+	return m
+}
+
+func (m model) facts() *inspect.Facts {
+	f := &inspect.Facts{
+		View:   &inspect.View{Brokers: members(m.running)},
+		Quorum: &inspect.Quorum{Voters: members(m.voters), Lagging: members(m.voters &^ m.current)},
+		Survey: &inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {}}},
+		Moves:  inspect.Moves{ByTopic: map[string]map[int32]kafkawire.Reassignment{}},
+	}
+	reader := &partitions.Reader{Release: partitions.Release{Metadata: 10, CapsMinInSync: m.capped}}
+	for i, p := range m.partitions {
+		name := fmt.Sprint("topic-", i)
+		described := kafkawire.MetadataPartition{
+			Leader: append(members(p.inSync), kafkawire.NoNode)[0], Replicas: members(p.replicas), ISR: members(p.inSync), OfflineReplicas: members(p.replicas &^ m.running),
+		}
+		f.Moves.ByTopic[name] = map[int32]kafkawire.Reassignment{0: {Adding: members(p.adding)}}
+		if i == 0 {
+			f.Topics = []inspect.Topic{{Name: name, MinInSync: int32(p.minimum), Partitions: []partitions.Partition{reader.Read(&described)}}}
+			continue
+		}
+		t := inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name, Partitions: []kafkawire.MetadataPartition{described}}, reader)
+		t.MinInSync = int32(p.minimum)
+		f.UserTopics = append(f.UserTopics, t)
+	}
+	return f
+}
+
+func TestVerdictAgreesWithAModel(t *testing.T) {
+	r := rand.New(rand.NewPCG(29, 1)) //nolint:gosec // a test that can be repeated
+	seen := map[Verdict]int{}
+	for range 20_000 {
+		m := drawModel(r)
+		stopping := draw(r, m.running|m.voters>>modelBrokers<<modelBrokers, 0.15)
+		if stopping == 0 || m.running&^stopping == 0 {
+			continue
+		}
+		judge := NewJudge(m.facts(), Options{})
+		got := judge.Stop(members(stopping))
+		seen[got.Verdict]++
+		require.Equal(t, m.stop(stopping), got.Verdict, "%+v: %s", m, got.Message)
+		if got.Verdict != Safe {
+			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
+		}
+		require.Equal(t, Safe, NewJudge(m.healed().facts(), Options{}).Whole(nil, nil).Verdict, "%+v", m)
+	}
+	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
+		require.Greater(t, seen[verdict], 1000, "the layouts must reach each verdict")
+	}
+}

@@ -1,0 +1,104 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// LaggingVoters returns the voters that are down or behind their leader.
+func (j *Judge) LaggingVoters() []int32 {
+	q := j.facts.Quorum
+	return filter(q.Voters, func(node int32) bool {
+		return slices.Contains(q.Lagging, node) || q.ByOffsets && node != q.Leader && !j.runs(node) && j.facts.HasReplica(node)
+	})
+}
+
+func (s *Stop) stopsVoter() bool {
+	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
+}
+
+// noMajority also objects if no voter stops, because no leader moves without a majority.
+func noMajority(s *Stop) *Reason {
+	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
+	left := s.remaining(voters)
+	current := filter(left, func(node int32) bool { return !slices.Contains(lagging, node) })
+	majority := len(voters)/2 + 1
+	if s.IgnoreQuorum || voters == nil || len(current) >= majority {
+		return nil
+	}
+	r := &Reason{Message: fmt.Sprintf("the quorum of the controllers would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)}
+	const accept = ", or accept the risk with --ignore-quorum."
+	switch awaited := s.awaitedVoters(); {
+	case len(left) < majority && len(voters) == majority:
+		r.Advice = "Give the quorum three voters" + accept
+	case len(left) < majority:
+		r.Advice = "Stop fewer voters at the same time" + accept
+	case len(current)+len(awaited) < majority:
+		r.Advice = "Replace the ignored voters" + accept
+	default:
+		r.Advice, r.Brokers, r.WaitingHelps = waitForVoters(awaited), awaited, true
+	}
+	return r
+}
+
+// awaitedVoters returns the lagging voters that may catch up and do not stop.
+func (s *Stop) awaitedVoters() []int32 {
+	return filter(s.remaining(s.LaggingVoters()), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
+}
+
+func waitForVoters(nodes []int32) string {
+	return "Wait until " + english.Nodes(nodes, nodes) + english.Form(len(nodes), " runs and has", " run and have") + " caught up."
+}
+
+func votersLagging(s *Stop) *Reason {
+	nodes := s.awaitedVoters()
+	if s.IgnoreQuorum || nodes == nil {
+		return nil
+	}
+	return &Reason{
+		Message: english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
+		Advice:  waitForVoters(nodes), Brokers: nodes, WaitingHelps: true,
+	}
+}
+
+func quorumSilent(s *Stop) *Reason {
+	if s.IgnoreQuorum || !s.facts.Quorum.NotSeen.Failed {
+		return nil
+	}
+	return &Reason{
+		Message:      "the quorum of the controllers does not respond, so perhaps no leader can move",
+		Advice:       "Check that a majority of the controllers runs, and wait until they have elected a leader.",
+		WaitingHelps: true,
+	}
+}
+
+func quorumNotSeen(s *Stop) *Reason {
+	if s.IgnoreQuorum || !s.Strict || s.facts.Quorum.NotSeen.MissingACL == (inspect.ACL{}) {
+		return nil
+	}
+	return &Reason{
+		Message: "the quorum of the controllers is not visible",
+		Advice:  english.Capitalized(s.facts.Quorum.NotSeen.Text) + ", or accept the risk with --ignore-quorum.",
+	}
+}
+
+func (s *Stop) quorumDoubts() []doubt {
+	q := s.facts.Quorum
+	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the quorum", Cause: q.NotSeen}
+	unproven := filter(s.remaining(s.facts.Controllers()), func(node int32) bool { return node != q.Leader })
+	switch {
+	case s.IgnoreQuorum:
+		return nil
+	case q.NotSeen != inspect.Cause{}:
+		return []doubt{{gap, q.NotSeen.Failed || s.Strict && q.NotSeen.MissingACL != inspect.ACL{}}}
+	case q.ByOffsets && unproven != nil:
+		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " runs", " run")
+		gap.Cause.Text, gap.Brokers = "Kafka before 3.3 does not show it", unproven
+		return []doubt{{gap, false}}
+	default:
+		return nil
+	}
+}

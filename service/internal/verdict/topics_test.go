@@ -1,0 +1,231 @@
+package verdict
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// nodes reads "231" as the brokers 2, 3 and 1.
+func nodes(digits string) (list []int32) {
+	for _, digit := range digits {
+		list = append(list, digit-'0')
+	}
+	return list
+}
+
+// topic adds a topic with one partition. Its first in-sync replica leads, if it runs.
+func topic(name, replicas, inSync string, minInSync int32) change {
+	return func(c *cluster) {
+		p := kafkawire.MetadataPartition{Leader: nodes(inSync)[0], Replicas: nodes(replicas), ISR: nodes(inSync)}
+		if p.Leader > 3 {
+			p.Leader, p.OfflineReplicas = kafkawire.NoNode, p.ISR
+		}
+		t := inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name, Partitions: []kafkawire.MetadataPartition{p}}, &partitions.Reader{Release: release})
+		if t.MinInSync = minInSync; minInSync == 0 {
+			t.NotSeen = &inspect.Cause{Text: "grant more", MissingACL: inspect.ACL{Operation: "DESCRIBE_CONFIGS"}}
+		}
+		c.UserTopics = append(c.UserTopics, t)
+	}
+}
+
+func moving(name, adding, removing string) change {
+	return func(c *cluster) {
+		c.Moves.ByTopic = map[string]map[int32]kafkawire.Reassignment{name: {0: {Adding: nodes(adding), Removing: nodes(removing)}}}
+	}
+}
+
+func ignoreTopics(patterns ...string) change {
+	return func(c *cluster) { c.options.IgnoreTopics = patterns }
+}
+
+func visibility(v inspect.Visibility) change {
+	return func(c *cluster) { c.Visibility = map[int32]inspect.Visibility{2: v} }
+}
+
+func voters(all, lagging string) change {
+	return func(c *cluster) { c.Quorum = &inspect.Quorum{Leader: 1, Voters: nodes(all), Lagging: nodes(lagging)} }
+}
+
+func quorumNotSeenBy(cause inspect.Cause) change {
+	return func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: cause} }
+}
+
+func strict(c *cluster)     { c.options.Strict = true }
+func unclean(c *cluster)    { c.UserTopics[0].Unclean = true }
+func ignoreFour(c *cluster) { c.options.IgnoreBrokers = []int32{4} }
+
+const (
+	safe     = "It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator."
+	notSafe  = "Not safe to stop broker 2: "
+	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can see: coordsvc did not check "
+	excepted = "It is safe to stop broker 2, apart from your exceptions: coordsvc ignored "
+)
+
+var (
+	timedOut = inspect.Cause{Text: "it did not respond in time", Failed: true}
+	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
+)
+
+func TestRulesForTopics(t *testing.T) {
+	const (
+		accept     = ", or accept the risk with --ignore-topic a."
+		waitForOne = "Wait until replicas on broker 1 are back in sync."
+		writesFail = notSafe + "1 partition of topic a would have too few in-sync replicas for writes."
+		offline    = notSafe + "1 partition of topic a would go offline."
+	)
+	checkRulings(t, map[string]ruling{
+		"all in sync":              {judge(two, topic("a", "231", "231", 2)), Safe, "", false, safe, ""},
+		"another broker lags":      {judge(two, topic("a", "231", "23", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
+		"the broker only follows":  {judge(two, topic("a", "321", "32", 2)), NotSafe, "WRITES_FAIL", true, writesFail, waitForOne},
+		"only the broker lags":     {judge(two, topic("a", "231", "31", 2)), Safe, "", false, safe, ""},
+		"a topic on other brokers": {judge(two, topic("a", "13", "1", 2)), Safe, "", false, safe, ""},
+		"lag above the minimum": {judge(two, topic("a", "231", "23", 1)), Wait, "REPLICAS_LAGGING", true,
+			"Wait before you stop broker 2: replicas on broker 1 are not in sync in 1 partition of topic a.", waitForOne},
+		"already below the minimum": {judge(two, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
+			"Wait before you stop broker 2: 1 partition of topic a already has no leader or too few in-sync replicas.",
+			"Wait until replicas on brokers 1 and 2 are back in sync."},
+		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, "Give topic a more replicas" + accept},
+		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
+			"Give topic a more replicas or a lower min.insync.replicas" + accept},
+		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
+			notSafe + "1 partition of topic a would lose acknowledged records in an unclean election.", waitForOne},
+		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
+		"a replica is added":          {judge(two, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
+		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
+			NotSafe, "WRITES_FAIL", true, writesFail, "Start broker 4. Wait until replicas on broker 4 are back in sync."},
+		"a silent broker has only topics of users": {judge(two, noTopic, noQuorum, topic("a", "23", "23", 1), threeIsSilent), Unknown, "BROKER_SILENT", true,
+			unknown + "there is no response from broker 3, which Kafka lists as running.",
+			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+
+		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + "topic ab.", ""},
+		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
+			notSafe + "1,000 groups in 1 partition could not commit.", waitForOne},
+		"an ignored internal topic": {judge(two, replicas(1, 2), ignoreTopics("__*")), Safe, "", false, excepted + "topic __consumer_offsets.", ""},
+		"an ignored broker":         {judge(two, topic("a", "234", "23", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
+		"it had the last replica":   {judge(two, topic("a", "42", "4", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
+		"it does not make writes work": {judge(two, topic("a", "234", "23", 2), ignoreFour), NotSafe, "WRITES_FAIL", false, writesFail,
+			"Move the replicas of topic a away from the ignored brokers" + accept},
+	})
+}
+
+func TestRulesForHiddenFacts(t *testing.T) {
+	const accept = " To accept the risk, name the topics with --ignore-topic, or omit --strict."
+	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
+	checkRulings(t, map[string]ruling{
+		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
+			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
+		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
+			unknown + "it cannot see 2 topics that ACLs hide, and the quorum of the controllers is not visible.",
+			"Grant coordsvc DESCRIBE on TOPIC *, and remove each ACL that denies it." + accept +
+				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
+		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
+			"Wait before you stop broker 2: broker 1 is still loading keys, and coordsvc did not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
+			"Wait until broker 1 has loaded its keys."},
+		"a pattern does not probe hidden names": {judge(two, hidden, ignoreTopics("x", "y*")), Safe, "", false,
+			asFarAs + "1 topic that ACLs hide (grant coordsvc DESCRIBE on TOPIC *), and coordsvc ignored 1 topic.", ""},
+		"a star accepts them": {judge(two, hidden, strict, ignoreTopics("*")), Safe, "", false, excepted + "all topics of users.", ""},
+		"only a DENY can hide a topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL, Likely: true}), strict), Safe, "", false,
+			asFarAs + "topics that a DENY ACL may hide (grant coordsvc DESCRIBE on CLUSTER).", ""},
+		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + "min.insync.replicas of topic a (grant more).", ""},
+		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
+			unknown + "it cannot see min.insync.replicas of topic a.", "Grant more." + accept},
+		"no list of topics": {judge(two, func(c *cluster) { c.TopicsNotSeen = timedOut }), Unknown, "TOPICS_NOT_SEEN", true,
+			unknown + "it cannot see the topics of users.",
+			"A request to a broker failed: it did not respond in time. Ask again, with a longer --timeout if the cluster is large."},
+	})
+}
+
+func TestRulesForTheQuorum(t *testing.T) {
+	const accept = ", or accept the risk with --ignore-quorum."
+	const tooFew = notSafe + "the quorum of the controllers would have 1 of its 3 voters and needs 2."
+	checkRulings(t, map[string]ruling{
+		"a voter lags":       {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 runs and has caught up."},
+		"the broker lags":    {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
+		"it has no vote":     {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
+		"already lost":       {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 run and have caught up."},
+		"an ignored voter":   {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
+		"an ignored quorum":  {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
+		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Safe, "", false, asFarAs + "the quorum (no API).", ""},
+		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
+			notSafe + "the quorum of the controllers would have 1 of its 2 voters and needs 2.", "Give the quorum three voters" + accept},
+		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
+			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
+		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
+			"Not safe to stop controllers 8 and 9: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time" + accept},
+		"silent": {judge(two, quorumNotSeenBy(timedOut)), Unknown, "QUORUM_SILENT", true,
+			unknown + "the quorum of the controllers does not respond, so perhaps no leader can move.",
+			"Check that a majority of the controllers runs, and wait until they have elected a leader."},
+		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
+			asFarAs + "whether controller 9 runs (Kafka before 3.3 does not show it).", ""},
+	})
+}
+
+func TestWhole(t *testing.T) {
+	const notWhole = "The cluster is not whole: "
+	whole := func(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
+	checkRulings(t, map[string]ruling{
+		"too few replicas are no damage": {whole(topic("a", "2", "2", 2), func(c *cluster) { c.options.Cluster = "prod" }), Safe, "", false,
+			"The cluster prod is whole: 3 brokers run, and no replica lags.", ""},
+		"a replica lags": {whole(topic("a", "231", "31", 1)), Wait, "REPLICAS_LAGGING", true,
+			notWhole + "replicas on broker 2 are not in sync in 1 partition of topic a.", "Wait until replicas on broker 2 are back in sync."},
+		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
+			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
+			"Wait until every broker runs. Start broker 4. Wait until every partition has a leader, and reassignments have finished." +
+				" If broker 4 will not return, add --ignore-broker 4."},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is whole, apart from your exceptions: coordsvc ignored broker 4.", ""},
+		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
+			notWhole + "broker 4 is not running.", "Wait until every broker runs."},
+		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
+			notWhole + "controller 9 is down or behind the quorum.", "Wait until controller 9 runs and has caught up."},
+		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
+			"coordsvc cannot tell whether the cluster is whole, because there is no response from broker 3, which Kafka lists as running.",
+			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+	})
+}
+
+func TestWorstTopicsComeFirst(t *testing.T) {
+	var changes []change
+	for n := range 30 {
+		changes = append(changes, topic(fmt.Sprint("lag-", n), "231", "23", 1))
+	}
+	topics := judge(two, append(changes, topic("z", "2", "2", 1), topic("zz", "231", "231", 1))...).Topics
+	require.Equal(t, []int{32, 31, 1, 20}, []int{topics.Checked, topics.Affected, topics.AtRisk, len(topics.Worst)})
+	require.Equal(t, []string{"z", "lag-0"}, []string{topics.Worst[0].Name, topics.Worst[1].Name})
+	lagging, _ := topics.Total(Lagging)
+	require.Equal(t, 30, lagging)
+}
+
+// A guess at a name that the caller may not see must not change the answer.
+func TestPatternsDoNotRevealNames(t *testing.T) {
+	ask := func(pattern string) *Report {
+		return judge(two, topic("secret", "2", "2", 1), ignoreTopics(pattern), func(c *cluster) {
+			c.options.MaySee = func(topic string) bool { return strings.HasPrefix(topic, "public") }
+		})
+	}
+	for _, pattern := range []string{"secret", "s*", "other"} {
+		r := ask(pattern)
+		require.Equal(t, notSafe+"1 partition of 1 topic would go offline.", r.Message)
+		require.Contains(t, r.Advice, "--ignore-topic PATTERN")
+		require.Empty(t, r.Topics.Worst)
+		require.Equal(t, []string{"The pattern " + pattern + " matches no topic whose name the policy of coordsvc lets you see."}, r.Warnings)
+	}
+	require.Equal(t, Safe, ask("*").Verdict)
+	require.Empty(t, ask("*").Ignored.Topics.Names)
+}
+
+func TestWarnings(t *testing.T) {
+	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
+	require.Equal(t, []string{
+		"Broker 1 is the active controller. Restart it last, so that this role moves only once.",
+		"Kafka does not show the rack of controllers 8 and 9. Name each controller that stops with the rack.",
+		"The ignored broker 3 is running.",
+		"The ignored broker 7 has no replica that coordsvc can see.",
+	}, r.Warnings)
+}

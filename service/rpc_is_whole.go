@@ -1,0 +1,42 @@
+package service
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/verdict"
+)
+
+// IsWhole implements the RPC of that name. The rules are in service/internal/verdict.
+func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	var bad violations
+	options := s.verdictOptions(ctx, req, &bad)
+	nodes, hosts := limited(&bad, "node_ids", req.GetNodeIds()), bad.checkNames("hosts", req.GetHosts())
+	if err := bad.status(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
+	defer cancel()
+	facts, err := s.inspector.Facts(ctx)
+	if err != nil {
+		return nil, inspectionFailure(err)
+	}
+	var absent []string // a broker that is down has no host, so these are no mistake
+	for _, host := range hosts {
+		at := facts.NodesAt(host)
+		if nodes = slices.Concat(nodes, at); at == nil {
+			absent = append(absent, quoteKey(host))
+		}
+	}
+	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) []int32 { return nil })
+	r := verdict.NewJudge(facts, options).Whole(nodes, absent)
+	resp := &coordsvcv1.IsWholeResponse{
+		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,
+		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
+	}
+	resp.Gaps, resp.NotSeen = gapsToProto(r.Gaps)
+	resp.NotChecked, _ = gapsToProto(r.NotChecked)
+	return resp, nil
+}

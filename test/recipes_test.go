@@ -1,0 +1,77 @@
+package test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// standIns replace the programs of the recipes. They log each restart, and keep the lock in the
+// working directory. The restart of the broker in $FAILS fails.
+const standIns = `
+restart() { echo "restarted $1"; [ "$1" != "$FAILS" ]; }
+sleep() { :; }
+coordsvc() { command "$PROGRAM" "$@" --stable-for 0s --kafka-brokers "$BROKERS"; }
+ssh() { case $2 in mkdir | rmdir) $2 lock ;; *) restart "$(echo "$1" | tr -dc 0-9)" ;; esac; }
+kubectl() {
+  case "$3 $4" in
+    "create configmap") mkdir lock ;;
+    "delete configmap") rmdir lock ;;
+    "delete pod") restart "${5#kafka-}" ;;
+    *) shift 8; coordsvc "$@" ;;
+  esac
+}
+`
+
+// A recipe must fail if its gate, its lock or a restart fails, also that of the last broker.
+func TestRestartRecipes(t *testing.T) {
+	t.Parallel()
+	for _, tool := range []string{"bash", "curl", "jq"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skipf("the recipes need %s", tool)
+		}
+	}
+	for name, c := range map[string]struct {
+		scene, fails string
+		locked       bool
+		restarts     int
+	}{
+		"all return":            {scene: "staging", restarts: 3},
+		"the last one fails":    {scene: "staging", fails: "3", restarts: 3},
+		"the second is needed":  {scene: "scratch", restarts: 1},
+		"somebody has the lock": {scene: "staging", locked: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cluster, err := democluster.Start(democluster.Scene(c.scene))
+			require.NoError(t, err)
+			t.Cleanup(cluster.Close)
+			p := serve(t, cluster.Addrs())
+			p.ready(t)
+			shorter := strings.NewReplacer("127.0.0.1:8080", p.addresses["REST"], "seq 200", "seq 3", "= 11", "= 2")
+			for _, sign := range []string{"systemctl", "kubectl", "curl"} {
+				recipe, dir := blockWith(t, "../docs/rolling-restart.md", sign), t.TempDir()
+				if c.locked && sign == "curl" { // it has no lock of its own
+					continue
+				} else if c.locked {
+					require.NoError(t, os.Mkdir(filepath.Join(dir, "lock"), 0o700))
+				}
+				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))
+				cmd.Dir, cmd.Env = dir, append(command().Env, "PROGRAM="+program, "BROKERS="+strings.Join(cluster.Addrs(), ","), "FAILS="+c.fails)
+				out, err := cmd.CombinedOutput()
+				about := fmt.Sprintf("%s\n%s", recipe, out)
+				require.Equal(t, name == "all return", err == nil, about)
+				require.Equal(t, c.restarts, strings.Count(string(out), "restarted "), about)
+				_, err = os.Stat(filepath.Join(dir, "lock"))
+				require.Equal(t, c.locked, err == nil, "the lock must be as before: %s", about)
+			}
+		})
+	}
+}

@@ -1,0 +1,181 @@
+package test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+)
+
+const (
+	// fetchBytes is the size of a batch and of a replica's fetch. A throttle acts only between fetches.
+	fetchBytes = 32 << 10
+	minimum    = "min.insync.replicas"
+)
+
+// TestKafkaWholeCluster tests verdicts by their consequences, and then in each state of a user's topic.
+// The release with ZooKeeper has an authorizer, and coordsvc is a super user.
+func TestKafkaWholeCluster(t *testing.T) {
+	t.Parallel()
+	for version, properties := range map[string]map[string]string{
+		"2.7.2": {"authorizer.class.name": "kafka.security.authorizer.AclAuthorizer", "super.users": "User:ANONYMOUS"},
+		"4.4.0": {},
+	} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			kafkatest.RequireReal(t, version)
+			properties["replica.fetch.max.bytes"], properties["replication.quota.window.num"] = strconv.Itoa(fetchBytes), "3"
+			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3, Partitions: 3, Properties: properties})
+			o := newOperator(t, cluster)
+			o.placeTopic("orders", []int32{2, 3, 1}, minimum, "2")
+			require.Contains(t, o.expect("SAFE", "2").GetMessage(), "no internal topic yet")
+			o.await(func() bool { return o.tryCommit("first") == nil })
+			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
+
+			t.Run("the loop of the README breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
+			t.Run("each state has its verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
+			t.Run("the loop breaks writes if it ignores topics", func(t *testing.T) { loopBreaksWrites(t, newOperator(t, cluster)) })
+		})
+	}
+}
+
+func loopBreaksNothing(t *testing.T, o operator) {
+	o.throttle(150 << 10)
+	w := newWorkload(o, "orders")
+	code, restarted, output := runLoop(t, w, "")
+	require.NoError(t, w.refused.Err(), "a write got NOT_ENOUGH_REPLICAS\n%s", output)
+	require.Equal(t, 0, code, output)
+	require.Equal(t, []int32{1, 2, 3}, restarted)
+	require.True(t, o.replicasInSync(), "the loop must wait for the last broker")
+	w.verify(t)
+}
+
+// The throttle is still that of eachStateHasItsVerdict.
+func loopBreaksWrites(t *testing.T, o operator) {
+	w := newWorkload(o, "orders")
+	code, restarted, output := runLoop(t, w, "--ignore-topic '*'")
+	require.Error(t, w.refused.Err(), "no write got NOT_ENOUGH_REPLICAS\n%s", output)
+	require.Equal(t, []int32{1}, restarted, "the restart of broker 2 reports the damage")
+	require.NotZero(t, code, "a failed restart must fail the loop")
+}
+
+// runLoop runs the loop of the README as it is printed, while the workload runs. Only the programs that it
+// calls are ours: coordsvc gets more flags, and restart leaves each broker a megabyte behind.
+func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int32, output string) {
+	t.Helper()
+	restarts := httptest.NewServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
+		id, _ := strconv.Atoi(r.URL.RawQuery)
+		broker := w.o.cluster.Broker(int32(id))
+		err := broker.Stop()
+		if w.write(w.topic, 1000); err == nil && w.refused.Err() == nil && broker.Restart(t.Context()) == nil {
+			restarted = append(restarted, broker.ID)
+		} else {
+			reply.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
+	defer restarts.Close()
+	dir := t.TempDir()
+	for name, line := range map[string]string{
+		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s --kafka-brokers %s %s`, program, strings.Join(w.o.cluster.Bootstrap(), ","), flags),
+		"restart":  fmt.Sprintf(`exec curl -fsS --noproxy '*' "%s?$1"`, restarts.URL),
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
+	}
+	loop := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, "../README.md", "ok-to-stop"))
+	loop.Dir, loop.Env = dir, append(command().Env, "PATH="+dir+":"+os.Getenv("PATH"))
+	defer w.run()()
+	out, _ := loop.CombinedOutput()
+	t.Logf("%s", out)
+	restarts.Close() // waits for the handlers
+	return loop.ProcessState.ExitCode(), restarted, string(out)
+}
+
+// blockWith returns the first shell block of a document that has a text.
+func blockWith(t *testing.T, document, text string) string {
+	t.Helper()
+	content, err := os.ReadFile(document)
+	require.NoError(t, err)
+	blocks := shellBlocks.FindAllStringSubmatch(string(content), -1)
+	i := slices.IndexFunc(blocks, func(block []string) bool { return strings.Contains(block[1], text) })
+	require.GreaterOrEqual(t, i, 0, "%s has no block with %s", document, text)
+	return blocks[i][1]
+}
+
+// Each topic has one state, and each question ignores the other topics.
+func eachStateHasItsVerdict(t *testing.T, o operator) {
+	const kilobytes = 1000 // minutes of catching up
+	o.throttle(1 << 10)
+	w := newWorkload(o, "orders")
+	o.placeTopic("lenient", []int32{2, 3, 1}, minimum, "1")
+	o.placeTopic("unclean", []int32{2, 1}, minimum, "1", "unclean.leader.election.enable", "true")
+	require.NoError(t, o.cluster.Broker(1).Stop())
+	for _, topic := range []string{"orders", "lenient", "unclean"} {
+		w.write(topic, kilobytes)
+	}
+	require.NoError(t, o.cluster.Broker(1).Restart(t.Context()))
+	o.placeTopic("single", []int32{2})
+	o.placeTopic("pair", []int32{1, 2}, minimum, "2")
+	o.placeTopic("moving", []int32{2})
+	o.placeTopic("growing", []int32{1, 2}, minimum, "1")
+	w.write("moving", kilobytes)
+	w.write("growing", kilobytes)
+	o.reassign("moving", 3)
+	o.reassign("growing", 1, 2, 3)
+	o.await(func() bool {
+		return slices.ContainsFunc(o.topics(), func(t kmsg.MetadataResponseTopic) bool {
+			return *t.Topic == "growing" && len(t.Partitions[0].Replicas) == 3
+		})
+	})
+
+	all := []string{"orders", "lenient", "unclean", "single", "pair", "moving", "growing"}
+	for _, state := range []struct {
+		topic, broker, want string
+		waitingHelps        bool
+	}{
+		{"orders", "2", "NOT_SAFE WRITES_FAIL", true},
+		{"orders", "1", "SAFE", false}, // it is the one that lags
+		{"lenient", "2", "WAIT REPLICAS_LAGGING", true},
+		{"single", "2", "NOT_SAFE TOPICS_OFFLINE", false},
+		{"", "2", "SAFE", false},
+		{"pair", "2", "NOT_SAFE WRITES_FAIL", false},
+		{"unclean", "2", "NOT_SAFE RECORDS_LOST", true},
+		{"moving", "2", "NOT_SAFE TOPICS_OFFLINE", true},
+		{"growing", "2", "SAFE", false},
+	} {
+		others := slices.DeleteFunc(slices.Clone(all), func(topic string) bool { return topic == state.topic })
+		resp := o.expect(state.want, state.broker, "--ignore-topic", strings.Join(others, ","))
+		require.Equal(t, state.waitingHelps, resp.GetWaitingHelps(), state)
+		if state.want != "SAFE" {
+			require.Contains(t, resp.GetMessage(), "topic "+state.topic)
+		}
+	}
+	require.True(t, slices.ContainsFunc(o.topics(), func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == "growing" && len(t.Partitions[0].ISR) == 2 }),
+		"the added replica must still lag")
+}
+
+// Kafka caps min.insync.replicas at the number of replicas from 3.7 on.
+func TestKafkaMinimumAboveTheReplicas(t *testing.T) {
+	t.Parallel()
+	for version, finding := range map[string]string{"3.6.2": "COMMITS_FAIL", "3.7.0": "SERVING"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			kafkatest.RequireReal(t, "3.7.2") // its neighbors are not in KAFKA_VERSIONS, because no other test needs them
+			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: 1, Properties: map[string]string{minimum: "2"}}))
+			code, text := o.run("lookup", "g1")
+			require.Equal(t, 0, code, text)
+			o.awaitFinding("g1", finding)
+			require.Equal(t, finding == "SERVING", o.tryCommit("g1") == nil)
+		})
+	}
+}
