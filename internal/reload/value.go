@@ -3,19 +3,12 @@ package reload
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 )
-
-// maxFileSize limits the memory that a wrong path can take. A bundle of all public CAs has
-// 200 KiB.
-const maxFileSize = 1 << 20
 
 // File is a file that a setting names.
 type File struct {
@@ -122,8 +115,12 @@ func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
 func readAll(files []File) ([][]byte, digest, error) {
 	hash := sha256.New()
 	contents := make([][]byte, 0, len(files))
+	total := 0
 	for _, file := range files {
-		content, err := read(file.Path)
+		content, err := Read(file.Path)
+		if total += len(content); total > MaxTotalSize {
+			err = ErrTooMuch
+		}
 		if err != nil {
 			err = &Error{file, err}
 			return nil, sha256.Sum256([]byte(err.Error())), err
@@ -133,38 +130,6 @@ func readAll(files []File) ([][]byte, digest, error) {
 		contents = append(contents, content)
 	}
 	return contents, digest(hash.Sum(nil)), nil
-}
-
-func read(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, withoutPath(err)
-	}
-	if !info.Mode().IsRegular() { // opening a pipe could block forever
-		return nil, errors.New("is not a file")
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, withoutPath(err)
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxFileSize+1))
-	switch {
-	case err != nil:
-		return nil, withoutPath(err)
-	case len(content) > maxFileSize:
-		return nil, fmt.Errorf("is larger than %d MiB", maxFileSize>>20)
-	}
-	return content, nil
-}
-
-// withoutPath removes the path from err, because Error has it too.
-func withoutPath(err error) error {
-	var pathError *fs.PathError
-	if errors.As(err, &pathError) {
-		return fmt.Errorf("cannot be read: %w", pathError.Err)
-	}
-	return err
 }
 
 // ReadableByAll reports whether every user of the machine may read the file.

@@ -140,7 +140,7 @@ func TestLoadNamesSettingAndFile(t *testing.T) {
 	dir := t.TempDir()
 	pipe, large := filepath.Join(dir, "pipe"), filepath.Join(dir, "large")
 	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
-	write(t, large, strings.Repeat("x", maxFileSize+1))
+	write(t, large, strings.Repeat("x", MaxFileSize+1))
 	for path, says := range map[string]string{
 		filepath.Join(dir, "missing"): "no such file",
 		dir:                           "is not a file",

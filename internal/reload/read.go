@@ -1,0 +1,57 @@
+package reload
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+)
+
+const (
+	// MaxFileSize limits the memory that a wrong path can take. A bundle of all public CAs has
+	// 200 KiB.
+	MaxFileSize = 1 << 20
+	// MaxTotalSize limits files that are read together, such as those of a directory.
+	MaxTotalSize = 8 << 20
+)
+
+// The errors for input over a limit. They follow the path of the file.
+var (
+	ErrTooLarge = fmt.Errorf("is larger than %d MiB", MaxFileSize>>20)
+	ErrTooMuch  = fmt.Errorf("is larger than %d MiB together with the files before it", MaxTotalSize>>20)
+)
+
+// Read returns the content of a regular file of at most MaxFileSize bytes. Its errors do not
+// contain the path.
+func Read(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, withoutPath(err)
+	}
+	if !info.Mode().IsRegular() { // opening a pipe could block forever
+		return nil, errors.New("is not a file")
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, withoutPath(err)
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, MaxFileSize+1))
+	switch {
+	case err != nil:
+		return nil, withoutPath(err)
+	case len(content) > MaxFileSize:
+		return nil, ErrTooLarge
+	}
+	return content, nil
+}
+
+// withoutPath removes the path from err, because Error has it too.
+func withoutPath(err error) error {
+	var pathError *fs.PathError
+	if errors.As(err, &pathError) {
+		return fmt.Errorf("cannot be read: %w", pathError.Err)
+	}
+	return err
+}
