@@ -44,11 +44,13 @@ func parse(content []byte) (map[string]entry, error) {
 			entries[key] = found
 			continue
 		}
+		var joined strings.Builder
 		for continues(value) && i+1 < len(lines) {
 			i++
-			value = value[:len(value)-1] + strings.TrimLeft(lines[i], blanks)
+			joined.WriteString(value[:len(value)-1])
+			value = strings.TrimLeft(lines[i], blanks)
 		}
-		value, ok := unescape(value)
+		value, ok := unescape(joined.String() + value)
 		found.value, found.invalid = strings.TrimSpace(value), !ok // Kafka trims passwords too
 		entries[key] = found
 	}

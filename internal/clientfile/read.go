@@ -3,6 +3,7 @@ package clientfile
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/textfile"
@@ -81,6 +82,7 @@ type translator struct {
 	entries  map[string]entry
 	file     File
 	mistakes []*Error
+	referred referredFiles
 }
 
 func (t *translator) known() bool {
@@ -132,6 +134,9 @@ func (t *translator) giveText(path, text string, from entry) {
 }
 
 func (t *translator) fail(at entry, format string, args ...any) {
+	if slices.ContainsFunc(t.mistakes, func(earlier *Error) bool { return earlier.Key == at.key }) {
+		return // later mistakes of an entry often follow from the first one
+	}
 	t.mistakes = append(t.mistakes, &Error{Key: at.key, Line: at.line, Reason: fmt.Sprintf(format, args...)})
 }
 
@@ -168,11 +173,12 @@ const defaultPort = ":9092"
 // brokers returns the addresses without the protocol before them, which clients ignore.
 func (t *translator) brokers(e entry) string {
 	var addresses []string
+	java := t.java()
 	for _, address := range strings.FieldsFunc(e.value, func(r rune) bool { return strings.ContainsRune(", \t\n", r) }) {
 		if _, after, found := strings.Cut(address, "://"); found {
 			address = after
 		}
-		if !t.java() && (!strings.Contains(address, ":") || strings.HasSuffix(address, "]")) {
+		if !java && (!strings.Contains(address, ":") || strings.HasSuffix(address, "]")) {
 			address += defaultPort
 		}
 		addresses = append(addresses, address)

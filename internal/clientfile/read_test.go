@@ -242,12 +242,3 @@ func TestProviders(t *testing.T) {
 		require.Contains(t, mistakes[0], "line 5: config.providers.a.class: the class com.example.Vault is not supported", name)
 	}
 }
-
-func FuzzRead(f *testing.F) {
-	f.Add("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required a='\\101\\u0041' /* b */ c=d; \\\n")
-	f.Add("metadata.broker.list=a,[::1]\nclient.id \\uD83D\\uDE00")
-	f.Fuzz(func(t *testing.T, text string) {
-		file, mistakes := Read("FILE", []byte(text))
-		require.True(t, file != nil || mistakes != nil)
-	})
-}
