@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
 	"time"
 
@@ -40,11 +39,6 @@ type inputs struct {
 	files  [2]fileVersion
 }
 
-type fileVersion struct {
-	modified int64 // in nanoseconds; 0 if the file does not exist
-	size     int64
-}
-
 // config returns the configuration of the SDK. Its credentials are cached for all connections, and renewed before they
 // expire. But keys in a file have no expiry, so config reads the files again if they have changed. The first region that
 // is not empty becomes the default region.
@@ -68,28 +62,13 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	return s.cfg, nil
 }
 
-// settingsFiles returns the paths of the files that the SDK reads.
-func settingsFiles() [2]string {
-	return [2]string{
-		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), awsconfig.DefaultSharedConfigFilename()),
-		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), awsconfig.DefaultSharedCredentialsFilename()),
-	}
-}
-
-func versions() [2]fileVersion {
-	var all [2]fileVersion
-	for i, path := range settingsFiles() {
-		if info, err := os.Stat(path); err == nil {
-			all[i] = fileVersion{info.ModTime().UnixNano(), info.Size()}
-		}
-	}
-	return all
-}
-
 // requestTimeout limits each request to AWS. The SDK has no limit, and all connections wait for the same request.
 const requestTimeout = 10 * time.Second
 
 func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
+	if err := checkSizes(); err != nil {
+		return nil, s.explainLoad(err)
+	}
 	// Without a session name, the SDK chooses another one for each renewal. But brokers do not let a connection change it
 	// when it re-authenticates.
 	name := func(given string) string { return cmp.Or(given, s.settings.RoleSessionName, "coordsvc") }

@@ -247,3 +247,17 @@ func TestNoCredentials(t *testing.T) {
 	sdk := fmt.Errorf("no EC2 IMDS role found, %w", &smithy.OperationError{ServiceID: imds.ServiceID, OperationName: "GetMetadata", Err: errors.New("connection refused")})
 	require.ErrorContains(t, explain(sdk), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
+
+func TestHugeFilesOfAWS(t *testing.T) {
+	for _, variable := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
+		t.Run(variable, func(t *testing.T) {
+			profile(t, keys("ONE", ""))
+			huge := filepath.Join(t.TempDir(), "huge")
+			require.NoError(t, os.WriteFile(huge, nil, 0o600))
+			require.NoError(t, os.Truncate(huge, 1<<32))
+			t.Setenv(variable, huge)
+			_, err := New(config.KafkaAWS{Profile: "kafka"}, slog.Default())
+			require.EqualError(t, err, "kafka.sasl.aws.profile: the settings of AWS cannot be used: "+huge+" is larger than 4 MiB")
+		})
+	}
+}

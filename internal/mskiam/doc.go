@@ -3,6 +3,7 @@
 //
 //	signer.go       a message: which region, and the signature
 //	credentials.go  where the credentials come from
+//	files.go        the files that the SDK reads
 //
 // Only this package imports the AWS SDK (docs/adr/0011-aws-sdk.md).
 package mskiam

@@ -1,0 +1,63 @@
+package mskiam
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+
+	awsconfig "github.com/aws/aws-sdk-go-v2/config"
+)
+
+// settingsFiles returns the paths of the settings files that the SDK reads.
+func settingsFiles() [2]string {
+	return [2]string{
+		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), awsconfig.DefaultSharedConfigFilename()),
+		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), awsconfig.DefaultSharedCredentialsFilename()),
+	}
+}
+
+type fileVersion struct {
+	modified int64 // in nanoseconds; 0 if the file does not exist
+	size     int64
+}
+
+func versions() [2]fileVersion {
+	var all [2]fileVersion
+	for i, path := range settingsFiles() {
+		if info, err := os.Stat(path); err == nil {
+			all[i] = fileVersion{info.ModTime().UnixNano(), info.Size()}
+		}
+	}
+	return all
+}
+
+// maxFileSize has room for more than 10,000 profiles.
+const maxFileSize = 4 << 20
+
+// checkSizes refuses huge files, because the SDK reads each file into memory without a limit.
+func checkSizes() error {
+	settings := settingsFiles()
+	for _, path := range []string{
+		settings[0], settings[1], os.Getenv("AWS_CA_BUNDLE"), os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"),
+	} {
+		if tooLarge(path) {
+			return fmt.Errorf("%s is larger than %d MiB", path, maxFileSize>>20)
+		}
+	}
+	return nil
+}
+
+// tooLarge counts the bytes, because a device has no size. It leaves pipes and all errors to the SDK.
+func tooLarge(path string) bool {
+	if info, err := os.Stat(path); err != nil || info.Mode()&os.ModeNamedPipe != 0 {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	size, _ := io.CopyN(io.Discard, file, maxFileSize+1)
+	return size > maxFileSize
+}
