@@ -121,9 +121,14 @@ func (r *fileReader) section(path string, node ast.Node) {
 	}
 	seen := make(map[string]int, len(pairs))
 	for _, pair := range pairs {
-		r.pair(path, pair, seen)
+		if len(r.mistakes) < maxMistakes {
+			r.pair(path, pair, seen)
+		}
 	}
 }
+
+// maxMistakes ends the reading of a file of another kind. Each suggestion of a name takes time.
+const maxMistakes = 100
 
 // pair reads one key with its value or group. seen has the lines of the earlier keys.
 func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[string]int) {

@@ -264,9 +264,10 @@ func brokerAddresses() Limit {
 		separators: " \t\r\n,;",
 		spell:      func(text string) string { return strings.TrimSuffix(spelling.Plain(text), "/") },
 		check: func(value any) error {
+			const maxShown = 5
 			var wrong []string
 			for _, address := range value.([]string) {
-				if err := checkBrokerAddress(address); err != nil {
+				if err := checkBrokerAddress(address); err != nil && len(wrong) < maxShown {
 					wrong = append(wrong, err.Error())
 				}
 			}

@@ -26,9 +26,10 @@ func describe(content []byte) string {
 
 // only names the blocks that a file has instead of the one that we look for.
 func only(blocks []block) string {
+	const maxShown = 5
 	var labels []string
 	for _, b := range blocks {
-		if !slices.Contains(labels, b.label) {
+		if len(labels) < maxShown && !slices.Contains(labels, b.label) {
 			labels = append(labels, b.label)
 		}
 	}

@@ -19,10 +19,6 @@ import (
 // wrong path (/dev/zero, a disk image) and the depth of the recursive YAML parser.
 const MaxSize = 64 << 10
 
-// maxBrackets limits the time of the YAML parser, which grows with the square of the number
-// of open brackets: 65,000 of them take half a minute.
-const maxBrackets = 1000
-
 // SyntaxError says in which line the text is not valid YAML, and why.
 type SyntaxError struct {
 	Line   int
@@ -54,8 +50,8 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line holds a zero byte, which no text has"}
 	}
 	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser counts some of these lines twice
-	if strings.Count(text, "[")+strings.Count(text, "{") > maxBrackets {
-		return nil, &SyntaxError{1, "the file holds more brackets than can be read; write lists as lines that begin with a dash"}
+	if reason := tooCostly(text); reason != "" {
+		return nil, &SyntaxError{1, reason}
 	}
 	tree, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
 	if err == nil {
