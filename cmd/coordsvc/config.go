@@ -113,7 +113,7 @@ func settingsYAML(w io.Writer, entries []config.Entry) error {
 		path := e.Keys()
 		groups = config.OpenGroups(&b, groups, path[:len(path)-1])
 		comment := ""
-		if e.Value == "" || e.Value == config.Redacted {
+		if e.Value == "" || strings.Contains(e.Value, config.Redacted) {
 			comment = "# "
 		}
 		value, err := json.Marshal(e.Value)

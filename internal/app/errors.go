@@ -5,6 +5,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
@@ -20,7 +21,7 @@ func named(err error, loaded *config.Loaded) error {
 	var mistake *config.Error
 	switch {
 	case errors.As(err, &file):
-		err = loaded.Describe(file.Setting, file.Path+": "+file.Err.Error())
+		err = loaded.Describe(file.Setting, redact.Text(file.Path)+": "+file.Err.Error())
 	case errors.As(err, &setting):
 		err = loaded.Describe(setting.Setting, setting.Err.Error())
 	case errors.As(err, &mistake):

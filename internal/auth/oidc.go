@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/coordsvc/coordsvc/internal/redact"
 )
 
 // OIDC configures the issuer whose JWTs are accepted. The zero OIDC accepts none.
@@ -129,7 +131,7 @@ func (v *verifier) check(claims jwt.Claims) *RefusalError {
 func checkIssuer(issuer string) error {
 	u, err := url.Parse(issuer)
 	if err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return fmt.Errorf("%q is not the URL of an issuer, for example https://login.example/realms/prod", issuer)
+		return fmt.Errorf("%q is not the URL of an issuer, for example https://login.example/realms/prod", redact.Text(issuer))
 	}
 	return checkScheme(u)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/redact"
 )
 
 // This file reads the section clusters of the settings file: more Kafka clusters, each with a name. Each one
@@ -53,7 +54,7 @@ func (r *fileReader) cluster(pair *ast.MappingValueNode) {
 	name, ok := plainyaml.KeyText(pair.Key)
 	if !ok || !clusterName.MatchString(name) || strings.EqualFold(name, "null") { // which YAML reads as nothing
 		r.mistake(clustersSection, line, "%q cannot be the name of a cluster, because it is part of URLs and metrics; "+
-			"use up to 63 letters, digits, -, _ and dots, and begin with a letter or a digit", name)
+			"use up to 63 letters, digits, -, _ and dots, and begin with a letter or a digit", redact.Text(name))
 		return
 	}
 	for _, earlier := range r.named {

@@ -1,13 +1,17 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/redact"
+)
 
 // Entry is one setting in force, for output.
 type Entry struct {
 	*Setting
 	// Cluster is the name of the cluster that the setting belongs to, or "".
 	Cluster string
-	// Value is the value in a form that Load accepts, or Redacted.
+	// Value is the value in a form that Load accepts, or a text with Redacted in it.
 	Value  string
 	Origin Origin
 }
@@ -49,5 +53,6 @@ func (l *Loaded) entry(s *Setting) Entry {
 	if s.Secret && value != "" {
 		value = Redacted
 	}
+	value = redact.Text(value)
 	return Entry{Setting: s, Cluster: l.Cluster, Value: value, Origin: l.origins[s.Path]}
 }

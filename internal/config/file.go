@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/redact"
 )
 
 // fromFile reads the settings file, if there is one.
@@ -52,6 +55,10 @@ func personalFile(environ []string) string {
 // readFile returns the content of a file of at most limit bytes.
 func readFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
+	var failed *fs.PathError
+	if errors.As(err, &failed) {
+		failed.Path = redact.Text(path)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -141,6 +148,10 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 	path := key
 	if parent != "" {
 		path = parent + "." + key
+	}
+	if find(r.table, path) == nil && !isSection(r.table, path) && mayBeSecret(parent, key, pair.Value) {
+		r.mistake(parent, line, keyNotShown)
+		return
 	}
 	if first, again := seen[key]; again {
 		r.mistake(path, line, "is set twice; the first time in line %d", first)

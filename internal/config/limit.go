@@ -281,9 +281,6 @@ func brokerAddresses() Limit {
 
 func checkBrokerAddress(address string) error {
 	protocol, address := splitProtocol(address)
-	if _, plain, found := strings.Cut(address, "@"); found { // what stands in front may be a password
-		return fmt.Errorf("the broker %q has a user name in front of it; write host:port, and set kafka.sasl.username", plain)
-	}
 	if lower := strings.ToLower(protocol); lower == "http" || lower == "https" {
 		return fmt.Errorf("%q is the URL of a web server; a broker is given as host:port, for example %s", protocol+"://"+address, withPort(address))
 	}
@@ -345,7 +342,7 @@ func bracketed(host string) string {
 // checkHost refuses texts that cannot be a name or an address. It does not resolve names.
 func checkHost(address, host string) error {
 	if strings.ContainsFunc(host, func(r rune) bool {
-		return r == unicode.ReplacementChar || unicode.IsSpace(r) || !unicode.IsPrint(r) || strings.ContainsRune(`/\@,;"'()<>[]{}?#`, r)
+		return r == unicode.ReplacementChar || unicode.IsSpace(r) || !unicode.IsPrint(r) || strings.ContainsRune(`/\@,;"'()<>[]{}?#=`, r)
 	}) {
 		return fmt.Errorf("%q holds a character that no host name has", address)
 	}

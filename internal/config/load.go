@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/redact"
 )
 
 // EnvPrefix is the prefix of the environment variables of all settings.
@@ -57,7 +59,7 @@ type Loaded struct {
 }
 
 // Redacted replaces the value of a secret.
-const Redacted = "[redacted]"
+const Redacted = redact.Mark
 
 // Load reads the settings. The error joins all mistakes, each an *Error. Load returns the valid
 // settings even then, so that a command can print them together with the mistakes.

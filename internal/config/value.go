@@ -55,7 +55,7 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 			// The error quotes the value.
 			return errors.New("the value is not valid; it is a secret and not shown here")
 		}
-		return err
+		return s.withoutSecret(err, value)
 	}
 	switch field := s.field(dst).(type) {
 	case *string:
