@@ -30,8 +30,9 @@ func (b block) place() string {
 
 var (
 	// boundary matches BEGIN and END lines, also if they share a line with something else,
-	// are indented, or have lost a dash. It also matches headings that people write.
-	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]+(?: +[A-Z0-9]+)*) *[-–—]{0,5}`)
+	// are indented, or have lost a dash. It also matches headings that people write. Errors
+	// show the label, so its words are short: a long one is the data of a key.
+	boundary = regexp.MustCompile(`(?i)[-–—]+ *(BEGIN|END) +([A-Z0-9]{1,16}\b(?: +[A-Z0-9]{1,16}\b){0,7}) *[-–—]{0,5}`)
 	// data matches the first line of an object.
 	data    = regexp.MustCompile(`(?m)^\s*[A-Za-z0-9+/]{32}`)
 	comment = regexp.MustCompile(`(?m)^[ \t]*#.*$`)

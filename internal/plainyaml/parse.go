@@ -62,7 +62,7 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 		return nil, &SyntaxError{1, "not valid YAML"}
 	}
 	at := syntax.GetToken().Position.Line
-	return nil, &SyntaxError{at, "not valid YAML: " + cause(text, at, syntax.GetMessage())}
+	return nil, &SyntaxError{at, "not valid YAML: " + cause(text, at, withoutText(syntax.GetMessage()))}
 }
 
 // cause names a character that looks like a blank, or else returns the message of the parser.
@@ -80,6 +80,20 @@ func cause(text string, at int, message string) string {
 	default:
 		return message
 	}
+}
+
+// withoutText returns a message of the parser without the text that it quotes, which may be a secret.
+func withoutText(message string) string {
+	switch {
+	case strings.Contains(message, "header option"):
+		return "a value begins with > or |; put it in single quotes"
+	case strings.Contains(message, "reserved character"):
+		return "a value begins with a reserved character; put it in single quotes"
+	case strings.Contains(message, "escape"):
+		return "a backslash in double quotes begins an escape; put the value in single quotes"
+	}
+	message, _, _ = strings.Cut(message, `"`)
+	return strings.TrimRight(message, ": ")
 }
 
 // Line returns the first line of a node, or 1 if the node does not know it. The line of an
