@@ -20,6 +20,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/pemfile"
+	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
@@ -68,12 +69,17 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 		err = errors.New("the token holds a control character")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("token endpoint %s: %w", e.settings.TokenEndpointURL, e.explain(err, secret))
+		return nil, e.failed(e.explain(err, secret))
 	}
 	if token.Expiry.IsZero() {
 		token.Expiry = expiryOf(token.AccessToken)
 	}
 	return token, nil
+}
+
+// failed names the endpoint in an error. The query of its URL may be a secret.
+func (e *tokenEndpoint) failed(err error) error {
+	return fmt.Errorf("token endpoint %s: %w", redact.Text(e.settings.TokenEndpointURL), err)
 }
 
 func (e *tokenEndpoint) client() *http.Client {
@@ -156,35 +162,6 @@ func errorCode(err error) string {
 		return refused.ErrorCode
 	}
 	return ""
-}
-
-// explain returns the error without the request, which the endpoint may have repeated. The
-// library's error contains the whole response.
-func (e *tokenEndpoint) explain(err error, secret string) error {
-	const maxText = 300
-	id, escaped := url.QueryEscape(e.settings.ClientID), url.QueryEscape(secret) // as RFC 6749, section 2.3.1, encodes them
-	redact := strings.NewReplacer(secret, "[secret]", escaped, "[secret]",
-		base64.StdEncoding.EncodeToString([]byte(id+":"+escaped)), "[secret]")
-	var refused *oauth2.RetrieveError
-	var unknownCA x509.UnknownAuthorityError
-	var failed *url.Error
-	switch {
-	case errors.As(err, &refused):
-		text := refused.Response.Status
-		for _, part := range []string{refused.ErrorCode, refused.ErrorDescription} {
-			if part != "" {
-				part = strings.ToValidUTF8(redact.Replace(part), "?")
-				text += fmt.Sprintf(", %q", strings.ToValidUTF8(part[:min(len(part), maxText)], ""))
-			}
-		}
-		return errors.New("it answered " + text + "; check kafka.sasl.oauth.*")
-	case errors.As(err, &unknownCA):
-		return fmt.Errorf("its certificate is from a CA that is not trusted here; add the CA to kafka.sasl.oauth.ca-file: %w", unknownCA)
-	case errors.As(err, &failed):
-		return failed.Err // the caller names the URL
-	default:
-		return errors.New(redact.Replace(err.Error()))
-	}
 }
 
 // expiryOf returns the expiry time in a JWT. Endpoints may leave out expires_in. For other

@@ -2,7 +2,6 @@ package brokerauth
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -46,7 +45,7 @@ func (t *tokens) current(ctx context.Context) (string, error) {
 	case <-t.free:
 		defer func() { t.free <- struct{}{} }()
 	case <-ctx.Done():
-		return "", fmt.Errorf("token endpoint %s: %w", t.endpoint.settings.TokenEndpointURL, ctx.Err())
+		return "", t.endpoint.failed(ctx.Err())
 	}
 	if t.token != nil && time.Now().Before(t.freshTo) {
 		return t.token.AccessToken, nil

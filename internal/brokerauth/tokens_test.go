@@ -304,3 +304,27 @@ func TestLifetimeInTheToken(t *testing.T) {
 		require.Zero(t, expiryOf(opaque), opaque)
 	}
 }
+
+// Errors reach the log and the callers of ListClusters. Endpoints repeat what they get.
+func TestSecretInTheQueryOfTheEndpoint(t *testing.T) {
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadRequest)
+		_ = json.NewEncoder(w).Encode(map[string]any{"error": "invalid_scope", "error_description": r.RequestURI + " " + r.URL.Query().Get("code")})
+	}))
+	logger, _ := newLog()
+	settings := oauthSettings(endpoint.URL+"/token?v=1&code=hunter2%2f", "other")
+	tokens := startTokens(t, &settings.OAuth, logger)
+	name := "token endpoint " + endpoint.URL + "/token?[redacted]: "
+	_, err := tokens.current(t.Context())
+	require.EqualError(t, err, name+`it answered 400 Bad Request, "invalid_scope", "/token?v=1&code=[secret] [secret]"; check kafka.sasl.oauth.*`)
+
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err = tokens.endpoint.fetch(ctx)
+	require.EqualError(t, err, name+"context canceled")
+	<-tokens.free // another connection fetches a token
+	_, err = tokens.current(ctx)
+	require.EqualError(t, err, name+"context canceled")
+	endpoint.Close()
+}

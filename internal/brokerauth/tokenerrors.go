@@ -1,0 +1,67 @@
+package brokerauth
+
+import (
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"golang.org/x/oauth2"
+)
+
+// explain returns the error without the secrets of the request, which the endpoint may have
+// repeated. The library's error contains the whole response.
+func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string) error {
+	const maxText = 300
+	hide := e.hider(clientSecret, others)
+	var refused *oauth2.RetrieveError
+	var unknownCA x509.UnknownAuthorityError
+	var failed *url.Error
+	switch {
+	case errors.As(err, &refused):
+		text := hide.Replace(refused.Response.Status)
+		for _, part := range []string{refused.ErrorCode, refused.ErrorDescription} {
+			if part != "" {
+				part = strings.ToValidUTF8(hide.Replace(part), "?")
+				text += fmt.Sprintf(", %q", strings.ToValidUTF8(part[:min(len(part), maxText)], ""))
+			}
+		}
+		return errors.New("it answered " + text + "; check kafka.sasl.oauth.*")
+	case errors.As(err, &unknownCA):
+		return fmt.Errorf("its certificate is from a CA that is not trusted here; add the CA to kafka.sasl.oauth.ca-file: %w", unknownCA)
+	case errors.As(err, &failed):
+		err = failed.Err // the caller names the URL
+	}
+	if text := hide.Replace(err.Error()); text != err.Error() {
+		return errors.New(text)
+	}
+	return err
+}
+
+// minQuerySecret is the length of the shortest value in a query that counts as a secret. To
+// replace a value such as v=1 would damage the other words of an error.
+const minQuerySecret = 6
+
+// hider replaces the secrets of a request in each form in which the endpoint gets them.
+func (e *tokenEndpoint) hider(clientSecret string, others []string) *strings.Replacer {
+	basic := url.QueryEscape(e.settings.ClientID) + ":" + url.QueryEscape(clientSecret) // RFC 6749, section 2.3.1
+	secrets := append([]string{clientSecret, base64.StdEncoding.EncodeToString([]byte(basic))}, others...)
+	_, query, _ := strings.Cut(e.settings.TokenEndpointURL, "?")
+	for pair := range strings.SplitSeq(query, "&") {
+		if value := pair[strings.Index(pair, "=")+1:]; len(value) >= minQuerySecret {
+			plain, _ := url.QueryUnescape(value)
+			secrets = append(secrets, value, plain)
+		}
+	}
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
+	var pairs []string
+	for _, secret := range secrets {
+		if secret != "" {
+			pairs = append(pairs, secret, "[secret]", url.QueryEscape(secret), "[secret]")
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
