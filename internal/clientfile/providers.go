@@ -73,11 +73,15 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 	}
 	get := providers[strings.TrimPrefix(class.value, providerPackage)]
 	if get == nil {
-		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", class.value)
+		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", shown(class.value))
 		return "", false
 	}
 	value, err := get(&t.referred, parts[2], parts[3])
-	if err != nil {
+	switch {
+	case err == nil:
+	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // it may have run on into a secret
+		t.fail(e, "cannot resolve a reference; check that each ${ has its }")
+	default:
 		t.fail(e, "cannot resolve %s: %s", text, err)
 	}
 	return value, err == nil

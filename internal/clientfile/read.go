@@ -114,7 +114,10 @@ func (t *translator) find(names ...string) (entry, bool) {
 			if e.invalid {
 				t.fail(e, `it has a \u without four hexadecimal digits; write each backslash twice`)
 			}
-			return t.resolve(e), true
+			if e = t.resolve(e); runsIntoSecret(e) {
+				t.fail(e, runsOn)
+			}
+			return e, true
 		}
 	}
 	return entry{}, false
@@ -163,7 +166,7 @@ func (t *translator) translate() {
 		t.tls(protocol)
 		t.sasl(protocol)
 	default:
-		t.fail(protocol, "%q is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", protocol.value)
+		t.fail(protocol, "%s is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", quoted(protocol.value))
 	}
 }
 

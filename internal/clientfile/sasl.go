@@ -19,7 +19,7 @@ func (t *translator) sasl(protocol entry) {
 	case "AWS_MSK_IAM":
 		t.aws()
 	default:
-		t.fail(mechanism, "%s is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", name)
+		t.fail(mechanism, "%s is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", strings.Trim(quoted(name), `"`))
 		return
 	}
 	t.give("kafka.sasl.mechanism", name, mechanism)
@@ -99,6 +99,6 @@ next:
 				continue next
 			}
 		}
-		t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", e.value)
+		t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 	}
 }

@@ -39,7 +39,7 @@ func (t *translator) checks() {
 		case "", "none":
 			t.give("kafka.tls.skip-host-name-check", "true", e)
 		default:
-			t.fail(e, "%q is not supported; use https, or an empty value to accept any host name", e.value)
+			t.fail(e, "%s is not supported; use https, or an empty value to accept any host name", quoted(e.value))
 		}
 	}
 	if e, ok := t.find("enable.ssl.certificate.verification"); ok && strings.EqualFold(e.value, "false") {

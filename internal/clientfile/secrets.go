@@ -1,0 +1,44 @@
+package clientfile
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// This file keeps secrets out of messages and out of other settings. If a file loses a line end or
+// a quote, one value runs on into the next setting.
+
+// secretName matches the settings and options whose values nothing prints: secrets and PEM text.
+var secretName = regexp.MustCompile(`(?i)(password|passphrase|secret|secretaccesskey|token|assertion|jaas\.config|keystore\.key|\.pem|\.certificates|\.chain)$`)
+
+var (
+	secretSetting = regexp.MustCompile(`(sasl|ssl|basic|bearer|oauth)\.[\w.]*(password|passphrase|secret|token|assertion|user\.info|jaas\.config|keystore\.key|key\.pem)[\s=:]`)
+	secretOption  = regexp.MustCompile(`(password|clientSecret|SecretAccessKey|SessionToken)\s*=`)
+)
+
+// runsIntoSecret reports whether a value that is not a secret contains a setting that is one.
+func runsIntoSecret(e entry) bool {
+	beforeQuery, _, _ := strings.Cut(e.value, "?") // a URL may have such names in its query
+	return !secretName.MatchString(e.key) && (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery))
+}
+
+const runsOn = "the value runs on into a setting with a secret; check the line ends, the quotes and the backslashes at the ends of lines"
+
+var word = regexp.MustCompile(`^[\w-]{1,20}$`)
+
+// shown returns a wrong value for a message, if it is one word or the name of a class.
+func shown(value string) string {
+	if word.MatchString(value) || className.MatchString(value) {
+		return value
+	}
+	return "in the file"
+}
+
+// quoted is like shown, but puts the value in quotes and is the subject of its sentence.
+func quoted(value string) string {
+	if shown(value) != value {
+		return "the value"
+	}
+	return strconv.Quote(value)
+}
