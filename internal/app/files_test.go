@@ -60,21 +60,30 @@ func TestEveryFileHasALimit(t *testing.T) {
 	oauth := func(s string) string {
 		return sasl("mechanism: OAUTHBEARER, oauth: {token-endpoint-url: 'https://127.0.0.1:1', client-id: a, " + s + "}")
 	}
+	role := func(s string) string {
+		return sasl("mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a, " + s + "}")
+	}
 	rows := map[string]string{
-		"kafka.properties-file":               "kafka: {properties-file: HUGE}",
-		"kafka.tls.ca-file":                   tls("ca-file: HUGE"),
-		"kafka.tls.cert-file":                 tls("cert-file: HUGE, key-file: SMALL"),
-		"kafka.tls.key-file":                  tls("cert-file: SMALL, key-file: HUGE"),
-		"kafka.sasl.password-file":            sasl("mechanism: PLAIN, username: a, password-file: HUGE"),
-		"kafka.sasl.token-file":               sasl("mechanism: OAUTHBEARER, token-file: HUGE"),
-		"kafka.sasl.oauth.client-secret-file": oauth("client-secret-file: HUGE"),
-		"kafka.sasl.oauth.ca-file":            oauth("client-secret: a, ca-file: HUGE"),
-		"tls.cert-file":                       kafka + "tls: {enabled: true, cert-file: HUGE, key-file: SMALL}",
-		"tls.key-file":                        kafka + "tls: {enabled: true, cert-file: SMALL, key-file: HUGE}",
-		"tls.client-ca-file":                  kafka + "tls: {enabled: true, cert-file: CERT, key-file: CERT, client-auth: require, client-ca-file: HUGE}",
-		"auth.token-file":                     kafka + "auth: {token-file: HUGE}",
-		"auth.policy-file":                    kafka + "auth: {token-file: SMALL, policy-file: HUGE}",
-		"auth.oidc.ca-file":                   kafka + "auth: {oidc: {issuer: 'https://127.0.0.1:1', audience: a, ca-file: HUGE}}",
+		"kafka.properties-file":                      "kafka: {properties-file: HUGE}",
+		"kafka.tls.ca-file":                          tls("ca-file: HUGE"),
+		"kafka.tls.cert-file":                        tls("cert-file: HUGE, key-file: SMALL"),
+		"kafka.tls.key-file":                         tls("cert-file: SMALL, key-file: HUGE"),
+		"kafka.sasl.password-file":                   sasl("mechanism: PLAIN, username: a, password-file: HUGE"),
+		"kafka.sasl.token-file":                      sasl("mechanism: OAUTHBEARER, token-file: HUGE"),
+		"kafka.sasl.oauth.client-secret-file":        oauth("client-secret-file: HUGE"),
+		"kafka.sasl.oauth.ca-file":                   oauth("client-secret: a, ca-file: HUGE"),
+		"kafka.tls.crl-file":                         tls("crl-file: HUGE"),
+		"kafka.sasl.oauth.client-assertion-file":     oauth("client-assertion-file: HUGE"),
+		"kafka.sasl.oauth.password-file":             oauth("username: a, password-file: HUGE"),
+		"kafka.sasl.oauth.refresh-token-file":        oauth("refresh-token-file: HUGE"),
+		"kafka.sasl.aws.role-secret-access-key-file": role("role-secret-access-key-file: HUGE"),
+		"kafka.sasl.aws.role-session-token-file":     role("role-secret-access-key-file: SMALL, role-session-token-file: HUGE"),
+		"tls.cert-file":                              kafka + "tls: {enabled: true, cert-file: HUGE, key-file: SMALL}",
+		"tls.key-file":                               kafka + "tls: {enabled: true, cert-file: SMALL, key-file: HUGE}",
+		"tls.client-ca-file":                         kafka + "tls: {enabled: true, cert-file: CERT, key-file: CERT, client-auth: require, client-ca-file: HUGE}",
+		"auth.token-file":                            kafka + "auth: {token-file: HUGE}",
+		"auth.policy-file":                           kafka + "auth: {token-file: SMALL, policy-file: HUGE}",
+		"auth.oidc.ca-file":                          kafka + "auth: {oidc: {issuer: 'https://127.0.0.1:1', audience: a, ca-file: HUGE}}",
 	}
 	pair := kafkatest.NewAuthority(t, "ca").Issue("a")
 	paths := strings.NewReplacer("HUGE", huge, "SMALL", small, "CERT", writeIn(t, t.TempDir(), "pair.pem", string(pair.CertPEM)+string(pair.KeyPEM)))

@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/clientfile"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
 const plainLogin = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" +
@@ -123,8 +124,8 @@ func TestEncryptedKeyInProperties(t *testing.T) {
 	for _, key := range []string{"ssl.keystore.location", "ssl.key.location"} {
 		client, mistakes := clientfile.Read("FILE", []byte("security.protocol=SSL\n"+key+"=client.pem\nssl.key.password=key-pass\n"))
 		require.Empty(t, mistakes)
-		found, err := toPEM(client, keyFile, encrypted)
+		found, err := contents{map[string][]byte{keyFile: encrypted}, client}.keyPairs(reload.File{Setting: keyFile})
 		require.NoError(t, err)
-		require.Contains(t, string(found), "BEGIN PRIVATE KEY")
+		require.Contains(t, string(found[0]), "BEGIN PRIVATE KEY")
 	}
 }

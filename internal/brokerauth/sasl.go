@@ -7,8 +7,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/mskiam"
-	"github.com/coordsvc/coordsvc/internal/reload"
-	"github.com/coordsvc/coordsvc/internal/textfile"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -19,7 +17,7 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 		return nil, nil
 	}
 	if settings.Mechanism == pool.MechanismAWSMSKIAM {
-		signer, err := mskiam.New(settings.AWS, logger)
+		signer, err := newSigner(&kafka, logger)
 		if err != nil {
 			return nil, err
 		}
@@ -56,58 +54,34 @@ type credential = func(context.Context) (string, error)
 
 func credentialOf(kafka *config.Kafka, logger *slog.Logger) (credential, error) {
 	s := &kafka.SASL
-	switch {
-	case s.OAuth.TokenEndpointURL != "":
-		file := secretFile{File: reload.File{Setting: "kafka.sasl.oauth.client-secret-file", Path: s.OAuth.ClientSecretFile}, read: textfile.Secret}
-		if file.Path == kafka.PropertiesFile {
-			file.read = secretInProperties(file.File, "kafka.sasl.oauth.client-id", s.OAuth.ClientID)
-		}
-		secret, err := secretOf(s.OAuth.ClientSecret, file, logger)
-		if err != nil {
-			return nil, err
-		}
-		tokens, err := newTokens(&s.OAuth, secret, logger)
+	if s.OAuth.TokenEndpointURL != "" {
+		tokens, err := newTokens(kafka, logger)
 		if err != nil {
 			return nil, err
 		}
 		return tokens.current, nil
-	case s.TokenFile != "":
-		return secretFile{reload.File{Setting: "kafka.sasl.token-file", Path: s.TokenFile}, textfile.Token}.follow(logger)
-	default:
-		file := secretFile{File: reload.File{Setting: "kafka.sasl.password-file", Path: s.PasswordFile}, read: textfile.Secret}
-		if file.Path == kafka.PropertiesFile {
-			file.read = secretInProperties(file.File, "kafka.sasl.username", s.Username)
-		}
-		return secretOf(s.Password, file, logger)
 	}
-}
-
-// secretOf returns the secret itself, or that of the file if the setting names one.
-func secretOf(secret string, file secretFile, logger *slog.Logger) (credential, error) {
-	if file.Path == "" {
-		return func(context.Context) (string, error) { return secret, nil }, nil
+	file := passwordIn("kafka.sasl.password-file", s.PasswordFile, "kafka.sasl.username", s.Username)
+	if s.TokenFile != "" {
+		file = tokenIn("kafka.sasl.token-file", s.TokenFile)
 	}
-	return file.follow(logger)
-}
-
-// secretFile is a file with a secret. read returns the secret in its content.
-type secretFile struct {
-	reload.File
-
-	read func(content []byte) (string, error)
-}
-
-// follow returns a credential that reads the file again each time that a connection needs it.
-func (f secretFile) follow(logger *slog.Logger) (credential, error) {
-	value, err := reload.Load([]reload.File{f.File}, func(contents [][]byte) (*string, error) {
-		secret, err := f.read(contents[0])
-		if err != nil {
-			return nil, &reload.Error{File: f.File, Err: err}
-		}
-		return &secret, nil
-	})
+	secret, err := file.secret(kafka, s.Password, logger)
 	if err != nil {
 		return nil, err
 	}
-	return func(context.Context) (string, error) { return *fresh(value, logger), nil }, nil
+	return func(context.Context) (string, error) { return secret(), nil }, nil
+}
+
+func newSigner(kafka *config.Kafka, logger *slog.Logger) (*mskiam.Signer, error) {
+	const keyID = "kafka.sasl.aws.role-access-key-id"
+	s := &kafka.SASL.AWS
+	key, err := passwordIn("kafka.sasl.aws.role-secret-access-key-file", s.RoleSecretAccessKeyFile, keyID, s.RoleAccessKeyID).secret(kafka, "", logger)
+	if err != nil {
+		return nil, err
+	}
+	token, err := passwordIn("kafka.sasl.aws.role-session-token-file", s.RoleSessionTokenFile, keyID, s.RoleAccessKeyID).secret(kafka, "", logger)
+	if err != nil {
+		return nil, err
+	}
+	return mskiam.NewWithSecrets(*s, func() (string, string) { return key(), token() }, logger)
 }

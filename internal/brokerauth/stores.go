@@ -1,35 +1,84 @@
 package brokerauth
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"log/slog"
 
-	"github.com/coordsvc/coordsvc/internal/clientfile"
 	"github.com/coordsvc/coordsvc/internal/keystore"
 	"github.com/coordsvc/coordsvc/internal/pemfile"
+	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
-// toPEM returns the certificates or the key in the file of a setting, in PEM format. It opens stores
-// of Java and decrypts keys with the passwords in the settings file of a Kafka client.
-func toPEM(client *clientfile.File, setting string, content []byte) ([]byte, error) {
-	switch {
-	case keystore.Is(content):
-	case setting == keyFile && client.KeyPassword != "":
-		return pemfile.Decrypt(content, client.KeyPassword)
-	default:
-		return content, nil
+// This file opens stores of Java and decrypts keys, with the passwords in the settings file of a
+// Kafka client.
+
+// roots returns the CAs in a file, for the brokers or for the token endpoint.
+func (c contents) roots(file reload.File, logger *slog.Logger) (*x509.CertPool, error) {
+	content := c.bySetting[file.Setting]
+	if c.client != nil && keystore.Is(content) {
+		password, name := c.client.TruststorePassword, "ssl.truststore.password"
+		if file.Setting == oauthCAFile {
+			password, name = c.client.OAuthTruststorePassword, "the option oauth.ssl.truststore.password or ssl.truststore.password of sasl.jaas.config"
+		}
+		var err error
+		if content, err = (keystore.Store{Content: content, Password: password}).Trusted(); err != nil {
+			return nil, storeError(file, err, name)
+		}
 	}
-	var found []byte
+	return pemfile.Pool(file, content, logger)
+}
+
+// certificates returns the client certificates with their keys. A store may have several. The
+// handshake then uses the first one whose CA the broker accepts.
+func (c contents) certificates(cert, key reload.File) ([]tls.Certificate, error) {
+	keys, err := c.keyPairs(key)
+	if err != nil {
+		return nil, err
+	}
+	chains := keys
+	if cert.Path != key.Path || !keystore.Is(c.bySetting[key.Setting]) {
+		if chains, err = c.keyPairs(cert); err != nil {
+			return nil, err
+		}
+	}
+	var found []tls.Certificate
+	for i := range min(len(keys), len(chains)) {
+		var pair tls.Certificate
+		if pair, err = pemfile.KeyPair(cert, key, chains[i], keys[i]); err == nil {
+			found = append(found, pair)
+		}
+	}
+	if found == nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+// keyPairs returns the content of a file with a certificate or a key in PEM format, and for a
+// store one text for each key.
+func (c contents) keyPairs(file reload.File) ([][]byte, error) {
+	content := c.bySetting[file.Setting]
+	found := [][]byte{content}
 	var err error
-	passwords := "ssl.keystore.password and ssl.key.password"
-	if setting == caFile {
-		passwords = "ssl.truststore.password"
-		found, err = keystore.Store{Content: content, Password: client.TruststorePassword}.Trusted()
-	} else {
-		found, err = keystore.Store{Content: content, Password: client.KeystorePassword, KeyPassword: client.KeyPassword}.KeyPair()
+	switch {
+	case c.client == nil:
+	case keystore.Is(content):
+		found, err = keystore.Store{Content: content, Password: c.client.KeystorePassword, KeyPassword: c.client.KeyPassword}.KeyPairs()
+	case file.Setting == keyFile && c.client.KeyPassword != "":
+		found[0], err = pemfile.Decrypt(content, c.client.KeyPassword)
 	}
+	if err != nil {
+		return nil, storeError(file, err, "ssl.keystore.password and ssl.key.password")
+	}
+	return found, nil
+}
+
+func storeError(file reload.File, err error, passwords string) error {
 	if errors.Is(err, keystore.ErrPassword) {
-		return nil, fmt.Errorf("%w; check %s", err, passwords)
+		err = fmt.Errorf("%w; check %s", err, passwords)
 	}
-	return found, err
+	return &reload.Error{File: file, Err: err}
 }

@@ -3,135 +3,104 @@ package brokerauth
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"regexp"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/pemfile"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
+const (
+	caFile   = "kafka.tls.ca-file"
+	certFile = "kafka.tls.cert-file"
+	keyFile  = "kafka.tls.key-file"
+	crlFile  = "kafka.tls.crl-file"
+)
+
 // TLS returns a function that returns the configuration for a new connection. It returns
 // nil if TLS is off.
-func TLS(settings config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
-	if !settings.TLS.Enabled {
+func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
+	settings := &kafka.TLS
+	if !settings.Enabled {
 		return nil, nil
 	}
-	files := tlsFiles(settings)
-	value, err := reload.Load(files, func(contents [][]byte) (*tls.Config, error) {
-		return tlsConfig(settings, files, contents, logger)
+	ca, crl := reload.File{Setting: caFile, Path: settings.CAFile}, reload.File{Setting: crlFile, Path: settings.CRLFile}
+	cert, key := reload.File{Setting: certFile, Path: settings.CertFile}, reload.File{Setting: keyFile, Path: settings.KeyFile}
+	current, err := follow(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
+		version := versions[settings.Version]
+		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} //nolint:gosec // the default is TLS 1.2
+		if ca.Path != "" {
+			if cfg.RootCAs, err = found.roots(ca, logger); err != nil {
+				return nil, err
+			}
+		}
+		if cert.Path != "" {
+			if cfg.Certificates, err = found.certificates(cert, key); err != nil {
+				return nil, err
+			}
+		}
+		var revoked pemfile.CRLs
+		if crl.Path != "" {
+			if revoked, err = pemfile.ReadCRLs(found.bySetting[crlFile]); err != nil {
+				return nil, &reload.Error{File: crl, Err: err}
+			}
+		}
+		verifyBrokers(cfg, settings, revoked)
+		return cfg, nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case settings.TLS.InsecureSkipVerify:
+	case settings.InsecureSkipVerify:
 		logger.Warn("the brokers' certificates are not checked (kafka.tls.insecure-skip-verify); an attacker on the network can pose as a broker")
-	case settings.TLS.SkipHostNameCheck:
+	case settings.SkipHostNameCheck:
 		logger.Warn("the host names in the brokers' certificates are not checked (kafka.tls.skip-host-name-check); everyone who has a certificate of the same CA can pose as a broker")
 	}
-	return func() *tls.Config { return fresh(value, logger) }, nil
+	return current, nil
 }
 
-const (
-	caFile   = "kafka.tls.ca-file"
-	certFile = "kafka.tls.cert-file"
-	keyFile  = "kafka.tls.key-file"
-)
+// versions has the values of kafka.tls.version.
+var versions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
-// tlsFiles returns the files that the settings name, and last the settings file of a Kafka client,
-// which has passwords for the others.
-func tlsFiles(settings config.Kafka) []reload.File {
-	var files []reload.File
-	for _, path := range inDirectory(settings.TLS.CAFile) {
-		files = append(files, reload.File{Setting: caFile, Path: path})
+// verifyBrokers sets the checks of the brokers' certificates. Package tls knows no revoked
+// certificates, and can skip the check of the host name only together with that of the chain.
+func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.CRLs) {
+	cfg.InsecureSkipVerify = settings.InsecureSkipVerify || settings.SkipHostNameCheck //nolint:gosec // the user asked for it, and TLS warns
+	if settings.InsecureSkipVerify || !settings.SkipHostNameCheck && revoked == nil {
+		return
 	}
-	for _, file := range []reload.File{{Setting: certFile, Path: settings.TLS.CertFile}, {Setting: keyFile, Path: settings.TLS.KeyFile}} {
-		if file.Path != "" {
-			files = append(files, file)
-		}
-	}
-	if len(files) > 0 && isFile(settings.PropertiesFile) {
-		files = append(files, reload.File{Setting: propertiesSetting, Path: settings.PropertiesFile})
-	}
-	return files
-}
-
-// hashedName matches the names that OpenSSL gives to certificates in a directory (openssl rehash).
-var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
-
-// inDirectory returns the certificates in a directory of OpenSSL, which librdkafka accepts as a CA
-// file. It returns any other path as it is, and nothing for an empty path.
-func inDirectory(path string) []string {
-	if path == "" {
-		return nil
-	}
-	entries, err := os.ReadDir(path)
-	if err != nil {
-		return []string{path}
-	}
-	var found []string
-	for _, entry := range entries {
-		if hashedName.MatchString(entry.Name()) {
-			found = append(found, filepath.Join(path, entry.Name()))
-		}
-	}
-	if found == nil {
-		return []string{path}
-	}
-	return found
-}
-
-func tlsConfig(settings config.Kafka, files []reload.File, contents [][]byte, logger *slog.Logger) (*tls.Config, error) {
-	cfg := &tls.Config{
-		ServerName:         settings.TLS.ServerName,
-		InsecureSkipVerify: settings.TLS.InsecureSkipVerify, //nolint:gosec // the user asked for it, and TLS warns
-	}
-	found, err := bySetting(files, contents)
-	if err != nil {
-		return nil, err
-	}
-	if settings.TLS.CAFile != "" {
-		if cfg.RootCAs, err = pemfile.Pool(reload.File{Setting: caFile, Path: settings.TLS.CAFile}, found[caFile], logger); err != nil {
-			return nil, err
-		}
-	}
-	if settings.TLS.CertFile != "" {
-		pair, err := pemfile.KeyPair(reload.File{Setting: certFile, Path: settings.TLS.CertFile}, reload.File{Setting: keyFile, Path: settings.TLS.KeyFile},
-			found[certFile], found[keyFile])
-		if err != nil {
-			return nil, err
-		}
-		cfg.Certificates = []tls.Certificate{pair}
-	}
-	if settings.TLS.SkipHostNameCheck && !settings.TLS.InsecureSkipVerify {
-		acceptAnyHostName(cfg)
-	}
-	return cfg, nil
-}
-
-// acceptAnyHostName makes the client verify the chain of certificates, but not the host name.
-// Package tls can only skip both, so we verify the chain ourselves.
-func acceptAnyHostName(cfg *tls.Config) {
 	roots := cfg.RootCAs
-	cfg.InsecureSkipVerify = true //nolint:gosec // VerifyConnection verifies the chain
-	cfg.VerifyConnection = func(state tls.ConnectionState) error {
-		chain := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
-		for _, certificate := range state.PeerCertificates[1:] {
-			chain.Intermediates.AddCert(certificate)
+	cfg.VerifyConnection = func(state tls.ConnectionState) (err error) {
+		chains := state.VerifiedChains
+		if settings.SkipHostNameCheck {
+			if chains, err = verifyChain(state.PeerCertificates, roots); err != nil {
+				return err
+			}
 		}
-		if _, err := state.PeerCertificates[0].Verify(chain); err != nil {
-			return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+		if revoked == nil {
+			return nil
 		}
-		return nil
+		for _, chain := range chains {
+			if err = revoked.Check(chain, time.Now()); err == nil {
+				return nil
+			}
+		}
+		return fmt.Errorf("%s refuses the broker: %w", crlFile, err)
 	}
 }
 
-// fresh reads the files again and returns their value. If they cannot be used now, it
-// returns the last good value.
-func fresh[T any](value *reload.Value[T], logger *slog.Logger) *T {
-	reload.Refresh(value, logger)
-	return value.Get()
+// verifyChain verifies certificates without a host name.
+func verifyChain(sent []*x509.Certificate, roots *x509.CertPool) ([][]*x509.Certificate, error) {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+	for _, certificate := range sent[1:] {
+		options.Intermediates.AddCert(certificate)
+	}
+	chains, err := sent[0].Verify(options)
+	if err != nil {
+		return nil, &tls.CertificateVerificationError{UnverifiedCertificates: sent, Err: err}
+	}
+	return chains, nil
 }

@@ -1,6 +1,7 @@
 package brokerauth
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,7 +11,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +19,6 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/pemfile"
 	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
@@ -27,50 +26,52 @@ import (
 // fetchTimeout limits a request to the token endpoint. The caller's context may end earlier.
 const fetchTimeout = 10 * time.Second
 
-// tokenEndpoint requests tokens by the client credentials grant (RFC 6749, section 4.4). One
-// goroutine may use it at a time.
+const oauthCAFile = "kafka.sasl.oauth.ca-file"
+
+// tokenEndpoint requests tokens. One goroutine may use it at a time.
 type tokenEndpoint struct {
 	settings *config.KafkaOAuth
-	secret   credential
+	grant    *grant
 	roots    func() *x509.CertPool // nil: the CAs of the system
 	// style says where the endpoint reads id and secret: in the header or in the body. It is
 	// the one that worked last, or AuthStyleAutoDetect.
 	style oauth2.AuthStyle
 }
 
-func newTokenEndpoint(settings *config.KafkaOAuth, secret credential, logger *slog.Logger) (*tokenEndpoint, error) {
+func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint, error) {
+	settings := &kafka.SASL.OAuth
 	if strings.HasPrefix(strings.ToLower(settings.TokenEndpointURL), "http://") {
 		logger.Warn("the client secret is sent unencrypted; use https:// in kafka.sasl.oauth.token-endpoint-url")
 	}
-	e := &tokenEndpoint{settings: settings, secret: secret}
+	grant, err := newGrant(kafka, logger)
+	if err != nil {
+		return nil, err
+	}
+	e := &tokenEndpoint{settings: settings, grant: grant}
 	if settings.CAFile == "" {
 		return e, nil
 	}
-	file := reload.File{Setting: "kafka.sasl.oauth.ca-file", Path: settings.CAFile}
-	cas, err := reload.Load([]reload.File{file}, func(contents [][]byte) (*x509.CertPool, error) {
-		return pemfile.Pool(file, contents[0], logger)
-	})
-	if err != nil {
-		return nil, err
-	}
-	e.roots = func() *x509.CertPool { return fresh(cas, logger) }
-	return e, nil
+	file := reload.File{Setting: oauthCAFile, Path: settings.CAFile}
+	e.roots, err = follow(kafka, caFiles(file), logger, func(found contents) (*x509.CertPool, error) { return found.roots(file, logger) })
+	return e, err
 }
 
 // fetch requests a token. It makes one request if it knows the authentication style. Errors
-// do not contain the secret.
+// do not contain secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
-	secret, err := e.secret(ctx)
-	if err != nil {
-		return nil, err
+	form, secrets := e.grant.form()
+	request := clientcredentials.Config{ // form may name another grant
+		ClientID: e.settings.ClientID, ClientSecret: e.grant.clientSecret(), EndpointParams: form,
+		TokenURL: e.settings.TokenEndpointURL, Scopes: strings.Fields(e.settings.Scope),
 	}
-	token, err := e.authenticate(context.WithValue(ctx, oauth2.HTTPClient, e.client()), secret)
+	token, err := e.authenticate(context.WithValue(ctx, oauth2.HTTPClient, e.client()), request)
 	if err == nil && strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
 		err = errors.New("the token holds a control character")
 	}
 	if err != nil {
-		return nil, e.failed(e.explain(err, secret))
+		return nil, e.failed(e.explain(err, request.ClientSecret, secrets...))
 	}
+	e.grant.renewed = cmp.Or(token.RefreshToken, e.grant.renewed)
 	if token.Expiry.IsZero() {
 		token.Expiry = expiryOf(token.AccessToken)
 	}
@@ -97,22 +98,29 @@ func (e *tokenEndpoint) client() *http.Client {
 
 // authenticate uses the style that worked last. Without one it tries the header, which every
 // endpoint must support, and then the body, which some support instead.
-func (e *tokenEndpoint) authenticate(ctx context.Context, secret string) (*oauth2.Token, error) {
+func (e *tokenEndpoint) authenticate(ctx context.Context, request clientcredentials.Config) (*oauth2.Token, error) {
+	send := func(style oauth2.AuthStyle) (*oauth2.Token, error) {
+		request.AuthStyle = style
+		return request.Token(ctx)
+	}
+	if request.ClientSecret == "" { // a client without a secret names itself in the body
+		return send(oauth2.AuthStyleInParams)
+	}
 	if e.style != oauth2.AuthStyleAutoDetect {
-		token, err := e.request(ctx, secret, e.style)
+		token, err := send(e.style)
 		if mayDependOnStyle(err) {
 			e.style = oauth2.AuthStyleAutoDetect // the endpoint may have changed; the next fetch tries both
 		}
 		return token, err
 	}
-	token, err := e.request(ctx, secret, oauth2.AuthStyleInHeader)
+	token, err := send(oauth2.AuthStyleInHeader)
 	if err == nil {
 		e.style = oauth2.AuthStyleInHeader
 	}
 	if !mayDependOnStyle(err) {
 		return token, err
 	}
-	token, second := e.request(ctx, secret, oauth2.AuthStyleInParams)
+	token, second := send(oauth2.AuthStyleInParams)
 	switch {
 	case second == nil:
 		e.style = oauth2.AuthStyleInParams
@@ -122,17 +130,6 @@ func (e *tokenEndpoint) authenticate(ctx context.Context, secret string) (*oauth
 	default:
 		return nil, second
 	}
-}
-
-func (e *tokenEndpoint) request(ctx context.Context, secret string, style oauth2.AuthStyle) (*oauth2.Token, error) {
-	grant := clientcredentials.Config{
-		ClientID: e.settings.ClientID, ClientSecret: secret, AuthStyle: style,
-		TokenURL: e.settings.TokenEndpointURL, Scopes: strings.Fields(e.settings.Scope),
-	}
-	if e.settings.Audience != "" {
-		grant.EndpointParams = url.Values{"audience": {e.settings.Audience}}
-	}
-	return grant.Token(ctx)
 }
 
 const invalidClient = "invalid_client"

@@ -29,8 +29,8 @@ type tokens struct {
 	freshTo time.Time
 }
 
-func newTokens(settings *config.KafkaOAuth, secret credential, logger *slog.Logger) (*tokens, error) {
-	endpoint, err := newTokenEndpoint(settings, secret, logger)
+func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
+	endpoint, err := newTokenEndpoint(kafka, logger)
 	if err != nil {
 		return nil, err
 	}

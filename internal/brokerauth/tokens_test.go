@@ -98,9 +98,7 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 
 func startTokens(t *testing.T, settings *config.KafkaOAuth, logger *slog.Logger) *tokens {
 	t.Helper()
-	secret, err := secretOf(settings.ClientSecret, secretFile{}, logger)
-	require.NoError(t, err)
-	tokens, err := newTokens(settings, secret, logger)
+	tokens, err := newTokens(&config.Kafka{SASL: config.KafkaSASL{OAuth: *settings}}, logger)
 	require.NoError(t, err)
 	return tokens
 }

@@ -22,6 +22,8 @@ type File struct {
 
 	// The passwords of the stores and of the private key.
 	TruststorePassword, KeystorePassword, KeyPassword string
+	// OAuthTruststorePassword opens the store for the token endpoint.
+	OAuthTruststorePassword string
 
 	texts map[string]string // by the path of the setting for the file
 }

@@ -21,7 +21,11 @@ const maxProperties = 1 << 20
 // name from one source does not fit the password from another.
 var pairs = [][]string{
 	{"kafka.sasl.password-file", "kafka.sasl.password", "kafka.sasl.username"},
-	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id"},
+	{"kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-id", oauthAssertion},
+	{oauthAssertion, "kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.client-secret"},
+	{oauthPassword, oauthUsername, oauthRefreshToken},
+	{oauthRefreshToken, oauthUsername, oauthPassword},
+	{awsSecretKey, awsKeyID, awsSessionToken},
 	{"kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url"},
 	{"kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.token-file"},
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
@@ -38,6 +42,7 @@ func (l *Loaded) addProperties(given map[string][]located) []error {
 		return nil // load reports it
 	}
 	path := l.Kafka.PropertiesFile
+	l.Kafka.Properties = nil
 	text, err := readFile(path, maxProperties)
 	if err != nil {
 		return []error{&Error{Setting: propertiesFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
@@ -49,6 +54,9 @@ func (l *Loaded) addProperties(given map[string][]located) []error {
 			mistakes = append(mistakes, &Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason})
 		}
 		return mistakes
+	}
+	if !isRegular(path) {
+		l.Kafka.Properties = file
 	}
 	overridden := make(map[string]bool)
 	for _, pair := range pairs {

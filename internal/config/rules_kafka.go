@@ -38,7 +38,7 @@ func (l *Loaded) unused(broken brokenRule, path, format string, args ...any) {
 func (l *Loaded) checkKafkaTLS(broken brokenRule) {
 	const certificate, key = "kafka.tls.cert-file", "kafka.tls.key-file"
 	if !l.Kafka.TLS.Enabled {
-		for _, path := range []string{"kafka.tls.ca-file", certificate, key, "kafka.tls.server-name", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify"} {
+		for _, path := range []string{"kafka.tls.ca-file", certificate, key, "kafka.tls.crl-file", "kafka.tls.version", "kafka.tls.server-name", "kafka.tls.skip-host-name-check", "kafka.tls.insecure-skip-verify"} {
 			l.unused(broken, path, "it has no effect while kafka.tls.enabled is false (%s)", l.origins["kafka.tls.enabled"])
 		}
 		return
@@ -55,10 +55,20 @@ func (l *Loaded) checkKafkaTLS(broken brokenRule) {
 var (
 	passwordSettings = []string{"kafka.sasl.username", "kafka.sasl.password", "kafka.sasl.password-file"}
 	clientSettings   = []string{"kafka.sasl.oauth.client-id", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-secret-file", "kafka.sasl.oauth.scope",
-		"kafka.sasl.oauth.audience", "kafka.sasl.oauth.ca-file"}
+		"kafka.sasl.oauth.audience", "kafka.sasl.oauth.ca-file", oauthAssertion, oauthUsername, oauthPassword, oauthRefreshToken}
 	tokenSettings = append([]string{"kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.oauth.extensions"}, clientSettings...)
-	awsSettings   = []string{"kafka.sasl.aws.region", "kafka.sasl.aws.profile", "kafka.sasl.aws.role-arn", "kafka.sasl.aws.role-session-name",
-		"kafka.sasl.aws.role-external-id"}
+	roleSettings  = []string{"kafka.sasl.aws.role-external-id", "kafka.sasl.aws.sts-region", awsKeyID, awsSecretKey, awsSessionToken}
+	awsSettings   = append([]string{"kafka.sasl.aws.region", "kafka.sasl.aws.profile", "kafka.sasl.aws.role-arn", "kafka.sasl.aws.role-session-name"}, roleSettings...)
+)
+
+const (
+	oauthAssertion    = "kafka.sasl.oauth.client-assertion-file"
+	oauthUsername     = "kafka.sasl.oauth.username"
+	oauthPassword     = "kafka.sasl.oauth.password-file"
+	oauthRefreshToken = "kafka.sasl.oauth.refresh-token-file"
+	awsKeyID          = "kafka.sasl.aws.role-access-key-id"
+	awsSecretKey      = "kafka.sasl.aws.role-secret-access-key-file"
+	awsSessionToken   = "kafka.sasl.aws.role-session-token-file"
 )
 
 func (l *Loaded) checkKafkaSASL(broken brokenRule) {
@@ -87,8 +97,12 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	case "AWS_MSK_IAM":
 		unused(passwordSettings, "it is not for the mechanism AWS_MSK_IAM, which has AWS credentials in place of a user and a password")
 		if !l.given("kafka.sasl.aws.role-arn") {
-			unused([]string{"kafka.sasl.aws.role-external-id"}, "it has no effect without kafka.sasl.aws.role-arn")
+			unused(roleSettings, "it has no effect without kafka.sasl.aws.role-arn")
+			return
 		}
+		l.needs(broken, awsKeyID, awsSecretKey)
+		l.needs(broken, awsSecretKey, awsKeyID)
+		l.needs(broken, awsSessionToken, awsKeyID)
 	default:
 		if !l.given("kafka.sasl.username") {
 			broken(path, "%s needs kafka.sasl.username", mechanism)
@@ -106,7 +120,24 @@ func (l *Loaded) checkTokenEndpoint(broken brokenRule, unused func([]string, str
 	if !l.given("kafka.sasl.oauth.client-id") {
 		broken(endpoint, "it needs kafka.sasl.oauth.client-id")
 	}
-	l.oneOf(broken, endpoint, "a token endpoint", "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-secret-file")
+	l.needs(broken, oauthUsername, oauthPassword)
+	l.needs(broken, oauthPassword, oauthUsername)
+	const secret, secretFile = "kafka.sasl.oauth.client-secret", "kafka.sasl.oauth.client-secret-file"
+	for _, pair := range [][2]string{{oauthUsername, oauthRefreshToken}, {secret, oauthAssertion}, {secretFile, oauthAssertion}} {
+		if l.given(pair[0]) {
+			l.oneOf(broken, endpoint, "a token endpoint", pair[0], pair[1])
+		}
+	}
+	if l.given(secret) || !slices.ContainsFunc([]string{oauthAssertion, oauthUsername, oauthRefreshToken}, l.given) {
+		l.oneOf(broken, endpoint, "a token endpoint", secret, secretFile)
+	}
+}
+
+// needs refuses a setting without another one.
+func (l *Loaded) needs(broken brokenRule, path, other string) {
+	if l.given(path) && !l.given(other) {
+		broken(path, "it needs %s", other)
+	}
 }
 
 // oneOf requires exactly one of two settings. what needs it.

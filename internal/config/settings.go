@@ -1,6 +1,10 @@
 package config
 
-import "time"
+import (
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/clientfile"
+)
 
 // Settings has the values in force, grouped as in the YAML file. The table describes each one.
 type Settings struct {
@@ -21,6 +25,7 @@ type Settings struct {
 // Kafka has the settings of the Kafka cluster.
 type Kafka struct {
 	PropertiesFile  string
+	Properties      *clientfile.File // the content of PropertiesFile if it is a pipe, which cannot be read again
 	Brokers         []string
 	Protocol        string // in front of Brokers, for example SASL_SSL, or ""
 	ClientID        string
@@ -38,6 +43,8 @@ type KafkaTLS struct {
 	CAFile             string
 	CertFile           string
 	KeyFile            string
+	CRLFile            string
+	Version            string // empty: each secure version
 	ServerName         string
 	SkipHostNameCheck  bool
 	InsecureSkipVerify bool
@@ -56,14 +63,18 @@ type KafkaSASL struct {
 
 // KafkaOAuth has the settings of the token endpoint for brokers.
 type KafkaOAuth struct {
-	TokenEndpointURL string
-	ClientID         string
-	ClientSecret     string
-	ClientSecretFile string
-	Scope            string
-	Audience         string
-	CAFile           string
-	Extensions       []string // name=value
+	TokenEndpointURL    string
+	ClientID            string
+	ClientSecret        string
+	ClientSecretFile    string
+	ClientAssertionFile string
+	Username            string
+	PasswordFile        string
+	RefreshTokenFile    string
+	Scope               string
+	Audience            string
+	CAFile              string
+	Extensions          []string // name=value
 }
 
 // KafkaAWS has the settings of AWS_MSK_IAM. The AWS SDK finds those that are empty.
@@ -73,6 +84,11 @@ type KafkaAWS struct {
 	RoleARN         string
 	RoleSessionName string
 	RoleExternalID  string
+	STSRegion       string
+
+	RoleAccessKeyID         string
+	RoleSecretAccessKeyFile string
+	RoleSessionTokenFile    string
 }
 
 // Pool has the limits of the connections to each broker.

@@ -171,6 +171,20 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.Kafka.TLS.KeyFile },
 	},
 	{
+		Path:    "kafka.tls.crl-file",
+		Example: "/etc/coordsvc/kafka-crl.pem",
+		Doc: "Lists of revoked certificates (CRLs) to check the brokers against. " +
+			"coordsvc refuses a broker if its certificate is revoked, or if the file has no current list from the broker's CA.",
+		field: func(s *Settings) any { return &s.Kafka.TLS.CRLFile },
+	},
+	{
+		Path:    "kafka.tls.version",
+		Example: "TLSv1.3",
+		Doc:     "The only TLS version to use with brokers. The default is both.",
+		Limit:   oneOf("TLSv1.2", "TLSv1.3"),
+		field:   func(s *Settings) any { return &s.Kafka.TLS.Version },
+	},
+	{
 		Path:    "kafka.tls.server-name",
 		Example: "kafka.example",
 		Doc:     "Host name that every broker certificate must contain. The default is the host of the broker's address.",
@@ -229,7 +243,7 @@ var table = []*Setting{
 		Path:    "kafka.sasl.oauth.token-endpoint-url",
 		Example: "https://login.example/oauth2/token",
 		Doc: "URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. " +
-			"coordsvc uses the client credentials grant, and requests a new token when a fifth of the old one's lifetime is left.",
+			"Without a user or a refresh token, coordsvc uses the client credentials grant. It requests a new token when a fifth of the old one's lifetime is left.",
 		Limit: httpURL(),
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.TokenEndpointURL },
 	},
@@ -252,6 +266,32 @@ var table = []*Setting{
 		Example: "/run/secrets/oauth-client-secret",
 		Doc:     "File with the client secret. coordsvc ignores a line end after the secret. It reads the file again for each new token.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.ClientSecretFile },
+	},
+	{
+		Path:    "kafka.sasl.oauth.client-assertion-file",
+		Example: "/run/secrets/oauth-assertion",
+		Doc:     "File with a JWT that identifies the client in place of a client secret (RFC 7523). coordsvc reads it again for each new token.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.ClientAssertionFile },
+	},
+	{
+		Path:    "kafka.sasl.oauth.username",
+		Example: "operator",
+		Doc:     "User to log in as at the token endpoint, with the password grant. A client secret is then optional.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.Username },
+	},
+	{
+		Path:    "kafka.sasl.oauth.password-file",
+		Example: "/run/secrets/oauth-password",
+		Doc:     "File with the password of kafka.sasl.oauth.username.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.PasswordFile },
+	},
+	{
+		Path:    "kafka.sasl.oauth.refresh-token-file",
+		Example: "/run/secrets/oauth-refresh-token",
+		Doc: "File with a refresh token to log in with at the token endpoint. A client secret is then optional. " +
+			"If the endpoint issues a new refresh token, coordsvc keeps it in memory only.",
+		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.RefreshTokenFile },
 	},
 	{
 		Path:    "kafka.sasl.oauth.scope",
@@ -317,6 +357,32 @@ var table = []*Setting{
 		Doc:     "External id for kafka.sasl.aws.role-arn, if the trust policy of the role requires one.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.RoleExternalID },
+	},
+	{
+		Path:    "kafka.sasl.aws.role-access-key-id",
+		Example: "AKIDEXAMPLE",
+		Doc:     "Access key to assume kafka.sasl.aws.role-arn with, in place of the credentials that coordsvc finds itself.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.RoleAccessKeyID },
+	},
+	{
+		Path:    "kafka.sasl.aws.role-secret-access-key-file",
+		Example: "/run/secrets/aws-secret-key",
+		Doc:     "File with the secret of kafka.sasl.aws.role-access-key-id.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.RoleSecretAccessKeyFile },
+	},
+	{
+		Path:    "kafka.sasl.aws.role-session-token-file",
+		Example: "/run/secrets/aws-session-token",
+		Doc:     "File with the session token, if kafka.sasl.aws.role-access-key-id is a temporary key.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.RoleSessionTokenFile },
+	},
+	{
+		Path:    "kafka.sasl.aws.sts-region",
+		Example: "eu-west-1",
+		Doc:     "AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region of the environment or profile, then that of the brokers.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.STSRegion },
 	},
 
 	{

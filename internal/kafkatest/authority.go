@@ -55,7 +55,7 @@ func newAuthority(t testing.TB, end time.Time, name string, by *Authority) *Auth
 	template := &x509.Certificate{
 		SerialNumber: serial(t), Subject: pkix.Name{CommonName: name},
 		NotBefore: end.Add(-48 * time.Hour), NotAfter: end,
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,
 	}
 	parent, signer := template, a.key
 	if by != nil {
@@ -77,6 +77,20 @@ func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)
 	return pool
+}
+
+// Revoke returns a list of revoked certificates in PEM format, which expires at end.
+func (a *Authority) Revoke(end time.Time, revoked ...*x509.Certificate) []byte {
+	a.t.Helper()
+	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: end.Add(-48 * time.Hour), NextUpdate: end}
+	for _, certificate := range revoked {
+		list.RevokedCertificateEntries = append(list.RevokedCertificateEntries, x509.RevocationListEntry{SerialNumber: certificate.SerialNumber, RevocationTime: list.ThisUpdate})
+	}
+	der, err := x509.CreateRevocationList(rand.Reader, list, a.cert, a.key)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	return pemOf("X509 CRL", der)
 }
 
 // Certificate is a certificate and its key.

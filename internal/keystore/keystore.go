@@ -3,14 +3,12 @@ package keystore
 
 import (
 	"bytes"
-	"crypto/x509"
-	"encoding/asn1"
+	"cmp"
 	"encoding/pem"
 	"errors"
 	"fmt"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"software.sslmate.com/src/go-pkcs12"
 )
 
 // Store is a store with its passwords. Its first bytes show its format: keytool writes PKCS #12
@@ -59,34 +57,37 @@ func (s Store) Trusted() ([]byte, error) {
 	return found, nil
 }
 
-// KeyPair returns the private key with its certificates, in PEM format.
-func (s Store) KeyPair() ([]byte, error) {
+// KeyPairs returns each private key with its certificates, in PEM format. It skips keys that
+// have another password, if at least one key opens.
+func (s Store) KeyPairs() ([][]byte, error) {
 	if isPKCS12(s.Content) {
-		return s.keyPairPKCS12()
+		return s.keyPairsPKCS12()
 	}
 	entries, err := s.loadJKS()
 	if err != nil {
 		return nil, err
 	}
-	password := s.KeyPassword
-	if password == "" {
-		password = s.Password
-	}
+	var pairs [][]byte
+	failure := errors.New("the store has no private key")
 	for _, alias := range entries.Aliases() {
 		if !entries.IsPrivateKeyEntry(alias) {
 			continue
 		}
-		entry, err := entries.GetPrivateKeyEntry(alias, latin1(password))
+		entry, err := entries.GetPrivateKeyEntry(alias, latin1(cmp.Or(s.KeyPassword, s.Password)))
 		if err != nil {
-			return nil, fmt.Errorf("private key %q: %w", alias, ErrPassword)
+			failure = fmt.Errorf("private key %q: %w", alias, ErrPassword)
+			continue
 		}
 		found := encode("PRIVATE KEY", entry.PrivateKey)
 		for _, certificate := range entry.CertificateChain {
 			found = append(found, encode("CERTIFICATE", certificate.Content)...)
 		}
-		return found, nil
+		pairs = append(pairs, found)
 	}
-	return nil, errors.New("the store has no private key")
+	if pairs == nil {
+		return nil, failure
+	}
+	return pairs, nil
 }
 
 func (s Store) loadJKS() (*keystore.KeyStore, error) {
@@ -116,59 +117,4 @@ func latin1(password string) []byte {
 
 func encode(label string, der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der})
-}
-
-func (s Store) trustedPKCS12() ([]byte, error) {
-	certificates, err := pkcs12.DecodeTrustStore(s.Content, s.Password)
-	if err == nil {
-		return encodeAll(certificates), nil
-	}
-	// A store that also has a key needs the other function.
-	if _, leaf, others, err := pkcs12.DecodeChain(s.Content, s.Password); err == nil {
-		return encodeAll(append(others, leaf)), nil
-	}
-	if s.Password != "" && !errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		// Java opens a store without encryption with any password.
-		if certificates, err := pkcs12.DecodeTrustStore(s.Content, ""); err == nil {
-			return encodeAll(certificates), nil
-		}
-	}
-	return nil, explainPKCS12(err)
-}
-
-func (s Store) keyPairPKCS12() ([]byte, error) {
-	key, leaf, others, err := pkcs12.DecodeChain(s.Content, s.Password)
-	if err != nil {
-		return nil, explainPKCS12(err)
-	}
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return nil, err
-	}
-	return append(encode("PRIVATE KEY", der), encodeAll(append(others, leaf))...), nil
-}
-
-func encodeAll(certificates []*x509.Certificate) []byte {
-	var found []byte
-	for _, certificate := range certificates {
-		found = append(found, encode("CERTIFICATE", certificate.Raw)...)
-	}
-	return found
-}
-
-// isPKCS12 reports whether content begins with version 3 of the format, the only one in use.
-func isPKCS12(content []byte) bool {
-	var store struct {
-		Version int
-		Content asn1.RawValue
-	}
-	_, err := asn1.Unmarshal(content, &store)
-	return err == nil && store.Version == 3
-}
-
-func explainPKCS12(err error) error {
-	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		return ErrPassword
-	}
-	return fmt.Errorf("the store cannot be read: %w", err)
 }

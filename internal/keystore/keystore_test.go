@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"os"
 	"testing"
@@ -55,16 +56,17 @@ func TestKeyPair(t *testing.T) {
 	jks := store(t, "keystore.jks", "changeit")
 	jks.KeyPassword = "key-pass"
 	for _, s := range []Store{jks, store(t, "keystore.pkcs12", "changeit")} {
-		found, err := s.KeyPair()
+		found, err := s.KeyPairs()
 		require.NoError(t, err)
-		require.ElementsMatch(t, []string{"CN=client", "CN=ca"}, subjects(t, found))
-		require.Contains(t, string(found), "BEGIN PRIVATE KEY")
+		require.Len(t, found, 1)
+		require.ElementsMatch(t, []string{"CN=client", "CN=ca"}, subjects(t, found[0]))
+		require.Contains(t, string(found[0]), "BEGIN PRIVATE KEY")
 	}
-	_, err := store(t, "keystore.jks", "changeit").KeyPair()
+	_, err := store(t, "keystore.jks", "changeit").KeyPairs()
 	require.ErrorIs(t, err, ErrPassword, "the key has a password of its own")
-	_, err = store(t, "truststore.jks", "changeit").KeyPair()
+	_, err = store(t, "truststore.jks", "changeit").KeyPairs()
 	require.ErrorContains(t, err, "has no private key")
-	_, err = store(t, "truststore.pkcs12", "changeit").KeyPair()
+	_, err = store(t, "truststore.pkcs12", "changeit").KeyPairs()
 	require.ErrorContains(t, err, "cannot be read")
 }
 
@@ -96,4 +98,38 @@ func TestOtherFiles(t *testing.T) {
 	damaged.Content = damaged.Content[:100]
 	_, err = damaged.Trusted()
 	require.ErrorContains(t, err, "is damaged")
+}
+
+// Each key has its own chain, without the certificates of the other key.
+func TestSeveralKeys(t *testing.T) {
+	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {
+		pairs, err := store(t, name, "changeit").KeyPairs()
+		require.NoError(t, err, name)
+		var chains [][]string
+		for _, pair := range pairs {
+			_, err := tls.X509KeyPair(pair, pair)
+			require.NoError(t, err, name)
+			chains = append(chains, subjects(t, pair))
+		}
+		require.ElementsMatch(t, [][]string{{"CN=client", "CN=ca"}, {"CN=other"}}, chains, name)
+
+		trusted, err := store(t, name, "changeit").Trusted()
+		require.NoError(t, err, name)
+		require.Subset(t, subjects(t, trusted), []string{"CN=ca", "CN=other"}, name)
+		_, err = store(t, name, "hunter2").KeyPairs()
+		require.ErrorIs(t, err, ErrPassword, name)
+	}
+}
+
+func TestStoreThatTakesMinutes(t *testing.T) {
+	slow := store(t, "keystore.pkcs12", "changeit")
+	var outer pfx
+	_, err := asn1.Unmarshal(slow.Content, &outer)
+	require.NoError(t, err)
+	outer.MAC.Rounds = 1 << 30
+	slow.Content = marshal(outer)
+	_, err = slow.KeyPairs()
+	require.EqualError(t, err, "the store hashes its password more than 5000000 times")
+	_, err = slow.Trusted()
+	require.EqualError(t, err, "the store hashes its password more than 5000000 times")
 }

@@ -26,6 +26,7 @@ import (
 // the services that give containers and machines a role.
 type source struct {
 	settings config.KafkaAWS
+	secrets  RoleSecrets
 	logger   *slog.Logger
 
 	mu     sync.Mutex // held only to read files, never during a request
@@ -89,7 +90,7 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		return nil, s.explainLoad(err)
 	}
 	if s.settings.RoleARN != "" {
-		role := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), s.settings.RoleARN, func(o *stscreds.AssumeRoleOptions) {
+		role := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg, s.forRole), s.settings.RoleARN, func(o *stscreds.AssumeRoleOptions) {
 			o.RoleSessionName = name("")
 			if s.settings.RoleExternalID != "" {
 				o.ExternalID = &s.settings.RoleExternalID
@@ -98,6 +99,17 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		cfg.Credentials = aws.NewCredentialsCache(role)
 	}
 	return &cfg, nil
+}
+
+// forRole applies the settings for the request that assumes the role.
+func (s *source) forRole(o *sts.Options) {
+	o.Region = cmp.Or(s.settings.STSRegion, o.Region)
+	if s.settings.RoleAccessKeyID != "" {
+		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+			secretKey, sessionToken := s.secrets()
+			return aws.Credentials{AccessKeyID: s.settings.RoleAccessKeyID, SecretAccessKey: secretKey, SessionToken: sessionToken}, nil
+		})
+	}
 }
 
 // explainLoad returns an error that names the setting to correct.

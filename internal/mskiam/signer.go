@@ -25,9 +25,17 @@ type Signer struct {
 	credentials *source
 }
 
+// RoleSecrets returns the secrets of kafka.sasl.aws.role-access-key-id. The session token may be empty.
+type RoleSecrets func() (secretKey, sessionToken string)
+
 // New returns a Signer. It reads AWS's settings files, but requests no credentials yet.
 func New(settings config.KafkaAWS, logger *slog.Logger) (*Signer, error) {
-	s := &Signer{region: settings.Region, credentials: &source{settings: settings, logger: logger}}
+	return NewWithSecrets(settings, nil, logger)
+}
+
+// NewWithSecrets is like New, for settings that may have a RoleAccessKeyID.
+func NewWithSecrets(settings config.KafkaAWS, secrets RoleSecrets, logger *slog.Logger) (*Signer, error) {
+	s := &Signer{region: settings.Region, credentials: &source{settings: settings, secrets: secrets, logger: logger}}
 	if _, err := s.credentials.config(context.Background(), settings.Region); err != nil {
 		return nil, err
 	}

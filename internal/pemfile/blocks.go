@@ -62,7 +62,7 @@ func parse(content []byte) ([]block, error) {
 		case !begins && open != nil && open.label == label:
 			if err := open.decode(body); err == nil {
 				found = append(found, *open)
-			} else if open.isCertificate() || open.isKey() {
+			} else if open.isCertificate() || open.isKey() || open.label == labelCRL {
 				return nil, err
 			}
 		case !data.MatchString(body):

@@ -262,7 +262,11 @@ config.kafka.sasl.mechanism: OAUTHBEARER needs a token; set secrets.kafkaToken.n
 {{- if and $endpoint (not $clientID) }}
 config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client-id
 {{- end }}
-{{- if and $endpoint (not $clientSecret) }}
+{{- $otherLogin := "" }}
+{{- range list "client-assertion-file" "username" "refresh-token-file" }}
+{{- $otherLogin = or $otherLogin (include "coordsvc.setting" (list $ (print "kafka.sasl.oauth." .) "")) }}
+{{- end }}
+{{- if and $endpoint (not $clientSecret) (not $otherLogin) }}
 config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
 {{- end }}
 {{- else if not (has $mechanism (list "" "AWS_MSK_IAM")) }}

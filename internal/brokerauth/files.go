@@ -1,0 +1,127 @@
+package brokerauth
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/clientfile"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/textfile"
+)
+
+const propertiesSetting = "kafka.properties-file"
+
+// contents has the contents of files by their settings.
+type contents struct {
+	bySetting map[string][]byte
+	// client is the settings file of a Kafka client, which has passwords for the other files. It
+	// is nil if there is none.
+	client *clientfile.File
+}
+
+// follow makes a value from files, and returns a function that reads them again and returns the
+// current value. If they cannot be used then, the function returns the last good value.
+//
+// A secret or a certificate in the settings file of a Kafka client has the path of that file.
+func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger, parse func(contents) (*T, error)) (func() *T, error) {
+	inClient := func(file reload.File) bool { return file.Path == kafka.PropertiesFile }
+	files = slices.DeleteFunc(slices.Clone(files), func(file reload.File) bool { return file.Path == "" })
+	onDisk := slices.DeleteFunc(slices.Clone(files), inClient)
+	watched := onDisk
+	if len(files) > 0 && kafka.PropertiesFile != "" && kafka.Properties == nil {
+		watched = append(slices.Clip(onDisk), reload.File{Setting: propertiesSetting, Path: kafka.PropertiesFile})
+	}
+	value, err := reload.Load(watched, func(read [][]byte) (*T, error) {
+		found := contents{bySetting: make(map[string][]byte, len(files)), client: kafka.Properties}
+		for i, file := range watched {
+			if file.Setting != propertiesSetting {
+				found.bySetting[file.Setting] = append(found.bySetting[file.Setting], read[i]...)
+				continue
+			}
+			var mistakes []*clientfile.Error
+			if found.client, mistakes = clientfile.Read(file.Path, read[i]); mistakes != nil {
+				return nil, &reload.Error{File: file, Err: mistakes[0]}
+			}
+		}
+		for _, file := range files {
+			if inClient(file) {
+				found.bySetting[file.Setting] = []byte(found.client.Text(file.Setting))
+			}
+		}
+		return parse(found)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return func() *T {
+		reload.Refresh(value, logger)
+		return value.Get()
+	}, nil
+}
+
+// secretFile is a file with a secret.
+type secretFile struct {
+	reload.File
+
+	read func(content []byte) (string, error)
+	// The secret belongs to owner, the value of ownerSetting, such as a user name.
+	ownerSetting, owner string
+}
+
+func passwordIn(setting, path, ownerSetting, owner string) secretFile {
+	return secretFile{reload.File{Setting: setting, Path: path}, textfile.Secret, ownerSetting, owner}
+}
+
+func tokenIn(setting, path string) secretFile {
+	return secretFile{File: reload.File{Setting: setting, Path: path}, read: textfile.Token}
+}
+
+// secret returns a function that returns the current secret in the file. Without a path, the
+// function returns fixed.
+func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logger) (func() string, error) {
+	if f.Path == "" {
+		return func() string { return fixed }, nil
+	}
+	inClient := f.Path == kafka.PropertiesFile
+	if !inClient {
+		kafka = new(config.Kafka) // a mistake in the client's file does not concern this one
+	}
+	current, err := follow(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
+		if inClient && found.client.Value(f.ownerSetting) != f.owner {
+			return nil, &reload.Error{File: f.File, Err: fmt.Errorf("the file has another %s now; restart coordsvc to use it", f.ownerSetting)}
+		}
+		secret, err := f.read(found.bySetting[f.Setting])
+		if err != nil {
+			return nil, &reload.Error{File: f.File, Err: err}
+		}
+		return &secret, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return func() string { return *current() }, nil
+}
+
+// hashedName matches the names that OpenSSL gives to certificates in a directory (openssl rehash).
+var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
+
+// caFiles returns the certificates in a directory of OpenSSL, which librdkafka accepts as a CA
+// file. It returns any other file as it is.
+func caFiles(file reload.File) []reload.File {
+	entries, _ := os.ReadDir(file.Path) // package reload reports what is wrong with the path
+	var found []reload.File
+	for _, entry := range entries {
+		if hashedName.MatchString(entry.Name()) {
+			found = append(found, reload.File{Setting: file.Setting, Path: filepath.Join(file.Path, entry.Name())})
+		}
+	}
+	if found == nil {
+		return []reload.File{file}
+	}
+	return found
+}

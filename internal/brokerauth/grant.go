@@ -1,0 +1,63 @@
+package brokerauth
+
+import (
+	"log/slog"
+	"net/url"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+)
+
+// grant says who logs in at the token endpoint: the owner of a refresh token (RFC 6749, section 6),
+// a user (section 4.3), or the client itself (section 4.4).
+type grant struct {
+	settings *config.KafkaOAuth
+	// These return the current secrets, or "" if the settings have none.
+	clientSecret, assertion, password, refreshToken func() string
+
+	// An endpoint may replace the refresh token. renewed stands for fromFile until the file changes.
+	fromFile, renewed string
+}
+
+func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
+	s := &kafka.SASL.OAuth
+	g := &grant{settings: s}
+	for _, source := range []struct {
+		secret *func() string
+		file   secretFile
+		fixed  string
+	}{
+		{&g.clientSecret, passwordIn("kafka.sasl.oauth.client-secret-file", s.ClientSecretFile, "kafka.sasl.oauth.client-id", s.ClientID), s.ClientSecret},
+		{&g.assertion, tokenIn("kafka.sasl.oauth.client-assertion-file", s.ClientAssertionFile), ""},
+		{&g.password, passwordIn("kafka.sasl.oauth.password-file", s.PasswordFile, "kafka.sasl.oauth.username", s.Username), ""},
+		{&g.refreshToken, tokenIn("kafka.sasl.oauth.refresh-token-file", s.RefreshTokenFile), ""},
+	} {
+		var err error
+		if *source.secret, err = source.file.secret(kafka, source.fixed, logger); err != nil {
+			return nil, err
+		}
+	}
+	return g, nil
+}
+
+// form returns the parameters of the next request, except the id and the secret of the client and
+// the scope. secrets are the values that no error may contain.
+func (g *grant) form() (form url.Values, secrets []string) {
+	form = url.Values{}
+	switch token := g.refreshToken(); {
+	case token != "":
+		if token != g.fromFile {
+			g.fromFile, g.renewed = token, token
+		}
+		form = url.Values{"grant_type": {"refresh_token"}, "refresh_token": {g.renewed}}
+	case g.settings.Username != "":
+		form = url.Values{"grant_type": {"password"}, "username": {g.settings.Username}, "password": {g.password()}}
+	}
+	if assertion := g.assertion(); assertion != "" {
+		form.Set("client_assertion", assertion)
+		form.Set("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")
+	}
+	if g.settings.Audience != "" {
+		form.Set("audience", g.settings.Audience)
+	}
+	return form, []string{form.Get("refresh_token"), form.Get("password"), form.Get("client_assertion")}
+}

@@ -1,0 +1,132 @@
+package keystore
+
+import (
+	"crypto/hmac"
+	"crypto/pbkdf2"
+	"crypto/sha256"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// This file has the outer structure of a PKCS #12 store (RFC 7292), for two things that package
+// pkcs12 lacks: a limit on its time, and stores with several keys.
+
+type pfx struct {
+	Version  int
+	AuthSafe struct {
+		Type  asn1.ObjectIdentifier
+		Safes []byte `asn1:"explicit,tag:0"`
+	}
+	MAC macData `asn1:"optional"`
+}
+
+type macData struct {
+	Digest struct {
+		Algorithm pkix.AlgorithmIdentifier
+		Value     []byte
+	}
+	Salt   []byte
+	Rounds int `asn1:"optional,default:1"`
+}
+
+// plainSafe is a list of bags that is not encrypted as a whole. Each key in it has its own encryption.
+type plainSafe struct {
+	Type asn1.ObjectIdentifier
+	Bags []byte `asn1:"explicit,tag:0"`
+}
+
+var (
+	oidKeyBag         = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 1}
+	oidShroudedKeyBag = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 2}
+	oidPBKDF2         = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 12}
+	oidPBMAC1         = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 5, 14}
+	oidHMACWithSHA256 = asn1.ObjectIdentifier{1, 2, 840, 113549, 2, 9}
+)
+
+const (
+	maxRounds = 5_000_000 // as in Java
+	maxKeys   = 100       // each key decrypts the certificates again
+)
+
+// checkRounds refuses a store whose password would take minutes to check.
+func checkRounds(content []byte) error {
+	var store pfx
+	if _, err := asn1.Unmarshal(content, &store); err == nil && store.MAC.Rounds > maxRounds {
+		return fmt.Errorf("the store hashes its password more than %d times", maxRounds)
+	}
+	return nil
+}
+
+// splitByKey returns a copy of the store for each key, without the other keys. The caller must
+// have verified the password, because the copies get a new MAC.
+func splitByKey(content []byte, password string) ([][]byte, error) {
+	var store pfx
+	var safes []asn1.RawValue
+	if _, err := asn1.Unmarshal(content, &store); err != nil {
+		return nil, err
+	}
+	if _, err := asn1.Unmarshal(store.AuthSafe.Safes, &safes); err != nil {
+		return nil, err
+	}
+	for i, encoded := range safes {
+		var safe plainSafe
+		var bags []asn1.RawValue
+		if _, err := asn1.Unmarshal(encoded.FullBytes, &safe); err != nil {
+			continue // it is encrypted
+		}
+		if _, err := asn1.Unmarshal(safe.Bags, &bags); err != nil {
+			return nil, err
+		}
+		others := slices.DeleteFunc(slices.Clone(bags), isKey)
+		if len(bags)-len(others) > maxKeys {
+			return nil, fmt.Errorf("it has more than %d keys", maxKeys)
+		}
+		var stores [][]byte
+		for _, key := range slices.DeleteFunc(bags, func(bag asn1.RawValue) bool { return !isKey(bag) }) {
+			safe.Bags = marshal(append(slices.Clip(others), key))
+			safes[i] = asn1.RawValue{FullBytes: marshal(safe)}
+			store.AuthSafe.Safes = marshal(safes)
+			if err := store.sign(password); err != nil {
+				return nil, err
+			}
+			stores = append(stores, marshal(store))
+		}
+		if stores != nil {
+			return stores, nil
+		}
+	}
+	return nil, errors.New("it has several keys in an encrypted list; export one of them into a new store")
+}
+
+func isKey(bag asn1.RawValue) bool {
+	var kind asn1.ObjectIdentifier
+	_, err := asn1.Unmarshal(bag.Bytes, &kind)
+	return err == nil && (kind.Equal(oidKeyBag) || kind.Equal(oidShroudedKeyBag))
+}
+
+// sign gives the store the MAC of RFC 9579. The store never leaves the memory, so one round and a
+// fixed salt are enough.
+func (p *pfx) sign(password string) error {
+	type algorithm = pkix.AlgorithmIdentifier
+	salt, hash := make([]byte, 16), algorithm{Algorithm: oidHMACWithSHA256}
+	key, err := pbkdf2.Key(sha256.New, password, salt, 1, sha256.Size)
+	if err != nil {
+		return err
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write(p.AuthSafe.Safes)
+	kdf := algorithm{Algorithm: oidPBKDF2, Parameters: asn1.RawValue{FullBytes: marshal([]any{salt, 1, sha256.Size, hash})}}
+	p.MAC = macData{Salt: salt, Rounds: 1}
+	p.MAC.Digest.Algorithm = algorithm{Algorithm: oidPBMAC1, Parameters: asn1.RawValue{FullBytes: marshal([]algorithm{kdf, hash})}}
+	p.MAC.Digest.Value = mac.Sum(nil)
+	return nil
+}
+
+// marshal encodes one of the types of this file, which cannot fail.
+func marshal(value any) []byte {
+	der, _ := asn1.Marshal(value)
+	return der
+}
