@@ -75,7 +75,7 @@ func (s Store) decodeKeys() (keys []any, certificates []*x509.Certificate, err e
 	}
 	for _, store := range stores {
 		if key, first, others, err = pkcs12.DecodeChain(store, s.Password); err == nil {
-			keys, certificates = append(keys, key), append(others, first)
+			keys, certificates = append(keys, key), slices.Concat(others, []*x509.Certificate{first})
 		}
 	}
 	if keys == nil {

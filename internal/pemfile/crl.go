@@ -17,7 +17,7 @@ const labelCRL = "X509 CRL"
 type CRLs []crl
 
 type crl struct {
-	list   *pkix.CertificateList //nolint:staticcheck // see CRLs
+	list   *pkix.CertificateList
 	issuer string
 }
 

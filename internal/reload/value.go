@@ -24,7 +24,9 @@ type Error struct {
 	Err error
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("%s: %s: %s", e.Setting, redact.Text(e.Path), e.Err) }
+func (e *Error) Error() string {
+	return fmt.Sprintf("%s: %s: %s", e.Setting, redact.Text(e.Path), e.Err)
+}
 func (e *Error) Unwrap() error { return e.Err }
 
 // Value is a T made from files. All its methods can be called concurrently.
