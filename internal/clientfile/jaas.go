@@ -10,6 +10,7 @@ import (
 type login struct {
 	class   string
 	options map[string]string
+	written map[string]string // the values of the options with their quotes and escapes
 }
 
 var className = regexp.MustCompile(`^[A-Za-z_$][\w$]*(\.[A-Za-z_$][\w$]*)+$`)
@@ -42,7 +43,7 @@ func parseJAAS(text string) (*login, error) {
 	if !className.MatchString(class) { // it may be a misplaced password
 		return nil, errors.New("it does not begin with the class of a login module")
 	}
-	found := &login{class: class, options: make(map[string]string)}
+	found := &login{class: class, options: make(map[string]string), written: make(map[string]string)}
 	for {
 		switch s.next() {
 		case ';':
@@ -59,12 +60,15 @@ func parseJAAS(text string) (*login, error) {
 		if err != nil {
 			return nil, err
 		}
-		found.options[name] = value
+		found.options[name], found.written[name] = value, s.written
 	}
 }
 
 // jaasScanner reads the text from left to right.
-type jaasScanner struct{ rest string }
+type jaasScanner struct {
+	rest    string
+	written string // the value of the last option, as it stands in the text
+}
 
 // next skips blanks and comments, and returns the next byte, or 0 at the end.
 func (s *jaasScanner) next() byte {
@@ -107,7 +111,10 @@ func (s *jaasScanner) option() (name, value string, err error) {
 		return "", "", errors.New("an option is not name=value; put a value that contains blanks in quotes")
 	}
 	s.rest = s.rest[1:]
+	s.next()
+	before := s.rest
 	value, err = s.word()
+	s.written = before[:len(before)-len(s.rest)]
 	return name, value, err
 }
 

@@ -9,7 +9,7 @@ const (
 	forLibrdkafka
 )
 
-// keys lists the settings that matter to a lookup. All others have no effect.
+// keys lists the settings by which we recognize the file of a client, and its dialect.
 var keys = map[string]reader{
 	"bootstrap.servers":    forBoth,
 	"metadata.broker.list": forLibrdkafka,
@@ -34,7 +34,8 @@ var keys = map[string]reader{
 	"sasl.oauthbearer.extensions":                       forLibrdkafka,
 	"sasl.oauthbearer.assertion.file":                   forBoth,
 	"sasl.oauthbearer.assertion.private.key.file":       forBoth,
-	"https.ca.location":                                 forLibrdkafka,
+	"https.ca.pem":      forLibrdkafka,
+	"https.ca.location": forLibrdkafka,
 
 	"ssl.endpoint.identification.algorithm": forBoth,
 	"enable.ssl.certificate.verification":   forLibrdkafka,
@@ -52,5 +53,6 @@ var keys = map[string]reader{
 	"ssl.certificate.location":              forLibrdkafka,
 	"ssl.key.pem":                           forLibrdkafka,
 	"ssl.key.location":                      forLibrdkafka,
+	"ssl.crl.location":                      forLibrdkafka,
 	"ssl.key.password":                      forBoth,
 }

@@ -3,6 +3,7 @@ package clientfile
 import (
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
 
@@ -16,6 +17,10 @@ type entry struct {
 	value string
 	// invalid is true if Java cannot read the escapes of the value.
 	invalid bool
+	// lostBackslash is true if Java dropped a backslash before a letter or a digit.
+	lostBackslash bool
+	// bare is true for an option of the login whose value has no quotes.
+	bare bool
 }
 
 const blanks = " \t\f"
@@ -50,7 +55,9 @@ func parse(content []byte) (map[string]entry, error) {
 			joined.WriteString(value[:len(value)-1])
 			value = strings.TrimLeft(lines[i], blanks)
 		}
-		value, ok := unescape(joined.String() + value)
+		value = joined.String() + value
+		found.lostBackslash = dropsBackslash(value, "tnrfu")
+		value, ok := unescape(value)
 		found.value, found.invalid = strings.TrimSpace(value), !ok // Kafka trims passwords too
 		entries[key] = found
 	}
@@ -109,6 +116,21 @@ func cutKey(line string) (key, value string) {
 // backslashes.
 func continues(value string) bool {
 	return (len(value)-len(strings.TrimRight(value, `\`)))%2 == 1
+}
+
+// dropsBackslash reports whether a backslash stands before a letter or a digit that is not one of
+// the escapes. Nobody writes that on purpose.
+func dropsBackslash(text, escapes string) bool {
+	for i := 0; i+1 < len(text); i++ {
+		if text[i] != '\\' {
+			continue
+		}
+		i++
+		if c := rune(text[i]); (unicode.IsLetter(c) || unicode.IsDigit(c)) && !strings.ContainsRune(escapes, c) {
+			return true
+		}
+	}
+	return false
 }
 
 // unescape replaces the escapes of Java. It returns false if one of them is not valid.

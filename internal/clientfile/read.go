@@ -3,7 +3,6 @@ package clientfile
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/textfile"
@@ -19,6 +18,8 @@ type Setting struct {
 // File has the settings of a file. Each setting occurs once.
 type File struct {
 	Settings []Setting
+	// Warnings are about settings that coordsvc does not obey, and about likely mistakes.
+	Warnings []*Error
 
 	// The passwords of the stores and of the private key.
 	TruststorePassword, KeystorePassword, KeyPassword string
@@ -70,11 +71,12 @@ func Read(path string, content []byte) (*File, []*Error) {
 	case err != nil:
 		return nil, []*Error{{Reason: err.Error()}}
 	}
-	t := &translator{path: path, entries: entries, file: File{texts: make(map[string]string)}}
+	t := &translator{path: path, entries: entries, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
 	if !t.known() {
 		return nil, []*Error{{Reason: "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol" + t.guess()}}
 	}
 	t.translate()
+	t.warnAboutUnused()
 	return &t.file, t.mistakes
 }
 
@@ -82,9 +84,12 @@ func Read(path string, content []byte) (*File, []*Error) {
 type translator struct {
 	path     string
 	entries  map[string]entry
+	used     map[string]bool // by the names of entries
 	file     File
 	mistakes []*Error
 	referred referredFiles
+	// inEffect has the beginnings of the names that count for the protocol and the mechanism.
+	inEffect []string
 }
 
 func (t *translator) known() bool {
@@ -109,47 +114,13 @@ func (t *translator) guess() string {
 	return ""
 }
 
-// find returns the first of the entries that has a value.
-func (t *translator) find(names ...string) (entry, bool) {
-	for _, name := range names {
-		if e := t.entries[name]; e.value != "" {
-			if e.invalid {
-				t.fail(e, `it has a \u without four hexadecimal digits; write each backslash twice`)
-			}
-			if e = t.resolve(e); runsIntoSecret(e) {
-				t.fail(e, runsOn)
-			}
-			return e, true
-		}
-	}
-	return entry{}, false
-}
-
-func (t *translator) give(path, value string, from entry) {
-	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Line: from.line})
-}
-
-// giveText is for a secret or a certificate in the file itself. path is that of the setting for
-// its file.
-func (t *translator) giveText(path, text string, from entry) {
-	if text != "" {
-		t.file.texts[path] = text
-		t.give(path, t.path, from)
-	}
-}
-
-func (t *translator) fail(at entry, format string, args ...any) {
-	if slices.ContainsFunc(t.mistakes, func(earlier *Error) bool { return earlier.Key == at.key }) {
-		return // later mistakes of an entry often follow from the first one
-	}
-	t.mistakes = append(t.mistakes, &Error{Key: at.key, Line: at.line, Reason: fmt.Sprintf(format, args...)})
-}
-
 func (t *translator) translate() {
 	if e, ok := t.find("bootstrap.servers", "metadata.broker.list"); ok {
 		t.give("kafka.brokers", t.brokers(e), e)
 	}
-	if e, ok := t.find("client.id"); ok {
+	if e := t.entries["client.id"]; runsIntoSecret(e) { // brokers log the id, and the rest of the file works without it
+		t.warn(e, "coordsvc ignores it, because "+runsOn)
+	} else if e, ok := t.find("client.id"); ok {
 		t.give("kafka.client-id", e.value, e)
 	}
 	protocol, ok := t.find("security.protocol")

@@ -1,25 +1,42 @@
 package clientfile
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
+
+const (
+	loginClass    = "sasl.login.class"
+	loginHandler  = "sasl.login.callback.handler.class"
+	clientHandler = "sasl.client.callback.handler.class"
+
+	securityPackage = "org.apache.kafka.common.security."
+	mechanisms      = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM"
+)
 
 // sasl translates the login. protocol is the entry that requires one.
 func (t *translator) sasl(protocol entry) {
+	t.inEffect = append(t.inEffect, ofLogin...)
 	mechanism, ok := t.find("sasl.mechanism", "sasl.mechanisms")
 	if !ok {
 		mechanism = entry{key: "sasl.mechanism", line: protocol.line}
-		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM")
+		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) is not supported; use "+mechanisms)
 		return
 	}
 	name := strings.ToUpper(mechanism.value)
-	switch name {
-	case "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512":
+	switch {
+	case name == "PLAIN", name == "SCRAM-SHA-256", name == "SCRAM-SHA-512":
 		t.password()
-	case "OAUTHBEARER":
+	case name == "OAUTHBEARER" && strings.HasSuffix(t.entries[loginHandler].value, iamTokenHandler):
+		name = "AWS_MSK_IAM" // the listener of MSK takes the same signature by both mechanisms
+		t.refuseClasses([]string{iamTokenHandler, tokenClientHandler}, loginHandler, clientHandler)
+		t.aws(tokenModule)
+	case name == "OAUTHBEARER":
 		t.token()
-	case "AWS_MSK_IAM":
-		t.aws()
+	case name == "AWS_MSK_IAM":
+		t.aws(iamModule)
 	default:
-		t.fail(mechanism, "%s is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", strings.Trim(quoted(name), `"`))
+		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(name), `"`))
 		return
 	}
 	t.give("kafka.sasl.mechanism", name, mechanism)
@@ -27,78 +44,64 @@ func (t *translator) sasl(protocol entry) {
 
 // password translates the login by user name and password.
 func (t *translator) password() {
-	const username, password = "kafka.sasl.username", "kafka.sasl.password-file"
-	t.refuseClasses(nil, "sasl.login.class", "sasl.login.callback.handler.class", "sasl.client.callback.handler.class")
-	if jaas, ok := t.find("sasl.jaas.config"); ok {
-		options := t.jaas(jaas, "org.apache.kafka.common.security.plain.PlainLoginModule", "org.apache.kafka.common.security.scram.ScramLoginModule")
-		if strings.EqualFold(options["tokenauth"], "true") {
-			t.fail(jaas, "delegation tokens (tokenauth) are not supported; log in as a user")
-		}
-		if name := options["username"]; name != "" {
-			t.give(username, name, jaas)
-		}
-		t.giveText(password, options["password"], jaas)
-		return
+	const defaults = securityPackage + "authenticator."
+	t.refuseClasses([]string{defaults + "DefaultLogin", defaults + "AbstractLogin$DefaultLoginCallbackHandler", defaults + "SaslClientCallbackHandler"},
+		loginClass, loginHandler, clientHandler)
+	username, password := []string{"sasl.username"}, []string{"sasl.password"}
+	if t.jaas(securityPackage+"plain.PlainLoginModule", securityPackage+"scram.ScramLoginModule") {
+		username, password = t.orSame(option("username"), "sasl.username"), t.orSame(option("password"), "sasl.password")
 	}
-	if e, ok := t.find("sasl.username"); ok {
-		t.give(username, e.value, e)
+	if e := t.entries[option("tokenauth")]; strings.EqualFold(e.value, "true") {
+		t.fail(t.entries[jaasConfig], "delegation tokens (tokenauth) are not supported; log in as a user")
 	}
-	if e, ok := t.find("sasl.password"); ok {
-		t.giveText(password, e.value, e)
-	}
+	t.value("kafka.sasl.username", username...)
+	t.text("kafka.sasl.password-file", password...)
 }
 
-// aws translates the options of Amazon's login module. Without them, coordsvc would log in as
-// someone else.
-func (t *translator) aws() {
-	jaas, ok := t.find("sasl.jaas.config")
+// orSame returns the first name, and the second one too if it has the same value. A user name of
+// one client must not meet the password of another.
+func (t *translator) orSame(first, second string) []string {
+	if t.entries[first].value == t.entries[second].value {
+		return []string{first, second}
+	}
+	return []string{first}
+}
+
+// jaas adds the options of the login module to the entries, and reports whether the file has a
+// login module. Programs that contain Kafka's client may have a prefix before the names of its classes.
+func (t *translator) jaas(classes ...string) bool {
+	e, ok := t.find(jaasConfig)
 	if !ok {
-		return
+		return false
 	}
-	options := t.jaas(jaas, "software.amazon.msk.auth.iam.IAMLoginModule")
-	for _, option := range [][2]string{
-		{"awsProfileName", "kafka.sasl.aws.profile"},
-		{"awsRoleArn", "kafka.sasl.aws.role-arn"},
-		{"awsRoleSessionName", "kafka.sasl.aws.role-session-name"},
-		{"awsRoleExternalId", "kafka.sasl.aws.role-external-id"},
-	} {
-		if value := options[option[0]]; value != "" {
-			t.give(option[1], value, jaas)
-		}
-	}
-}
-
-// jaas returns the options of the login module. Programs that contain Kafka's client may have a
-// prefix before the names of its classes.
-func (t *translator) jaas(e entry, classes ...string) map[string]string {
 	found, err := parseJAAS(e.value)
-	if err != nil {
+	switch {
+	case err != nil:
 		t.fail(e, "%s", err)
-		return nil
-	}
-	for _, class := range classes {
-		if strings.HasSuffix(found.class, class) {
-			return found.options
+	case !endsInOne(found.class, classes):
+		t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(classes, " or "))
+	default:
+		for name, value := range found.options {
+			written := found.written[name]
+			bare := written == value
+			t.entries[option(name)] = entry{
+				key: option(name), line: e.line, value: value, bare: bare, lostBackslash: !bare && dropsBackslash(written, "abfnrtv01234567"),
+			}
 		}
 	}
-	t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(classes, " or "))
-	return nil
+	return true
 }
 
 // refuseClasses reports classes with their own way to log in. Classes that end in one of the
 // allowed names do what coordsvc does.
 func (t *translator) refuseClasses(allowed []string, names ...string) {
-next:
 	for _, name := range names {
-		e, ok := t.find(name)
-		if !ok {
-			continue
+		if e, ok := t.find(name); ok && !endsInOne(e.value, allowed) {
+			t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 		}
-		for _, class := range allowed {
-			if strings.HasSuffix(e.value, class) {
-				continue next
-			}
-		}
-		t.fail(e, "the class %s is not supported; coordsvc cannot run Java code", shown(e.value))
 	}
+}
+
+func endsInOne(class string, names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(class, name) })
 }

@@ -42,3 +42,26 @@ func quoted(value string) string {
 	}
 	return strconv.Quote(value)
 }
+
+var (
+	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
+	// startOfSecret matches the name of a secret that has lost its separator, and so goes on with the secret.
+	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
+	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$)`)
+)
+
+// nameWithoutSecret returns the name of an unused entry. A password with a blank and without quotes
+// ends in something that looks like an option.
+func nameWithoutSecret(e entry) string {
+	name, isOption := strings.CutPrefix(e.key, optionPrefix)
+	switch parts := startOfSecret.FindStringSubmatch(name); {
+	case isOption && (!plainName.MatchString(name) || e.bare && !knownOption.MatchString(name)):
+		return "an option of " + jaasConfig
+	case parts != nil && parts[2] != "":
+		return strings.TrimSuffix(e.key, parts[2]) + "…"
+	case !plainName.MatchString(name):
+		return "a setting"
+	default:
+		return e.key
+	}
+}

@@ -1,8 +1,10 @@
 package clientfile
 
 import (
-	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/pemfile"
 )
 
 const (
@@ -11,40 +13,99 @@ const (
 	keyFile  = "kafka.tls.key-file"
 )
 
+// The booleans of librdkafka, in lower case.
+var trueValues, falseValues = []string{"true", "t", "1"}, []string{"false", "f", "0"}
+
 // tls translates the settings of TLS. protocol is the entry that requires it.
 func (t *translator) tls(protocol entry) {
+	t.inEffect = append(t.inEffect, ofTLS...)
 	t.give("kafka.tls.enabled", "true", protocol)
-	t.refuseClasses(nil, "ssl.engine.factory.class")
+	t.refuseClasses([]string{securityPackage + "ssl.DefaultSslEngineFactory", securityPackage + "ssl.CommonNameLoggingSslEngineFactory"}, "ssl.engine.factory.class")
 	t.checks()
-	if e, ok := t.find("ssl.truststore.certificates", "ssl.ca.pem"); ok {
-		t.giveText(caFile, e.value, e)
-	} else if e, ok := t.find("ssl.truststore.location", "ssl.ca.location"); ok && e.value != "probe" { // probe means the CAs of the system
-		t.give(caFile, absolute(e.value), e)
+	t.version()
+	if !t.text(caFile, "ssl.truststore.certificates", "ssl.ca.pem") {
+		t.caLocation(caFile, "ssl.truststore.location", "ssl.ca.location")
 	}
+	t.revocations()
 	t.certificate()
-	for password, names := range map[*string]string{
-		&t.file.TruststorePassword: "ssl.truststore.password", &t.file.KeystorePassword: "ssl.keystore.password", &t.file.KeyPassword: "ssl.key.password",
-	} {
-		if e, ok := t.find(names); ok {
-			*password = e.value
-		}
+	password := func(name string) string {
+		e, _ := t.find(name)
+		return e.value
+	}
+	t.file.TruststorePassword = password("ssl.truststore.password")
+	t.file.KeystorePassword = password("ssl.keystore.password")
+	t.file.KeyPassword = password("ssl.key.password")
+}
+
+// caLocation translates the path of CAs. For librdkafka, probe means the CAs of the system.
+func (t *translator) caLocation(path string, names ...string) {
+	if e, ok := t.find(names...); ok && e.value != "probe" {
+		t.give(path, absolute(e.value), e)
 	}
 }
 
 // checks translates how the client verifies brokers.
 func (t *translator) checks() {
-	if e, ok := t.entries["ssl.endpoint.identification.algorithm"]; ok {
+	const algorithm = "ssl.endpoint.identification.algorithm"
+	if written, ok := t.entries[algorithm]; ok { // an empty value counts
+		e, _ := t.find(algorithm)
+		t.used[algorithm] = true
 		switch strings.ToLower(e.value) {
 		case "https":
 		case "", "none":
-			t.give("kafka.tls.skip-host-name-check", "true", e)
+			t.give("kafka.tls.skip-host-name-check", "true", written)
 		default:
 			t.fail(e, "%s is not supported; use https, or an empty value to accept any host name", quoted(e.value))
 		}
 	}
-	if e, ok := t.find("enable.ssl.certificate.verification"); ok && strings.EqualFold(e.value, "false") {
+	switch e, ok := t.find("enable.ssl.certificate.verification"); {
+	case slices.Contains(falseValues, strings.ToLower(e.value)):
 		t.give("kafka.tls.insecure-skip-verify", "true", e)
+	case ok && !slices.Contains(trueValues, strings.ToLower(e.value)):
+		t.warn(e, "the value is neither true nor false, so coordsvc verifies the certificates")
 	}
+}
+
+// version translates the versions of TLS that Java's client may use. ssl.protocol is the highest one.
+func (t *translator) version() {
+	const path, old, latest = "kafka.tls.version", "TLSv1.2", "TLSv1.3"
+	names := func(e entry, version string) bool {
+		return strings.Contains(strings.ToLower(e.value), strings.ToLower(version))
+	}
+	enabled, limited := t.find("ssl.enabled.protocols")
+	highest, given := t.find("ssl.protocol")
+	switch {
+	case names(enabled, latest) && !names(enabled, old):
+		t.give(path, latest, enabled)
+	case names(enabled, old) && !names(enabled, latest):
+		t.give(path, old, enabled)
+	case names(highest, old):
+		t.give(path, old, highest)
+	}
+	const tooOld = "coordsvc ignores it, because it uses only TLSv1.2 and TLSv1.3"
+	if limited && !names(enabled, old) && !names(enabled, latest) {
+		t.warn(enabled, tooOld)
+	}
+	if given && !names(highest, old) && !names(highest, latest) && !strings.EqualFold(highest.value, "TLS") {
+		t.warn(highest, tooOld)
+	}
+}
+
+// revocations translates the file with revoked certificates.
+func (t *translator) revocations() {
+	e, ok := t.find("ssl.crl.location")
+	if !ok {
+		return
+	}
+	content, ok := t.usable(e)
+	if !ok {
+		return
+	}
+	if _, err := pemfile.ReadCRLs(content); err != nil {
+		t.warn(e, "coordsvc ignores it: %s: %s", absolute(e.value), err)
+		return
+	}
+	t.give("kafka.tls.crl-file", absolute(e.value), e)
 }
 
 // certificate translates the client certificate and its key.
@@ -54,23 +115,10 @@ func (t *translator) certificate() {
 		t.give(keyFile, absolute(store.value), store)
 		return
 	}
-	for _, names := range []struct{ setting, java, pem, location string }{
-		{certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem", "ssl.certificate.location"},
-		{keyFile, "ssl.keystore.key", "ssl.key.pem", "ssl.key.location"},
-	} {
-		if e, ok := t.find(names.java, names.pem); ok {
-			t.giveText(names.setting, e.value, e)
-		} else if e, ok := t.find(names.location); ok {
-			t.give(names.setting, absolute(e.value), e)
-		}
+	if !t.text(certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem") {
+		t.location(certFile, "ssl.certificate.location")
 	}
-}
-
-// absolute returns the path as seen from the working directory, as Kafka's clients do. Errors
-// then show where the file was expected.
-func absolute(path string) string {
-	if full, err := filepath.Abs(path); err == nil {
-		return full
+	if !t.text(keyFile, "ssl.keystore.key", "ssl.key.pem") {
+		t.location(keyFile, "ssl.key.location")
 	}
-	return path
 }

@@ -48,6 +48,11 @@ func (l *Loaded) addProperties(given map[string][]located) []error {
 		return []error{&Error{Setting: propertiesFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
 	}
 	file, wrong := clientfile.Read(path, text)
+	if file != nil {
+		for _, w := range file.Warnings {
+			l.Warnings = append(l.Warnings, (&Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason}).Error())
+		}
+	}
 	if wrong != nil {
 		mistakes := make([]error, 0, len(wrong))
 		for _, w := range wrong {

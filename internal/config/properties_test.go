@@ -97,3 +97,29 @@ func TestPropertiesFromAPipe(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2"}, loaded.Kafka.SASL)
 }
+
+// The user of one client must not log in with another client, or at the endpoint of another cluster.
+func TestGrantsStayWithTheirClient(t *testing.T) {
+	loaded, err := Load(Sources{File: writeFile(t, `
+kafka:
+  brokers: a:1
+  sasl:
+    mechanism: OAUTHBEARER
+    oauth: {token-endpoint-url: "https://login.example", client-id: a, username: operator, password-file: /p}
+clusters:
+  other: {brokers: "b:1", sasl: {oauth: {client-id: b, client-secret: s}}}`)})
+	require.NoError(t, err)
+	require.Equal(t, KafkaOAuth{TokenEndpointURL: "https://login.example", ClientID: "b", ClientSecret: "s"}, loaded.Clusters()[1].Kafka.SASL.OAuth)
+
+	const oauth = "--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://login.example --kafka-sasl-oauth-client-id=a --kafka-sasl-oauth-"
+	for args, want := range map[string]string{
+		oauth + "username=a": "it needs kafka.sasl.oauth.password-file",
+		oauth + "username=a --kafka-sasl-oauth-password-file=/p --kafka-sasl-oauth-refresh-token-file=/r":      "kafka.sasl.oauth.username is given as well",
+		oauth + "client-secret=a --kafka-sasl-oauth-client-assertion-file=/a":                                  "kafka.sasl.oauth.client-secret is given as well",
+		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-sts-region=a":                                     "it has no effect without kafka.sasl.aws.role-arn",
+		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-role-arn=a --kafka-sasl-aws-role-access-key-id=a": "it needs kafka.sasl.aws.role-secret-access-key-file",
+	} {
+		_, err := Load(Sources{Flags: parseFlags(t, table, strings.Fields(args)...)})
+		require.ErrorContains(t, err, want)
+	}
+}

@@ -1,0 +1,39 @@
+package spelling
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+var (
+	inQuotes = regexp.MustCompile(`(?s)^(".*"|'.*'|[“”„].*[“”]|[‘’].*’)$`)
+	// placeholder matches what shells, Kubernetes, Windows and templates replace, and what manuals write.
+	placeholder = regexp.MustCompile(`\$\{[^{}]+\}|\{\{[^{}]+\}\}|^(\$\([^()]+\)|\$[A-Z_][A-Z0-9_]*|%\w+%|<[\w -]+>)$`)
+	// driveWithoutSlash matches C:kafkaca.pem, also after a directory that made the path absolute.
+	driveWithoutSlash = regexp.MustCompile(`(^|/)[A-Za-z]:[^/\\]`)
+)
+
+// Doubt returns the likely mistake in a value that counts as written, or "". It is the text of a
+// warning, because a real password can have any form. It never contains the value.
+func Doubt(value string) string {
+	switch {
+	case inQuotes.MatchString(value):
+		return "the value has quotes around it; remove them unless they are part of the value"
+	case IsPlaceholder(value):
+		return "the value looks like a placeholder for a variable, but coordsvc uses it as written; give the real value unless this is it"
+	default:
+		return ""
+	}
+}
+
+// IsPlaceholder reports whether a value looks as if another program should have replaced it.
+func IsPlaceholder(value string) bool { return placeholder.MatchString(value) }
+
+// PathDoubt is like Doubt for the path of a file.
+func PathDoubt(path string) string {
+	if driveWithoutSlash.MatchString(path) || strings.ContainsFunc(path, unicode.IsControl) {
+		return "the path seems to have lost its backslashes; write / in their place"
+	}
+	return Doubt(path)
+}

@@ -1,0 +1,22 @@
+package spelling
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestDoubts(t *testing.T) {
+	for want, values := range map[string][]string{
+		"quotes":      {`"a"`, `'a'`, "“a”", "‘a’", `"it's"`},
+		"placeholder": {"${A}", "${a:-b}", "x${env:A}y", "$PASSWORD", "$(cat file)", "%PASSWORD%", "{{ API_SECRET }}", "<your password>"},
+		"backslashes": {"C:kafkaca.pem", "/work/c:kafkaca.pem", "certs\new.pem"},
+	} {
+		for _, value := range values {
+			require.Contains(t, PathDoubt(value), want, value)
+		}
+	}
+	for _, value := range []string{"", `"`, `a"b"`, "$ConnectionString", "pa$$word", "100%", "{a}", `C:\kafka\ca.pem`, "C:/kafka/ca.pem"} {
+		require.Empty(t, PathDoubt(value), value)
+	}
+}
