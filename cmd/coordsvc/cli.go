@@ -253,6 +253,9 @@ func newSettingsFlags(sections ...string) settingsFlags {
 func (f *settingsFlags) load(inv *invocation, require ...string) (*config.Loaded, error) {
 	loaded, err := config.Load(config.Sources{File: string(f.File), Personal: f.terminal, OneCluster: f.terminal,
 		Environ: inv.environ, Flags: f.flags, Listens: f.listens, Require: require, Ignore: f.ignore})
+	if err != nil {
+		printWarnings(inv, loaded) // they often name the cause
+	}
 	return loaded, wrongSettings(err)
 }
 

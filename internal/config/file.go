@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
 	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // fromFile reads the settings file, if there is one.
@@ -55,9 +56,11 @@ func personalFile(environ []string) string {
 // readFile returns the content of a file of at most limit bytes.
 func readFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
-	var failed *fs.PathError
-	if errors.As(err, &failed) {
+	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
 		failed.Path = redact.Text(path)
+		if doubt := spelling.PathDoubt(path); doubt != "" {
+			err = fmt.Errorf("%w; %s", err, doubt)
+		}
 	}
 	if err != nil {
 		return nil, err

@@ -152,12 +152,15 @@ func (l *Loaded) settle(s *Setting, given []located) []error {
 	if err := l.reset(s.Path); err != nil {
 		mistakes = append(mistakes, err)
 	}
-	for _, v := range given {
+	for i, v := range given {
 		if err := s.assign(&l.Settings, v.value); err != nil {
 			mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: err.Error()})
 			continue
 		}
 		l.origins[s.Path] = v.origin
+		if i == len(given)-1 {
+			l.warnAboutValue(s, v)
+		}
 	}
 	return mistakes
 }

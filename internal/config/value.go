@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -55,7 +56,11 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 			// The error quotes the value.
 			return errors.New("the value is not valid; it is a secret and not shown here")
 		}
-		return s.withoutSecret(err, value)
+		err = s.withoutSecret(err, value)
+		if spelling.IsPlaceholder(value.text + strings.Join(value.items, ",")) {
+			err = fmt.Errorf("%w; coordsvc does not replace variables", err)
+		}
+		return err
 	}
 	switch field := s.field(dst).(type) {
 	case *string:
