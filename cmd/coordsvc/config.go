@@ -32,15 +32,21 @@ Examples:
 // Run prints the settings even if some are invalid, because they help to find the cause.
 func (c *configCmd) Run(inv *invocation) error {
 	loaded, mistakes := c.load(inv, requiredToServe...)
-	printWarnings(inv, loaded)
+	if mistakes == nil { // load has printed them otherwise
+		printWarnings(inv, loaded)
+	}
 	if err := printSettings(inv, c.Output, loaded.Entries()); err != nil {
 		return err
 	}
 	if mistakes != nil {
 		return mistakes
 	}
-	if err := app.Check(loaded, thisBuild().Build); err != nil {
+	warnings, err := app.Check(loaded, thisBuild().Build)
+	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(inv.err, "warning: "+displayText(warning))
 	}
 	warnListen(inv, loaded)
 	return nil

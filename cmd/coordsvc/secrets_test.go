@@ -129,9 +129,9 @@ func assertNoSecret(t *testing.T, input, output string) {
 func everythingAbout(variable, path string) (string, error) {
 	loaded, err := config.Load(config.Sources{Environ: []string{variable + "=" + path}, Require: requiredToServe})
 	if err == nil {
-		err = app.Check(loaded, app.Build{})
+		_, err = app.Check(loaded, app.Build{})
 	}
-	texts := append(loaded.Warnings, fmt.Sprint(err))
+	texts := append([]string{fmt.Sprint(err)}, loaded.Warnings...)
 	for _, e := range loaded.Entries() {
 		texts = append(texts, e.Name()+" "+e.Value)
 	}

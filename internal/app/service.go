@@ -55,16 +55,6 @@ func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Ser
 	return built, nil
 }
 
-// Check returns the error that Open would return for the settings and their files. It opens no
-// port and no connection.
-func Check(loaded *config.Loaded, build Build) error {
-	built, err := buildService(loaded, build, slog.New(slog.DiscardHandler))
-	if err == nil {
-		built.Close()
-	}
-	return err
-}
-
 // Open builds the service, opens its ports and connects to Kafka.
 func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
 	for _, warning := range loaded.Warnings {

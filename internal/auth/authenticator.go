@@ -70,7 +70,16 @@ func New(cfg Config) (*Authenticator, error) {
 	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, parseTokens); err != nil {
 		return nil, err
 	}
-	readPolicy := func(content []byte) (*policy, error) { return parsePolicy(content, cfg.Clusters) }
+	readPolicy := func(content []byte) (*policy, error) {
+		read, err := parsePolicy(content, cfg.Clusters)
+		if err != nil {
+			return nil, err
+		}
+		for _, warning := range read.warnings() {
+			cfg.Logger.Warn(warning, "setting", "auth.policy-file", "file", cfg.PolicyFile)
+		}
+		return read, nil
+	}
 	if a.policy, err = load(a, "auth.policy-file", cfg.PolicyFile, readPolicy); err != nil {
 		return nil, err
 	}

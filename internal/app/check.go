@@ -1,0 +1,43 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+)
+
+// Check returns the error that Open would return for the settings and their files, and the warnings
+// that Open would log about the policy. It opens no port and no connection.
+func Check(loaded *config.Loaded, build Build) (warnings []string, err error) {
+	built, err := buildService(loaded, build, slog.New(policyWarnings{slog.DiscardHandler, &warnings}))
+	if err == nil {
+		built.Close()
+	}
+	return warnings, err
+}
+
+// policyWarnings collects the warnings about the policy file.
+type policyWarnings struct {
+	slog.Handler
+
+	found *[]string
+}
+
+func (policyWarnings) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn
+}
+
+func (w policyWarnings) WithAttrs([]slog.Attr) slog.Handler { return w }
+
+func (w policyWarnings) Handle(_ context.Context, record slog.Record) error {
+	attributes := make(map[string]string)
+	for attribute := range record.Attrs {
+		attributes[attribute.Key] = attribute.Value.String()
+	}
+	if attributes["setting"] == "auth.policy-file" {
+		*w.found = append(*w.found, fmt.Sprintf("%s: %s: %s", attributes["setting"], attributes["file"], record.Message))
+	}
+	return nil
+}
