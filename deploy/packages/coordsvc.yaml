@@ -57,6 +57,13 @@ kafka:
     # Private key of kafka.tls.cert-file, in PEM format and not encrypted.
     #key-file: "/etc/coordsvc/kafka-client-key.pem"
 
+    # Lists of revoked certificates (CRLs) to check the brokers against. coordsvc refuses a broker
+    # if its certificate is revoked, or if the file has no current list from the broker's CA.
+    #crl-file: "/etc/coordsvc/kafka-crl.pem"
+
+    # The only TLS version to use with brokers. The default is both.
+    #version: "TLSv1.3"
+
     # Host name that every broker certificate must contain. The default is the host of the broker's
     # address.
     #server-name: "kafka.example"
@@ -93,9 +100,9 @@ kafka:
     #token-file: "/run/secrets/kafka-token"
 
     oauth:
-      # URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. coordsvc uses the
-      # client credentials grant, and requests a new token when a fifth of the old one's lifetime is
-      # left.
+      # URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. Without a user or
+      # a refresh token, coordsvc uses the client credentials grant. It requests a new token when a
+      # fifth of the old one's lifetime is left.
       #token-endpoint-url: "https://login.example/oauth2/token"
 
       # Client id for the token endpoint.
@@ -108,6 +115,21 @@ kafka:
       # File with the client secret. coordsvc ignores a line end after the secret. It reads the file
       # again for each new token.
       #client-secret-file: "/run/secrets/oauth-client-secret"
+
+      # File with a JWT that identifies the client in place of a client secret (RFC 7523). coordsvc
+      # reads it again for each new token.
+      #client-assertion-file: "/run/secrets/oauth-assertion"
+
+      # User to log in as at the token endpoint, with the password grant. A client secret is then
+      # optional.
+      #username: "operator"
+
+      # File with the password of kafka.sasl.oauth.username.
+      #password-file: "/run/secrets/oauth-password"
+
+      # File with a refresh token to log in with at the token endpoint. A client secret is then
+      # optional. If the endpoint issues a new refresh token, coordsvc keeps it in memory only.
+      #refresh-token-file: "/run/secrets/oauth-refresh-token"
 
       # Scopes to request from the token endpoint, separated by spaces.
       #scope: "kafka.read"
@@ -142,6 +164,20 @@ kafka:
 
       # External id for kafka.sasl.aws.role-arn, if the trust policy of the role requires one.
       #role-external-id: "example-1"
+
+      # Access key to assume kafka.sasl.aws.role-arn with, in place of the credentials that coordsvc
+      # finds itself.
+      #role-access-key-id: "AKIDEXAMPLE"
+
+      # File with the secret of kafka.sasl.aws.role-access-key-id.
+      #role-secret-access-key-file: "/run/secrets/aws-secret-key"
+
+      # File with the session token, if kafka.sasl.aws.role-access-key-id is a temporary key.
+      #role-session-token-file: "/run/secrets/aws-session-token"
+
+      # AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region of
+      # the environment or profile, then that of the brokers.
+      #sts-region: "eu-west-1"
 
 # Connections to brokers.
 pool:

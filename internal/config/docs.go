@@ -83,6 +83,10 @@ paths in this file begin at its folder.
 - coordsvc refuses unknown names, keys that are set twice and invalid values. Before it
   opens a port, it reports all errors together, each with the setting and its origin. It
   also checks values that another one overrides.
+- coordsvc does not replace variables. It warns if a value looks like a mistake, such as
+  ` + "`${PASSWORD}`" + `, a password in quotes, or a path that has lost its backslashes.
+- The settings file and the policy may have 64 KiB, a file of AWS 4 MiB, and any other file
+  1 MiB. A directory of CAs may have 8 MiB, and so may the files that one client file refers to.
 - coordsvc ignores the variables that Kubernetes sets for a Service named coordsvc, such
   as ` + "`COORDSVC_SERVICE_HOST` and `COORDSVC_PORT=tcp://…`" + `.
 - The file may contain only plain keys and values, without anchors, merges or tags. Your
@@ -99,13 +103,18 @@ coordsvc lookup --bootstrap-server kafka-1.example:9092 --command-config client.
 ` + "```" + `
 
 For the service, set ` + "`kafka.properties-file`" + `. coordsvc takes the brokers, TLS, the login and the client id from the file.
-It ignores settings that it does not need, and refuses a setting that it needs but does not support, such as Kerberos.
+It refuses a login that it does not support, such as Kerberos. It warns about each other setting of TLS or of the login that
+it does not obey, such as ` + "`ssl.cipher.suites`" + `, and ignores the rest.
 ` + "`coordsvc config`" + ` shows each value under coordsvc's own name, with its line in the file.
 
 - Every other source overrides the file. A user name and its password always come from the same source, and so do a
   certificate and its key.
 - coordsvc uses a changed password, store or certificate without a restart. Any other change needs one.
-- The certificates can be in a store of Java (JKS or PKCS #12), in a PEM file or in the file itself.
+- The certificates can be in a store of Java (JKS or PKCS #12), in a PEM file or in the file itself. If a store has several
+  keys, coordsvc uses the first one whose CA the broker accepts.
+- The options of Strimzi's OAuth library and of Amazon's IAM library work. With Amazon's handler for OAUTHBEARER, coordsvc
+  logs in by AWS_MSK_IAM, which the same port accepts.
+- If ` + "`ssl.crl.location`" + ` or the location of a token cannot be used at the start, coordsvc warns and goes on without it.
 - Relative paths in the file start at the working directory, as with Kafka's tools.
 
 ## Example file

@@ -287,7 +287,7 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafk
 {{- end }}
 {{- end }}
 {{- if ne $mechanism "AWS_MSK_IAM" }}
-{{- range list "kafka.sasl.aws.region" "kafka.sasl.aws.profile" "kafka.sasl.aws.role-arn" "kafka.sasl.aws.role-session-name" "kafka.sasl.aws.role-external-id" }}
+{{- range list "kafka.sasl.aws.region" "kafka.sasl.aws.profile" "kafka.sasl.aws.role-arn" "kafka.sasl.aws.role-session-name" "kafka.sasl.aws.role-external-id" "kafka.sasl.aws.sts-region" "kafka.sasl.aws.role-access-key-id" "kafka.sasl.aws.role-secret-access-key-file" "kafka.sasl.aws.role-session-token-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: has no effect unless config.kafka.sasl.mechanism is AWS_MSK_IAM
 {{- end }}
@@ -308,7 +308,7 @@ config.kafka.sasl.aws.role-external-id: has no effect without config.kafka.sasl.
 {{- if $ca }}
 {{ $caAt }}: has no effect unless config.kafka.sasl.mechanism is OAUTHBEARER
 {{- end }}
-{{- range list "kafka.sasl.oauth.token-endpoint-url" "kafka.sasl.oauth.scope" "kafka.sasl.oauth.audience" "kafka.sasl.oauth.extensions" }}
+{{- range list "kafka.sasl.oauth.token-endpoint-url" "kafka.sasl.oauth.scope" "kafka.sasl.oauth.audience" "kafka.sasl.oauth.extensions" "kafka.sasl.oauth.username" "kafka.sasl.oauth.password-file" "kafka.sasl.oauth.refresh-token-file" "kafka.sasl.oauth.client-assertion-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: has no effect unless config.kafka.sasl.mechanism is OAUTHBEARER
 {{- end }}
