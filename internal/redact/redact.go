@@ -15,8 +15,8 @@ var beforeSecret = regexp.MustCompile(strings.Join([]string{
 	`(?i:(password|passwd|pwd|passphrase|secret|token|key|sig|signature|assertion|user\.info|jaas\.config|key\.pem)["']?\s*=)`,
 	`(?i:(^|[\s.{,]|\\n)["']?(password|passphrase|client[-.]secret)["']?[\s:])`, // YAML, or properties without =
 	`PRIVATE KEY-`,
-	`(://|^[^/]+/)[^\s?#]*[?#]`, // the query or fragment of a URL
-	`^eyJ`,                      // a JWT
+	`://[^?#=]*[?#=]|^[^/]+/[^?#]*[?#]`, // the query or fragment of a URL, also without its ? or its scheme
+	`^eyJ`,                              // a JWT
 }, "|"))
 
 // userOfURL matches the user and the password of a URL, also if they have characters that need an escape.

@@ -15,6 +15,7 @@ func TestText(t *testing.T) {
 		"https://me:hun/t@r2@login.example/t":     "https://[redacted]@login.example/t",
 		"-----BEGIN PRIVATE KEY-----\nhunter2":    "-----BEGIN PRIVATE KEY-[redacted]",
 		"https://login.example/t?a=hun@ter2":      "https://[redacted]",
+		"https://login.example/t code=hunter2":    "https://login.example/t code=[redacted]",
 		"eyJhbGciOi.hunter2.x":                    "eyJ[redacted]",
 	} {
 		require.Equal(t, want, Text(value))
