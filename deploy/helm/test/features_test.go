@@ -78,6 +78,11 @@ var features = []struct {
 		require.Contains(t, settings, "properties-file: /etc/coordsvc/secrets/kafka-properties/client.properties\n")
 		require.NotContains(t, settings, "brokers", "an empty list would override the file")
 	}},
+	{name: "a refresh token needs no client secret", base: "plain",
+		values: `config: {kafka: {sasl: {mechanism: OAUTHBEARER, oauth: {token-endpoint-url: "https://a/t", client-id: b, refresh-token-file: /a}}}}`,
+		check: func(t *testing.T, objects []object) {
+			require.Contains(t, named[*corev1.ConfigMap](t, objects, one[*appsv1.Deployment](t, objects).Name).Data["coordsvc.yaml"], "refresh-token-file: /a\n")
+		}},
 	{name: "several clusters", base: "plain", values: `
 config:
   kafka: {brokers: [], tls: {enabled: true}, sasl: {username: coordsvc}}

@@ -245,6 +245,8 @@ var wrong = []struct {
 		key: "config.kafka.sasl.oauth.scope", reason: "unless config.kafka.sasl.mechanism is OAUTHBEARER"},
 	{name: "audience without a token endpoint", values: `{config: {kafka: {sasl: {mechanism: OAUTHBEARER, oauth: {audience: a}}}}, secrets: {kafkaToken: {name: a}}}`,
 		key: "config.kafka.sasl.oauth.audience", reason: "has no effect without config.kafka.sasl.oauth.token-endpoint-url"},
+	{name: "user without a token endpoint", values: `{config: {kafka: {sasl: {mechanism: OAUTHBEARER, oauth: {username: a}}}}, secrets: {kafkaToken: {name: a}}}`,
+		key: "config.kafka.sasl.oauth.username", reason: "has no effect without config.kafka.sasl.oauth.token-endpoint-url"},
 	{name: "CAs without a token endpoint", values: `{config: {kafka: {sasl: {mechanism: OAUTHBEARER}}}, secrets: {kafkaToken: {name: a}, kafkaOAuthCA: {name: a}}}`,
 		key: "secrets.kafkaOAuthCA.name", reason: "has no effect without config.kafka.sasl.oauth.token-endpoint-url"},
 	{name: "region for a password mechanism", base: "sasl", values: `config: {kafka: {sasl: {aws: {region: eu-west-1}}}}`,

@@ -323,7 +323,7 @@ config.{{ . }}: has no effect unless config.kafka.sasl.mechanism is OAUTHBEARER
 {{- if $clientID }}
 {{ include "coordsvc.whereSetting" (list . "kafka.sasl.oauth.client-id" "kafkaOAuthClientID") }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- end }}
-{{- range list "kafka.sasl.oauth.scope" "kafka.sasl.oauth.audience" }}
+{{- range list "kafka.sasl.oauth.scope" "kafka.sasl.oauth.audience" "kafka.sasl.oauth.username" "kafka.sasl.oauth.password-file" "kafka.sasl.oauth.refresh-token-file" "kafka.sasl.oauth.client-assertion-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- end }}
