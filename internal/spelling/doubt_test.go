@@ -10,7 +10,7 @@ func TestDoubts(t *testing.T) {
 	for want, values := range map[string][]string{
 		"quotes":      {`"a"`, `'a'`, "“a”", "‘a’", `"it's"`},
 		"placeholder": {"${A}", "${a:-b}", "x${env:A}y", "$PASSWORD", "$(cat file)", "%PASSWORD%", "{{ API_SECRET }}", "<your password>"},
-		"backslashes": {"C:kafkaca.pem", "/work/c:kafkaca.pem", "certs\new.pem"},
+		"backslashes": {"C:kafkaca.pem", "/srv/c:kafkaca.pem", "certs\new.pem"},
 	} {
 		for _, value := range values {
 			require.Contains(t, PathDoubt(value), want, value)
