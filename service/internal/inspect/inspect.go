@@ -4,6 +4,7 @@
 //	metadata.go    the requests for Metadata
 //	view.go        the partitions behind keys, and the settings and permissions that matter for them
 //	keys.go        groups and transactional ids of one broker
+//	probe.go       whether a broker serves a key
 //	count.go       the number of keys in each partition
 //	explain.go     the findings of explain
 //	facts.go       everything that a verdict needs, from the files below
