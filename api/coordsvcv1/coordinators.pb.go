@@ -340,7 +340,7 @@ func (x OkToStopResponse_Verdict) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OkToStopResponse_Verdict.Descriptor instead.
 func (OkToStopResponse_Verdict) EnumDescriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24, 0}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27, 0}
 }
 
 // FindCoordinatorsRequest names keys of one type.
@@ -451,7 +451,10 @@ type FindCoordinatorsResponse struct {
 	// The results, in the order of the requested keys. A repeated key has a result each time.
 	Results []*CoordinatorResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// Number of results with an error. REST responses contain it even if it is 0.
-	Failed        uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	Failed uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	// A problem that puts all results in doubt, such as addresses in `kafka.brokers` that belong to
+	// different clusters. Absent if there is none.
+	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -500,6 +503,13 @@ func (x *FindCoordinatorsResponse) GetFailed() uint32 {
 	return 0
 }
 
+func (x *FindCoordinatorsResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
+}
+
 // GetCoordinatorRequest names one key.
 type GetCoordinatorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -513,6 +523,8 @@ type GetCoordinatorRequest struct {
 	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
 	// applies this to every call.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
+	// Explain the result, as in FindCoordinatorsRequest.
+	Explain bool `protobuf:"varint,5,opt,name=explain,proto3" json:"explain,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -578,6 +590,13 @@ func (x *GetCoordinatorRequest) GetReadOnly() bool {
 	return false
 }
 
+func (x *GetCoordinatorRequest) GetExplain() bool {
+	if x != nil {
+		return x.Explain
+	}
+	return false
+}
+
 func (x *GetCoordinatorRequest) GetCluster() string {
 	if x != nil {
 		return x.Cluster
@@ -588,8 +607,10 @@ func (x *GetCoordinatorRequest) GetCluster() string {
 // GetCoordinatorResponse has the coordinator of the key.
 type GetCoordinatorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The result. It never has an error, because the call fails instead.
-	Result        *CoordinatorResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	// The result. Without `explain` it never has an error, because the call fails instead.
+	Result *CoordinatorResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	// As in FindCoordinatorsResponse.
+	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -629,6 +650,13 @@ func (x *GetCoordinatorResponse) GetResult() *CoordinatorResult {
 		return x.Result
 	}
 	return nil
+}
+
+func (x *GetCoordinatorResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 // CoordinatorResult has the coordinator of one key, or the error.
@@ -770,24 +798,31 @@ type Explanation struct {
 	//   - `NO_LEADER`: the key's partition has no leader.
 	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
 	//   - `PARTITIONS_CHANGED`: the brokers use an outdated number of partitions.
-	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc may not use its address.
+	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc cannot use its address.
+	//   - `NOT_CHECKED`: the call ran out of time before coordsvc could ask the coordinator.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
 	//   - `NOT_SERVING`: the coordinator refuses the key, or the lookup has another error.
 	//   - `COMMITS_FAIL`: the coordinator serves the key, but cannot store anything.
-	//   - `SERVING`: everything works.
+	//   - `SERVING`: the coordinator accepts requests for the key. `description` says whether the
+	//     key exists, and how it is doing.
 	Finding string `protobuf:"bytes,1,opt,name=finding,proto3" json:"finding,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to do. Empty if nothing is wrong.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The shell command that does it, if there is one. `User:coordsvc` stands for the
-	// principal of coordsvc.
+	// The shell command that does it, if there is one. If coordsvc does not know its principal,
+	// `User:coordsvc` stands for it.
 	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
 	// The key's partition, without its number of keys. Absent if coordsvc could not see it.
 	Partition *KeyPartition `protobuf:"bytes,5,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The cause without the name of the key, so keys with the same cause have the same text.
 	// Empty if nothing is wrong.
-	Cause         string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
+	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
+	// The group or transactional id itself. Absent for share partitions, and if the coordinator
+	// did not describe the key.
+	Description *KeyDescription `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
+	// Facts that coordsvc could not see. `message` names those that could change the finding.
+	Gaps          []*Gap `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -864,6 +899,223 @@ func (x *Explanation) GetCause() string {
 	return ""
 }
 
+func (x *Explanation) GetDescription() *KeyDescription {
+	if x != nil {
+		return x.Description
+	}
+	return nil
+}
+
+func (x *Explanation) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// KeyDescription is what a coordinator knows about a group or a transactional id.
+type KeyDescription struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether the key exists. If not, only `similar_key` can be set.
+	Exists bool `protobuf:"varint,1,opt,name=exists,proto3" json:"exists,omitempty"`
+	// A key that exists and has almost the same name, among those that the caller may see.
+	// Example: `orders`.
+	SimilarKey string `protobuf:"bytes,2,opt,name=similar_key,json=similarKey,proto3" json:"similar_key,omitempty"`
+	// Kafka's name of the state, such as `Stable`, `PreparingRebalance` or `Ongoing`.
+	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// The type of a group: `classic`, `consumer`, `share` or `streams`.
+	Type string `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"`
+	// What the members of a group do, as their clients name it: `consumer`, `connect` for Kafka
+	// Connect, or `sr` for Schema Registry. Empty for a group that only stores offsets.
+	Protocol string `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	// How many members the group has.
+	MemberCount uint32 `protobuf:"varint,6,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
+	// The first 100 members, by client id. Empty if the request has more than 20 keys.
+	Members []*Member `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	// Since when the transaction is open. Absent if none is open.
+	OpenSince *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_since,json=openSince,proto3" json:"open_since,omitempty"`
+	// The same for people, without the members. Example: `Stable, 3 members, classic consumer group`.
+	Summary string `protobuf:"bytes,9,opt,name=summary,proto3" json:"summary,omitempty"`
+	// What keeps the clients of the key from working although its coordinator serves it, such as
+	// a rebalance. It is a part of `message`. Empty if coordsvc saw nothing.
+	Problem       string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyDescription) Reset() {
+	*x = KeyDescription{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyDescription) ProtoMessage() {}
+
+func (x *KeyDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyDescription.ProtoReflect.Descriptor instead.
+func (*KeyDescription) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *KeyDescription) GetExists() bool {
+	if x != nil {
+		return x.Exists
+	}
+	return false
+}
+
+func (x *KeyDescription) GetSimilarKey() string {
+	if x != nil {
+		return x.SimilarKey
+	}
+	return ""
+}
+
+func (x *KeyDescription) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *KeyDescription) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *KeyDescription) GetProtocol() string {
+	if x != nil {
+		return x.Protocol
+	}
+	return ""
+}
+
+func (x *KeyDescription) GetMemberCount() uint32 {
+	if x != nil {
+		return x.MemberCount
+	}
+	return 0
+}
+
+func (x *KeyDescription) GetMembers() []*Member {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *KeyDescription) GetOpenSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.OpenSince
+	}
+	return nil
+}
+
+func (x *KeyDescription) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *KeyDescription) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+// Member is a client in a group.
+type Member struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `client.id` of the member. Example: `orders-7`.
+	ClientId string `protobuf:"bytes,1,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
+	// The address from which the member connects, as its coordinator sees it. Example: `10.0.3.7`.
+	Host string `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
+	// The id that the member has in the group.
+	MemberId string `protobuf:"bytes,3,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
+	// The `group.instance.id` of a static member.
+	InstanceId    string `protobuf:"bytes,4,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Member) Reset() {
+	*x = Member{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Member) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Member) ProtoMessage() {}
+
+func (x *Member) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Member.ProtoReflect.Descriptor instead.
+func (*Member) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Member) GetClientId() string {
+	if x != nil {
+		return x.ClientId
+	}
+	return ""
+}
+
+func (x *Member) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *Member) GetMemberId() string {
+	if x != nil {
+		return x.MemberId
+	}
+	return ""
+}
+
+func (x *Member) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
 // Coordinator is a broker, with the address that it advertises on the listener that
 // coordsvc uses. Clients on another network may need another address.
 type Coordinator struct {
@@ -881,7 +1133,7 @@ type Coordinator struct {
 
 func (x *Coordinator) Reset() {
 	*x = Coordinator{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -893,7 +1145,7 @@ func (x *Coordinator) String() string {
 func (*Coordinator) ProtoMessage() {}
 
 func (x *Coordinator) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -906,7 +1158,7 @@ func (x *Coordinator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coordinator.ProtoReflect.Descriptor instead.
 func (*Coordinator) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{6}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Coordinator) GetNodeId() int32 {
@@ -951,7 +1203,7 @@ type LookupError struct {
 
 func (x *LookupError) Reset() {
 	*x = LookupError{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1215,7 @@ func (x *LookupError) String() string {
 func (*LookupError) ProtoMessage() {}
 
 func (x *LookupError) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1228,7 @@ func (x *LookupError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupError.ProtoReflect.Descriptor instead.
 func (*LookupError) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{7}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LookupError) GetReason() string {
@@ -1019,7 +1271,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1283,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1296,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{8}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListBrokersRequest) GetCluster() string {
@@ -1057,19 +1309,24 @@ func (x *ListBrokersRequest) GetCluster() string {
 // ListBrokersResponse has the brokers, by node id, then address.
 type ListBrokersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The brokers that Kafka's Metadata lists, and the addresses in `kafka.brokers` that are
-	// not among them.
+	// The brokers that Kafka's Metadata lists, those that are down and still have replicas, and
+	// the addresses in `kafka.brokers` that are not among them. If coordsvc never saw a broker
+	// that is down, its `host` is empty and its `port` is 0.
 	Brokers []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	// The brokers that were in `brokers` earlier, with their last address, rack and release. Kafka
 	// does not list a broker that is down or was removed. A restart of coordsvc empties this list.
-	Departed      []*Broker `protobuf:"bytes,2,rep,name=departed,proto3" json:"departed,omitempty"`
+	Departed []*Broker `protobuf:"bytes,2,rep,name=departed,proto3" json:"departed,omitempty"`
+	// What is wrong with the addresses of the brokers. Empty if coordsvc saw nothing.
+	Problems []*AddressProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
+	// Facts that coordsvc could not see, such as whether more brokers are down.
+	Gaps          []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1338,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1351,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{9}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -1107,6 +1364,98 @@ func (x *ListBrokersResponse) GetBrokers() []*Broker {
 func (x *ListBrokersResponse) GetDeparted() []*Broker {
 	if x != nil {
 		return x.Departed
+	}
+	return nil
+}
+
+func (x *ListBrokersResponse) GetProblems() []*AddressProblem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *ListBrokersResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// AddressProblem is an address that does not lead to the broker that it stands for.
+type AddressProblem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable name for programs. Later releases can add names.
+	//
+	//   - `MIXED_CLUSTERS`: the addresses in `kafka.brokers` belong to different clusters.
+	//   - `SHARED_ADDRESS`: several brokers advertise one address.
+	//   - `WRONG_BROKER`: the address of a broker leads to another broker.
+	//   - `ADVERTISED_UNREACHABLE`: a broker runs, but coordsvc cannot reach the address that it advertises.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// What is wrong, in one sentence.
+	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// What to do, in whole sentences.
+	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The node ids of the brokers that the problem concerns. Empty if it concerns all.
+	Brokers       []int32 `protobuf:"varint,4,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddressProblem) Reset() {
+	*x = AddressProblem{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressProblem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressProblem) ProtoMessage() {}
+
+func (x *AddressProblem) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressProblem.ProtoReflect.Descriptor instead.
+func (*AddressProblem) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *AddressProblem) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *AddressProblem) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *AddressProblem) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *AddressProblem) GetBrokers() []int32 {
+	if x != nil {
+		return x.Brokers
 	}
 	return nil
 }
@@ -1162,7 +1511,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[10]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1523,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[10]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1536,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{10}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Broker) GetNodeId() int32 {
@@ -1304,7 +1653,7 @@ type ListClustersRequest struct {
 
 func (x *ListClustersRequest) Reset() {
 	*x = ListClustersRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[11]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1665,7 @@ func (x *ListClustersRequest) String() string {
 func (*ListClustersRequest) ProtoMessage() {}
 
 func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[11]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1678,7 @@ func (x *ListClustersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersRequest.ProtoReflect.Descriptor instead.
 func (*ListClustersRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{11}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{14}
 }
 
 // ListClustersResponse has the clusters in the order of the settings.
@@ -1343,7 +1692,7 @@ type ListClustersResponse struct {
 
 func (x *ListClustersResponse) Reset() {
 	*x = ListClustersResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[12]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1355,7 +1704,7 @@ func (x *ListClustersResponse) String() string {
 func (*ListClustersResponse) ProtoMessage() {}
 
 func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[12]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1368,7 +1717,7 @@ func (x *ListClustersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClustersResponse.ProtoReflect.Descriptor instead.
 func (*ListClustersResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{12}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListClustersResponse) GetClusters() []*Cluster {
@@ -1391,14 +1740,16 @@ type Cluster struct {
 	// When a broker last responded. Absent if none has. Example: `2026-11-30T09:26:15Z`.
 	LastResponse *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_response,json=lastResponse,proto3" json:"last_response,omitempty"`
 	// The last error of any broker, also after it has recovered. Absent if there was none.
-	LastError     *BrokerError `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	LastError *BrokerError `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	// As in ListBrokersResponse.
+	Problems      []*AddressProblem `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Cluster) Reset() {
 	*x = Cluster{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[13]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1761,7 @@ func (x *Cluster) String() string {
 func (*Cluster) ProtoMessage() {}
 
 func (x *Cluster) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[13]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1774,7 @@ func (x *Cluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cluster.ProtoReflect.Descriptor instead.
 func (*Cluster) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{13}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Cluster) GetName() string {
@@ -1461,6 +1812,13 @@ func (x *Cluster) GetLastError() *BrokerError {
 	return nil
 }
 
+func (x *Cluster) GetProblems() []*AddressProblem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
 // VersionRange is a range of versions of one Kafka API. It includes both ends.
 type VersionRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1474,7 +1832,7 @@ type VersionRange struct {
 
 func (x *VersionRange) Reset() {
 	*x = VersionRange{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[14]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1844,7 @@ func (x *VersionRange) String() string {
 func (*VersionRange) ProtoMessage() {}
 
 func (x *VersionRange) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[14]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1857,7 @@ func (x *VersionRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionRange.ProtoReflect.Descriptor instead.
 func (*VersionRange) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{14}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *VersionRange) GetMin() int32 {
@@ -1535,7 +1893,7 @@ type BrokerError struct {
 
 func (x *BrokerError) Reset() {
 	*x = BrokerError{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[15]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1905,7 @@ func (x *BrokerError) String() string {
 func (*BrokerError) ProtoMessage() {}
 
 func (x *BrokerError) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[15]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1918,7 @@ func (x *BrokerError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerError.ProtoReflect.Descriptor instead.
 func (*BrokerError) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{15}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BrokerError) GetReason() string {
@@ -1613,7 +1971,7 @@ type BrokerConnections struct {
 
 func (x *BrokerConnections) Reset() {
 	*x = BrokerConnections{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[16]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1625,7 +1983,7 @@ func (x *BrokerConnections) String() string {
 func (*BrokerConnections) ProtoMessage() {}
 
 func (x *BrokerConnections) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[16]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1638,7 +1996,7 @@ func (x *BrokerConnections) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConnections.ProtoReflect.Descriptor instead.
 func (*BrokerConnections) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{16}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BrokerConnections) GetOpen() int32 {
@@ -1686,7 +2044,7 @@ type ListPartitionsRequest struct {
 
 func (x *ListPartitionsRequest) Reset() {
 	*x = ListPartitionsRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[17]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +2056,7 @@ func (x *ListPartitionsRequest) String() string {
 func (*ListPartitionsRequest) ProtoMessage() {}
 
 func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[17]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +2069,7 @@ func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ListPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{17}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListPartitionsRequest) GetKeyType() KeyType {
@@ -1775,14 +2133,16 @@ type ListPartitionsResponse struct {
 	// `key_type`, because a verdict needs the partitions of all types.
 	Brokers []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	// The entries of `not_seen` as fields, in the same order.
-	Gaps          []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// Whether a request to a broker failed or ran out of time, so that numbers of keys are missing.
+	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListPartitionsResponse) Reset() {
 	*x = ListPartitionsResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[18]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1794,7 +2154,7 @@ func (x *ListPartitionsResponse) String() string {
 func (*ListPartitionsResponse) ProtoMessage() {}
 
 func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[18]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1807,7 +2167,7 @@ func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ListPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{18}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListPartitionsResponse) GetPartitions() []*KeyPartition {
@@ -1836,6 +2196,13 @@ func (x *ListPartitionsResponse) GetGaps() []*Gap {
 		return x.Gaps
 	}
 	return nil
+}
+
+func (x *ListPartitionsResponse) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
 }
 
 // RunningBroker says what happens if one broker stops alone. OkToStop has the details.
@@ -1868,7 +2235,7 @@ type RunningBroker struct {
 
 func (x *RunningBroker) Reset() {
 	*x = RunningBroker{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1880,7 +2247,7 @@ func (x *RunningBroker) String() string {
 func (*RunningBroker) ProtoMessage() {}
 
 func (x *RunningBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[19]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +2260,7 @@ func (x *RunningBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningBroker.ProtoReflect.Descriptor instead.
 func (*RunningBroker) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{19}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RunningBroker) GetNodeId() int32 {
@@ -1982,6 +2349,10 @@ type ListKeysRequest struct {
 	PageSize int32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// `next_page_token` of the previous page. The other fields must be those of the first page.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// List only keys whose name contains this text, in any letter case. Example: `orders`.
+	Contains string `protobuf:"bytes,7,opt,name=contains,proto3" json:"contains,omitempty"`
+	// List only keys in these states, in any letter case. Example: `["Empty"]`.
+	States []string `protobuf:"bytes,8,rep,name=states,proto3" json:"states,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -1991,7 +2362,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2374,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[20]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2387,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{20}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListKeysRequest) GetKeyType() KeyType {
@@ -2061,6 +2432,20 @@ func (x *ListKeysRequest) GetPageToken() string {
 	return ""
 }
 
+func (x *ListKeysRequest) GetContains() string {
+	if x != nil {
+		return x.Contains
+	}
+	return ""
+}
+
+func (x *ListKeysRequest) GetStates() []string {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
 func (x *ListKeysRequest) GetCluster() string {
 	if x != nil {
 		return x.Cluster
@@ -2082,14 +2467,17 @@ type ListKeysResponse struct {
 	// The number of keys on all pages, including those that the policy of coordsvc hides.
 	TotalSize uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
 	// The entries of `not_seen` as fields, in the same order.
-	Gaps          []*Gap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	Gaps []*Gap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// Whether keys are missing because a broker did not return its whole list, or because a
+	// partition has no leader. Keys that ACLs or the policy hide do not count.
+	Incomplete    bool `protobuf:"varint,6,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2489,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[21]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2502,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{21}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListKeysResponse) GetKeys() []*CoordinatedKey {
@@ -2152,6 +2540,13 @@ func (x *ListKeysResponse) GetGaps() []*Gap {
 	return nil
 }
 
+func (x *ListKeysResponse) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
 // CoordinatedKey is a group or a transactional id that exists.
 type CoordinatedKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2174,7 +2569,7 @@ type CoordinatedKey struct {
 
 func (x *CoordinatedKey) Reset() {
 	*x = CoordinatedKey{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2581,7 @@ func (x *CoordinatedKey) String() string {
 func (*CoordinatedKey) ProtoMessage() {}
 
 func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2594,7 @@ func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoordinatedKey.ProtoReflect.Descriptor instead.
 func (*CoordinatedKey) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CoordinatedKey) GetKey() string {
@@ -2272,7 +2667,7 @@ type OkToStopRequest struct {
 
 func (x *OkToStopRequest) Reset() {
 	*x = OkToStopRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2284,7 +2679,7 @@ func (x *OkToStopRequest) String() string {
 func (*OkToStopRequest) ProtoMessage() {}
 
 func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2297,7 +2692,7 @@ func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopRequest.ProtoReflect.Descriptor instead.
 func (*OkToStopRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OkToStopRequest) GetNodeIds() []int32 {
@@ -2417,7 +2812,7 @@ type OkToStopResponse struct {
 
 func (x *OkToStopResponse) Reset() {
 	*x = OkToStopResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +2824,7 @@ func (x *OkToStopResponse) String() string {
 func (*OkToStopResponse) ProtoMessage() {}
 
 func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2837,7 @@ func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopResponse.ProtoReflect.Descriptor instead.
 func (*OkToStopResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OkToStopResponse) GetVerdict() OkToStopResponse_Verdict {
@@ -2606,7 +3001,7 @@ type UserTopics struct {
 
 func (x *UserTopics) Reset() {
 	*x = UserTopics{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +3013,7 @@ func (x *UserTopics) String() string {
 func (*UserTopics) ProtoMessage() {}
 
 func (x *UserTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +3026,7 @@ func (x *UserTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTopics.ProtoReflect.Descriptor instead.
 func (*UserTopics) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UserTopics) GetCheckedTopics() uint32 {
@@ -2684,7 +3079,7 @@ type EffectTotal struct {
 
 func (x *EffectTotal) Reset() {
 	*x = EffectTotal{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +3091,7 @@ func (x *EffectTotal) String() string {
 func (*EffectTotal) ProtoMessage() {}
 
 func (x *EffectTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +3104,7 @@ func (x *EffectTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectTotal.ProtoReflect.Descriptor instead.
 func (*EffectTotal) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EffectTotal) GetEffect() Effect {
@@ -2759,7 +3154,7 @@ type AffectedTopic struct {
 
 func (x *AffectedTopic) Reset() {
 	*x = AffectedTopic{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2771,7 +3166,7 @@ func (x *AffectedTopic) String() string {
 func (*AffectedTopic) ProtoMessage() {}
 
 func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2784,7 +3179,7 @@ func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AffectedTopic.ProtoReflect.Descriptor instead.
 func (*AffectedTopic) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AffectedTopic) GetTopic() string {
@@ -2856,7 +3251,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2868,7 +3263,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2881,7 +3276,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Quorum) GetVoters() []int32 {
@@ -2917,7 +3312,7 @@ type Ignored struct {
 
 func (x *Ignored) Reset() {
 	*x = Ignored{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +3324,7 @@ func (x *Ignored) String() string {
 func (*Ignored) ProtoMessage() {}
 
 func (x *Ignored) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3337,7 @@ func (x *Ignored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ignored.ProtoReflect.Descriptor instead.
 func (*Ignored) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Ignored) GetTopics() []string {
@@ -3007,7 +3402,7 @@ type IsWholeRequest struct {
 
 func (x *IsWholeRequest) Reset() {
 	*x = IsWholeRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +3414,7 @@ func (x *IsWholeRequest) String() string {
 func (*IsWholeRequest) ProtoMessage() {}
 
 func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +3427,7 @@ func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeRequest.ProtoReflect.Descriptor instead.
 func (*IsWholeRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *IsWholeRequest) GetNodeIds() []int32 {
@@ -3120,7 +3515,7 @@ type IsWholeResponse struct {
 
 func (x *IsWholeResponse) Reset() {
 	*x = IsWholeResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3527,7 @@ func (x *IsWholeResponse) String() string {
 func (*IsWholeResponse) ProtoMessage() {}
 
 func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3540,7 @@ func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeResponse.ProtoReflect.Descriptor instead.
 func (*IsWholeResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *IsWholeResponse) GetWhole() bool {
@@ -3240,7 +3635,7 @@ type StopReason struct {
 
 func (x *StopReason) Reset() {
 	*x = StopReason{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3252,7 +3647,7 @@ func (x *StopReason) String() string {
 func (*StopReason) ProtoMessage() {}
 
 func (x *StopReason) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3265,7 +3660,7 @@ func (x *StopReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReason.ProtoReflect.Descriptor instead.
 func (*StopReason) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StopReason) GetName() string {
@@ -3335,7 +3730,7 @@ type StopOutcome struct {
 
 func (x *StopOutcome) Reset() {
 	*x = StopOutcome{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3347,7 +3742,7 @@ func (x *StopOutcome) String() string {
 func (*StopOutcome) ProtoMessage() {}
 
 func (x *StopOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3360,7 +3755,7 @@ func (x *StopOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutcome.ProtoReflect.Descriptor instead.
 func (*StopOutcome) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StopOutcome) GetFate() Fate {
@@ -3426,6 +3821,7 @@ type Gap struct {
 	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of topics of users.
 	//   - `REASSIGNMENTS`: whether a replica lags only because a reassignment adds it.
 	//   - `QUORUM`: the KRaft quorum, or some of its voters.
+	//   - `DESCRIPTION`: whether a key exists, and its state.
 	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The fact, for people. Example: `groups of broker 2`.
@@ -3437,14 +3833,16 @@ type Gap struct {
 	// The node ids of the brokers that the gap concerns. Empty if it is not limited to some.
 	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	// The permission that shows the fact. Absent if no permission in Kafka helps.
-	MissingAcl    *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
+	MissingAcl *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
+	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none.
+	Command       string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Gap) Reset() {
 	*x = Gap{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3854,7 @@ func (x *Gap) String() string {
 func (*Gap) ProtoMessage() {}
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3867,7 @@ func (x *Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gap.ProtoReflect.Descriptor instead.
 func (*Gap) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Gap) GetKind() string {
@@ -3514,6 +3912,13 @@ func (x *Gap) GetMissingAcl() *Acl {
 	return nil
 }
 
+func (x *Gap) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
 // Acl is a permission in Kafka.
 type Acl struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3529,7 +3934,7 @@ type Acl struct {
 
 func (x *Acl) Reset() {
 	*x = Acl{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3541,7 +3946,7 @@ func (x *Acl) String() string {
 func (*Acl) ProtoMessage() {}
 
 func (x *Acl) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3554,7 +3959,7 @@ func (x *Acl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acl.ProtoReflect.Descriptor instead.
 func (*Acl) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Acl) GetOperation() string {
@@ -3613,13 +4018,15 @@ type KeyPartition struct {
 	// newer brokers never require more replicas than the partition has. Absent if it is not known.
 	// Example: `2`.
 	RequiredInSync *int32 `protobuf:"varint,13,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
+	// Whether `keys` may be too low, because coordsvc could not count all keys of the partition.
+	KeysNotCounted bool `protobuf:"varint,14,opt,name=keys_not_counted,json=keysNotCounted,proto3" json:"keys_not_counted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3631,7 +4038,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3644,7 +4051,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -3738,6 +4145,13 @@ func (x *KeyPartition) GetRequiredInSync() int32 {
 	return 0
 }
 
+func (x *KeyPartition) GetKeysNotCounted() bool {
+	if x != nil {
+		return x.KeysNotCounted
+	}
+	return false
+}
+
 var File_coordsvc_v1_coordinators_proto protoreflect.FileDescriptor
 
 const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
@@ -3749,18 +4163,25 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x18\n" +
 	"\aexplain\x18\x05 \x01(\bR\aexplain\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"l\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x97\x01\n" +
 	"\x18FindCoordinatorsResponse\x128\n" +
 	"\aresults\x18\x01 \x03(\v2\x1e.coordsvc.v1.CoordinatorResultR\aresults\x12\x16\n" +
-	"\x06failed\x18\x02 \x01(\rR\x06failed\"\xc6\x01\n" +
+	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1d\n" +
+	"\awarning\x18\x03 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"\xe0\x01\n" +
 	"\x15GetCoordinatorRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"P\n" +
+	"\aexplain\x18\x05 \x01(\bR\aexplain\x12\x18\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"{\n" +
 	"\x16GetCoordinatorResponse\x126\n" +
-	"\x06result\x18\x01 \x01(\v2\x1e.coordsvc.v1.CoordinatorResultR\x06result\"\x9e\x02\n" +
+	"\x06result\x18\x01 \x01(\v2\x1e.coordsvc.v1.CoordinatorResultR\x06result\x12\x1d\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"\x9e\x02\n" +
 	"\x11CoordinatorResult\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12<\n" +
 	"\vcoordinator\x18\x02 \x01(\v2\x18.coordsvc.v1.CoordinatorH\x00R\vcoordinator\x120\n" +
@@ -3770,14 +4191,36 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vanswered_by\x18\x05 \x01(\tR\n" +
 	"answeredBy\x12:\n" +
 	"\vexplanation\x18\x06 \x01(\v2\x18.coordsvc.v1.ExplanationR\vexplanationB\t\n" +
-	"\aoutcome\"\xc2\x01\n" +
+	"\aoutcome\"\xa7\x02\n" +
 	"\vExplanation\x12\x18\n" +
 	"\afinding\x18\x01 \x01(\tR\afinding\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x18\n" +
 	"\acommand\x18\x04 \x01(\tR\acommand\x127\n" +
 	"\tpartition\x18\x05 \x01(\v2\x19.coordsvc.v1.KeyPartitionR\tpartition\x12\x14\n" +
-	"\x05cause\x18\x06 \x01(\tR\x05cause\"N\n" +
+	"\x05cause\x18\x06 \x01(\tR\x05cause\x12=\n" +
+	"\vdescription\x18\a \x01(\v2\x1b.coordsvc.v1.KeyDescriptionR\vdescription\x12$\n" +
+	"\x04gaps\x18\b \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\xd0\x02\n" +
+	"\x0eKeyDescription\x12\x16\n" +
+	"\x06exists\x18\x01 \x01(\bR\x06exists\x12\x1f\n" +
+	"\vsimilar_key\x18\x02 \x01(\tR\n" +
+	"similarKey\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x12\x12\n" +
+	"\x04type\x18\x04 \x01(\tR\x04type\x12\x1a\n" +
+	"\bprotocol\x18\x05 \x01(\tR\bprotocol\x12!\n" +
+	"\fmember_count\x18\x06 \x01(\rR\vmemberCount\x12-\n" +
+	"\amembers\x18\a \x03(\v2\x13.coordsvc.v1.MemberR\amembers\x129\n" +
+	"\n" +
+	"open_since\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\topenSince\x12\x18\n" +
+	"\asummary\x18\t \x01(\tR\asummary\x12\x18\n" +
+	"\aproblem\x18\n" +
+	" \x01(\tR\aproblem\"w\n" +
+	"\x06Member\x12\x1b\n" +
+	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x12\n" +
+	"\x04host\x18\x02 \x01(\tR\x04host\x12\x1b\n" +
+	"\tmember_id\x18\x03 \x01(\tR\bmemberId\x12\x1f\n" +
+	"\vinstance_id\x18\x04 \x01(\tR\n" +
+	"instanceId\"N\n" +
 	"\vCoordinator\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -3789,10 +4232,17 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tretriable\x18\x04 \x01(\bR\tretriable\".\n" +
 	"\x12ListBrokersRequest\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"u\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xd4\x01\n" +
 	"\x13ListBrokersResponse\x12-\n" +
 	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\x12/\n" +
-	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\"\xe4\x05\n" +
+	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\x127\n" +
+	"\bproblems\x18\x03 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\x12$\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"p\n" +
+	"\x0eAddressProblem\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
+	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x18\n" +
+	"\abrokers\x18\x04 \x03(\x05R\abrokers\"\xe4\x05\n" +
 	"\x06Broker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -3815,7 +4265,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x19_find_coordinator_version\"\x15\n" +
 	"\x13ListClustersRequest\"H\n" +
 	"\x14ListClustersResponse\x120\n" +
-	"\bclusters\x18\x01 \x03(\v2\x14.coordsvc.v1.ClusterR\bclusters\"\xd4\x01\n" +
+	"\bclusters\x18\x01 \x03(\v2\x14.coordsvc.v1.ClusterR\bclusters\"\x8d\x02\n" +
 	"\aCluster\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -3823,7 +4273,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\treachable\x18\x03 \x01(\bR\treachable\x12?\n" +
 	"\rlast_response\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\flastResponse\x127\n" +
 	"\n" +
-	"last_error\x18\x05 \x01(\v2\x18.coordsvc.v1.BrokerErrorR\tlastError\"2\n" +
+	"last_error\x18\x05 \x01(\v2\x18.coordsvc.v1.BrokerErrorR\tlastError\x127\n" +
+	"\bproblems\x18\x06 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\"2\n" +
 	"\fVersionRange\x12\x10\n" +
 	"\x03min\x18\x01 \x01(\x05R\x03min\x12\x10\n" +
 	"\x03max\x18\x02 \x01(\x05R\x03max\"\x9d\x01\n" +
@@ -3844,14 +4295,17 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
 	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
 	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xca\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xea\x01\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
 	"partitions\x12\x19\n" +
 	"\bnot_seen\x18\x02 \x03(\tR\anotSeen\x124\n" +
 	"\abrokers\x18\x03 \x03(\v2\x1a.coordsvc.v1.RunningBrokerR\abrokers\x12$\n" +
-	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\xe0\x03\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x05 \x01(\bR\n" +
+	"incomplete\"\xe0\x03\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -3867,7 +4321,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vnot_checked\x18\t \x03(\v2\x10.coordsvc.v1.GapR\n" +
 	"notChecked\x12$\n" +
 	"\x0etopics_at_risk\x18\n" +
-	" \x01(\rR\ftopicsAtRisk\"\x88\x02\n" +
+	" \x01(\rR\ftopicsAtRisk\"\xbc\x02\n" +
 	"\x0fListKeysRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x19\n" +
 	"\bnode_ids\x18\x02 \x03(\x05R\anodeIds\x123\n" +
@@ -3877,15 +4331,20 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"partitions\x12\x1b\n" +
 	"\tpage_size\x18\x05 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x06 \x01(\tR\tpageToken\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xcb\x01\n" +
+	"page_token\x18\x06 \x01(\tR\tpageToken\x12\x1a\n" +
+	"\bcontains\x18\a \x01(\tR\bcontains\x12\x16\n" +
+	"\x06states\x18\b \x03(\tR\x06states\x12\x18\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xeb\x01\n" +
 	"\x10ListKeysResponse\x12/\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1b.coordsvc.v1.CoordinatedKeyR\x04keys\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x19\n" +
 	"\bnot_seen\x18\x03 \x03(\tR\anotSeen\x12\x1d\n" +
 	"\n" +
 	"total_size\x18\x04 \x01(\rR\ttotalSize\x12$\n" +
-	"\x04gaps\x18\x05 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\x83\x01\n" +
+	"\x04gaps\x18\x05 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x06 \x01(\bR\n" +
+	"incomplete\"\x83\x01\n" +
 	"\x0eCoordinatedKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
@@ -4012,7 +4471,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x11transactional_ids\x18\x06 \x01(\rR\x10transactionalIds\x125\n" +
 	"\vnot_counted\x18\a \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
 	"notCountedB\x0e\n" +
-	"\f_next_leader\"\xc1\x01\n" +
+	"\f_next_leader\"\xdb\x01\n" +
 	"\x03Gap\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04fact\x18\x02 \x01(\tR\x04fact\x12\x14\n" +
@@ -4020,11 +4479,12 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\bkey_type\x18\x04 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x18\n" +
 	"\abrokers\x18\x05 \x03(\x05R\abrokers\x121\n" +
 	"\vmissing_acl\x18\x06 \x01(\v2\x10.coordsvc.v1.AclR\n" +
-	"missingAcl\"m\n" +
+	"missingAcl\x12\x18\n" +
+	"\acommand\x18\a \x01(\tR\acommand\"m\n" +
 	"\x03Acl\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12#\n" +
 	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x12#\n" +
-	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\xfd\x03\n" +
+	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\xa7\x04\n" +
 	"\fKeyPartition\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -4040,7 +4500,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"nextLeader\x88\x01\x01\x12%\n" +
 	"\x04fate\x18\v \x01(\x0e2\x11.coordsvc.v1.FateR\x04fate\x12\x12\n" +
 	"\x04keys\x18\f \x01(\rR\x04keys\x12-\n" +
-	"\x10required_in_sync\x18\r \x01(\x05H\x03R\x0erequiredInSync\x88\x01\x01B\t\n" +
+	"\x10required_in_sync\x18\r \x01(\x05H\x03R\x0erequiredInSync\x88\x01\x01\x12(\n" +
+	"\x10keys_not_counted\x18\x0e \x01(\bR\x0ekeysNotCountedB\t\n" +
 	"\a_leaderB\x0e\n" +
 	"\f_min_in_syncB\x0e\n" +
 	"\f_next_leaderB\x13\n" +
@@ -4092,7 +4553,7 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 }
 
 var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
@@ -4105,125 +4566,135 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*GetCoordinatorResponse)(nil),   // 8: coordsvc.v1.GetCoordinatorResponse
 	(*CoordinatorResult)(nil),        // 9: coordsvc.v1.CoordinatorResult
 	(*Explanation)(nil),              // 10: coordsvc.v1.Explanation
-	(*Coordinator)(nil),              // 11: coordsvc.v1.Coordinator
-	(*LookupError)(nil),              // 12: coordsvc.v1.LookupError
-	(*ListBrokersRequest)(nil),       // 13: coordsvc.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),      // 14: coordsvc.v1.ListBrokersResponse
-	(*Broker)(nil),                   // 15: coordsvc.v1.Broker
-	(*ListClustersRequest)(nil),      // 16: coordsvc.v1.ListClustersRequest
-	(*ListClustersResponse)(nil),     // 17: coordsvc.v1.ListClustersResponse
-	(*Cluster)(nil),                  // 18: coordsvc.v1.Cluster
-	(*VersionRange)(nil),             // 19: coordsvc.v1.VersionRange
-	(*BrokerError)(nil),              // 20: coordsvc.v1.BrokerError
-	(*BrokerConnections)(nil),        // 21: coordsvc.v1.BrokerConnections
-	(*ListPartitionsRequest)(nil),    // 22: coordsvc.v1.ListPartitionsRequest
-	(*ListPartitionsResponse)(nil),   // 23: coordsvc.v1.ListPartitionsResponse
-	(*RunningBroker)(nil),            // 24: coordsvc.v1.RunningBroker
-	(*ListKeysRequest)(nil),          // 25: coordsvc.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),         // 26: coordsvc.v1.ListKeysResponse
-	(*CoordinatedKey)(nil),           // 27: coordsvc.v1.CoordinatedKey
-	(*OkToStopRequest)(nil),          // 28: coordsvc.v1.OkToStopRequest
-	(*OkToStopResponse)(nil),         // 29: coordsvc.v1.OkToStopResponse
-	(*UserTopics)(nil),               // 30: coordsvc.v1.UserTopics
-	(*EffectTotal)(nil),              // 31: coordsvc.v1.EffectTotal
-	(*AffectedTopic)(nil),            // 32: coordsvc.v1.AffectedTopic
-	(*Quorum)(nil),                   // 33: coordsvc.v1.Quorum
-	(*Ignored)(nil),                  // 34: coordsvc.v1.Ignored
-	(*IsWholeRequest)(nil),           // 35: coordsvc.v1.IsWholeRequest
-	(*IsWholeResponse)(nil),          // 36: coordsvc.v1.IsWholeResponse
-	(*StopReason)(nil),               // 37: coordsvc.v1.StopReason
-	(*StopOutcome)(nil),              // 38: coordsvc.v1.StopOutcome
-	(*Gap)(nil),                      // 39: coordsvc.v1.Gap
-	(*Acl)(nil),                      // 40: coordsvc.v1.Acl
-	(*KeyPartition)(nil),             // 41: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 42: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 43: google.protobuf.Timestamp
+	(*KeyDescription)(nil),           // 11: coordsvc.v1.KeyDescription
+	(*Member)(nil),                   // 12: coordsvc.v1.Member
+	(*Coordinator)(nil),              // 13: coordsvc.v1.Coordinator
+	(*LookupError)(nil),              // 14: coordsvc.v1.LookupError
+	(*ListBrokersRequest)(nil),       // 15: coordsvc.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),      // 16: coordsvc.v1.ListBrokersResponse
+	(*AddressProblem)(nil),           // 17: coordsvc.v1.AddressProblem
+	(*Broker)(nil),                   // 18: coordsvc.v1.Broker
+	(*ListClustersRequest)(nil),      // 19: coordsvc.v1.ListClustersRequest
+	(*ListClustersResponse)(nil),     // 20: coordsvc.v1.ListClustersResponse
+	(*Cluster)(nil),                  // 21: coordsvc.v1.Cluster
+	(*VersionRange)(nil),             // 22: coordsvc.v1.VersionRange
+	(*BrokerError)(nil),              // 23: coordsvc.v1.BrokerError
+	(*BrokerConnections)(nil),        // 24: coordsvc.v1.BrokerConnections
+	(*ListPartitionsRequest)(nil),    // 25: coordsvc.v1.ListPartitionsRequest
+	(*ListPartitionsResponse)(nil),   // 26: coordsvc.v1.ListPartitionsResponse
+	(*RunningBroker)(nil),            // 27: coordsvc.v1.RunningBroker
+	(*ListKeysRequest)(nil),          // 28: coordsvc.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),         // 29: coordsvc.v1.ListKeysResponse
+	(*CoordinatedKey)(nil),           // 30: coordsvc.v1.CoordinatedKey
+	(*OkToStopRequest)(nil),          // 31: coordsvc.v1.OkToStopRequest
+	(*OkToStopResponse)(nil),         // 32: coordsvc.v1.OkToStopResponse
+	(*UserTopics)(nil),               // 33: coordsvc.v1.UserTopics
+	(*EffectTotal)(nil),              // 34: coordsvc.v1.EffectTotal
+	(*AffectedTopic)(nil),            // 35: coordsvc.v1.AffectedTopic
+	(*Quorum)(nil),                   // 36: coordsvc.v1.Quorum
+	(*Ignored)(nil),                  // 37: coordsvc.v1.Ignored
+	(*IsWholeRequest)(nil),           // 38: coordsvc.v1.IsWholeRequest
+	(*IsWholeResponse)(nil),          // 39: coordsvc.v1.IsWholeResponse
+	(*StopReason)(nil),               // 40: coordsvc.v1.StopReason
+	(*StopOutcome)(nil),              // 41: coordsvc.v1.StopOutcome
+	(*Gap)(nil),                      // 42: coordsvc.v1.Gap
+	(*Acl)(nil),                      // 43: coordsvc.v1.Acl
+	(*KeyPartition)(nil),             // 44: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 45: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 46: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	42, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	45, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	42, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	45, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
-	11, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
-	12, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
+	13, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
+	14, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
 	10, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	41, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
-	15, // 10: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
-	15, // 11: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
-	20, // 12: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
-	21, // 13: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
-	1,  // 14: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
-	19, // 15: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
-	19, // 16: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	42, // 17: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	43, // 18: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
-	18, // 19: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	43, // 20: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
-	20, // 21: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	43, // 22: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
-	0,  // 23: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	42, // 24: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	41, // 25: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	24, // 26: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	39, // 27: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
-	4,  // 28: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 29: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 30: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	37, // 31: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
-	39, // 32: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
-	0,  // 33: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	42, // 34: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	27, // 35: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	39, // 36: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
-	42, // 37: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 38: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	41, // 39: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	39, // 40: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
-	37, // 41: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
-	38, // 42: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
-	30, // 43: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
-	33, // 44: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
-	39, // 45: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
-	34, // 46: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
-	31, // 47: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
-	32, // 48: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
-	2,  // 49: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
-	2,  // 50: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
-	42, // 51: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
-	37, // 52: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
-	39, // 53: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
-	39, // 54: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
-	34, // 55: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
-	4,  // 56: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 57: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
-	0,  // 58: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 59: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
-	40, // 60: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
-	0,  // 61: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	3,  // 62: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	5,  // 63: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	7,  // 64: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	13, // 65: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	22, // 66: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	28, // 67: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	35, // 68: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
-	25, // 69: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	16, // 70: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	6,  // 71: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	8,  // 72: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	14, // 73: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	23, // 74: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	29, // 75: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	36, // 76: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
-	26, // 77: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	17, // 78: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	71, // [71:79] is the sub-list for method output_type
-	63, // [63:71] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	44, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	11, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
+	42, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
+	12, // 12: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
+	46, // 13: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
+	18, // 14: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
+	18, // 15: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
+	17, // 16: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
+	42, // 17: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
+	23, // 18: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
+	24, // 19: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
+	1,  // 20: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
+	22, // 21: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
+	22, // 22: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
+	45, // 23: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	46, // 24: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	21, // 25: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
+	46, // 26: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	23, // 27: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
+	17, // 28: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
+	46, // 29: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	0,  // 30: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
+	45, // 31: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	44, // 32: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	27, // 33: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	42, // 34: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	4,  // 35: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 36: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 37: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	40, // 38: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	42, // 39: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
+	0,  // 40: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	45, // 41: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	30, // 42: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	42, // 43: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	45, // 44: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 45: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	44, // 46: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	42, // 47: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	40, // 48: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	41, // 49: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	33, // 50: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
+	36, // 51: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
+	42, // 52: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
+	37, // 53: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
+	34, // 54: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
+	35, // 55: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
+	2,  // 56: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
+	2,  // 57: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
+	45, // 58: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
+	40, // 59: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
+	42, // 60: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
+	42, // 61: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
+	37, // 62: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
+	4,  // 63: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 64: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 65: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 66: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	43, // 67: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 68: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	3,  // 69: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	5,  // 70: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	7,  // 71: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	15, // 72: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	25, // 73: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	31, // 74: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	38, // 75: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
+	28, // 76: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	19, // 77: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	6,  // 78: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	8,  // 79: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	16, // 80: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	26, // 81: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	32, // 82: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	39, // 83: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
+	29, // 84: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	20, // 85: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	78, // [78:86] is the sub-list for method output_type
+	70, // [70:78] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -4231,22 +4702,24 @@ func file_coordsvc_v1_coordinators_proto_init() {
 	if File_coordsvc_v1_coordinators_proto != nil {
 		return
 	}
+	file_coordsvc_v1_coordinators_proto_msgTypes[1].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[3].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[4].OneofWrappers = []any{
 		(*CoordinatorResult_Coordinator)(nil),
 		(*CoordinatorResult_Error)(nil),
 	}
-	file_coordsvc_v1_coordinators_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[24].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[27].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[33].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[30].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[36].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   37,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -56,15 +56,16 @@ type CoordinatorServiceClient interface {
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(ctx context.Context, in *FindCoordinatorsRequest, opts ...grpc.CallOption) (*FindCoordinatorsResponse, error)
 	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the reason
-	// decides the gRPC code and the HTTP status.
+	// decides the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
+	// the result has the error and its explanation.
 	//
 	// REST has two paths for it. In `/v1/coordinators/GROUP/a`, the key is one path segment,
 	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
 	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(ctx context.Context, in *GetCoordinatorRequest, opts ...grpc.CallOption) (*GetCoordinatorResponse, error)
 	// ListBrokers lists the brokers that coordsvc knows, with the state and the last error
-	// of each. Call it first if a lookup fails. It opens no connection, so it responds
-	// quickly even while Kafka is down.
+	// of each, and what is wrong with their addresses. Call it first if a lookup fails. It
+	// responds quickly even while Kafka is down.
 	ListBrokers(ctx context.Context, in *ListBrokersRequest, opts ...grpc.CallOption) (*ListBrokersResponse, error)
 	// ListPartitions lists the partitions behind the keys. Every key lives in one
 	// partition of an internal topic, and the leader of this partition coordinates
@@ -92,8 +93,9 @@ type CoordinatorServiceClient interface {
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
-	// coordsvc asks Kafka again for each page, so keys that appear or disappear in the
-	// meantime may be missing.
+	// The first page always asks Kafka. Later pages may come from the same read, so keys that
+	// appear or disappear in the meantime may be missing. The call succeeds even if a broker's
+	// list is missing: check `incomplete`.
 	ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error)
 	// ListClusters lists the Kafka clusters that this instance serves, and whether it reaches
 	// them. It asks no broker, so it responds quickly even while Kafka is down.
@@ -210,15 +212,16 @@ type CoordinatorServiceServer interface {
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(context.Context, *FindCoordinatorsRequest) (*FindCoordinatorsResponse, error)
 	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the reason
-	// decides the gRPC code and the HTTP status.
+	// decides the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
+	// the result has the error and its explanation.
 	//
 	// REST has two paths for it. In `/v1/coordinators/GROUP/a`, the key is one path segment,
 	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
 	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(context.Context, *GetCoordinatorRequest) (*GetCoordinatorResponse, error)
 	// ListBrokers lists the brokers that coordsvc knows, with the state and the last error
-	// of each. Call it first if a lookup fails. It opens no connection, so it responds
-	// quickly even while Kafka is down.
+	// of each, and what is wrong with their addresses. Call it first if a lookup fails. It
+	// responds quickly even while Kafka is down.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
 	// ListPartitions lists the partitions behind the keys. Every key lives in one
 	// partition of an internal topic, and the leader of this partition coordinates
@@ -246,8 +249,9 @@ type CoordinatorServiceServer interface {
 	// and partitions. A caller gets only the names that the policy of coordsvc allows.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
-	// coordsvc asks Kafka again for each page, so keys that appear or disappear in the
-	// meantime may be missing.
+	// The first page always asks Kafka. Later pages may come from the same read, so keys that
+	// appear or disappear in the meantime may be missing. The call succeeds even if a broker's
+	// list is missing: check `incomplete`.
 	ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error)
 	// ListClusters lists the Kafka clusters that this instance serves, and whether it reaches
 	// them. It asks no broker, so it responds quickly even while Kafka is down.

@@ -94,6 +94,9 @@ func (w *jsonWriter) findResponse(m *coordsvcv1.FindCoordinatorsResponse) {
 	}
 	w.raw(`],"failed":`)
 	w.buf = strconv.AppendUint(w.buf, uint64(m.GetFailed()), 10)
+	if m != nil && m.Warning != nil {
+		w.text(`,"warning":`, m.GetWarning())
+	}
 	w.raw(`}`)
 }
 
@@ -102,6 +105,12 @@ func (w *jsonWriter) getResponse(m *coordsvcv1.GetCoordinatorResponse) {
 	if m.GetResult() != nil {
 		w.raw(`"result":`)
 		w.result(m.GetResult())
+	}
+	if m != nil && m.Warning != nil {
+		if m.GetResult() != nil {
+			w.raw(`,`)
+		}
+		w.text(`"warning":`, m.GetWarning())
 	}
 	w.raw(`}`)
 }

@@ -62,8 +62,9 @@ func fill(t *testing.T, m protoreflect.Message, variant int) {
 			m.Set(f, protoreflect.ValueOfEnum(1))
 		case f.Kind() == protoreflect.StringKind:
 			m.Set(f, protoreflect.ValueOfString(string(f.Name())))
-		case f.Kind() == protoreflect.Int32Kind:
+		case f.Kind() == protoreflect.Int32Kind && f.Name() != "nanos":
 			m.Set(f, protoreflect.ValueOfInt32(-int32(f.Number())))
+		case f.FullName().Parent() == "google.protobuf.Timestamp": // the zero time is valid
 		case f.Kind() == protoreflect.Uint32Kind:
 			m.Set(f, protoreflect.ValueOfUint32(1<<31))
 		case f.Kind() == protoreflect.BoolKind:

@@ -22,7 +22,7 @@ func (Protobuf) Name() string { return "proto" }
 
 // Marshal implements [encoding.CodecV2].
 func (Protobuf) Marshal(v any) (mem.BufferSlice, error) {
-	if isExplained(v) {
+	if isRare(v) {
 		return marshalAnyProto(v)
 	}
 	switch m := v.(type) {
@@ -53,11 +53,10 @@ func marshalAnyProto(v any) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 }
 
-// isExplained reports whether v has explanations. The encoder leaves such an answer to
-// protobuf, because they are rare and short.
-func isExplained(v any) bool {
+// isRare reports whether v has explanations or a warning. The encoder leaves such a response to protobuf.
+func isRare(v any) bool {
 	m, ok := v.(*coordsvcv1.FindCoordinatorsResponse)
-	return ok && len(m.GetResults()) > 0 && m.GetResults()[0].GetExplanation() != nil
+	return ok && m != nil && (m.Warning != nil || len(m.GetResults()) > 0 && m.GetResults()[0].GetExplanation() != nil)
 }
 
 // Unmarshal implements [encoding.CodecV2].

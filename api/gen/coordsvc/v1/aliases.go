@@ -128,6 +128,14 @@ type (
 )
 
 type (
+	KeyDescription = client.KeyDescription
+)
+
+type (
+	Member = client.Member
+)
+
+type (
 	Coordinator = client.Coordinator
 )
 
@@ -141,6 +149,10 @@ type (
 
 type (
 	ListBrokersResponse = client.ListBrokersResponse
+)
+
+type (
+	AddressProblem = client.AddressProblem
 )
 
 type (
