@@ -12,6 +12,7 @@ const (
 	APIKeyMetadata                   APIKey = 3
 	APIKeyOffsetFetch                APIKey = 9
 	APIKeyFindCoordinator            APIKey = 10
+	APIKeyDescribeGroups             APIKey = 15
 	APIKeyListGroups                 APIKey = 16
 	APIKeySaslHandshake              APIKey = 17
 	APIKeyAPIVersions                APIKey = 18
@@ -24,6 +25,9 @@ const (
 	APIKeyDescribeCluster            APIKey = 60
 	APIKeyDescribeTransactions       APIKey = 65
 	APIKeyListTransactions           APIKey = 66
+	APIKeyConsumerGroupDescribe      APIKey = 69
+	APIKeyShareGroupDescribe         APIKey = 77
+	APIKeyStreamsGroupDescribe       APIKey = 89
 )
 
 // A Version is a version of one API's messages. Each API counts its own.
@@ -71,6 +75,7 @@ var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},
 	{APIKeyFindCoordinator, "FindCoordinator", VersionRange{0, 6}, 3},
+	{APIKeyDescribeGroups, "DescribeGroups", VersionRange{0, 6}, 5},
 	{APIKeyListGroups, "ListGroups", VersionRange{0, 5}, 3},
 	{APIKeySaslHandshake, "SaslHandshake", VersionRange{0, 1}, never},
 	{APIKeyAPIVersions, "ApiVersions", VersionRange{0, 5}, 3},
@@ -83,6 +88,9 @@ var apis = [...]api{
 	{APIKeyDescribeCluster, "DescribeCluster", VersionRange{0, 2}, 0},
 	{APIKeyDescribeTransactions, "DescribeTransactions", VersionRange{0, 0}, 0},
 	{APIKeyListTransactions, "ListTransactions", VersionRange{0, 0}, 0},
+	{APIKeyConsumerGroupDescribe, "ConsumerGroupDescribe", VersionRange{0, 1}, 0},
+	{APIKeyShareGroupDescribe, "ShareGroupDescribe", VersionRange{0, 1}, 0},
+	{APIKeyStreamsGroupDescribe, "StreamsGroupDescribe", VersionRange{0, 1}, 0},
 }
 
 // api is the row of the table, or nil for an API that the package does not speak.

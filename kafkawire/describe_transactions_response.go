@@ -9,7 +9,7 @@ package kafkawire
 //	  TransactionalId         string
 //	  TransactionState        string
 //	  TransactionTimeoutMs    int32    written as 0, not read
-//	  TransactionStartTimeMs  int64    written as 0, not read
+//	  TransactionStartTimeMs  int64
 //	  ProducerId              int64    written as 0, not read
 //	  ProducerEpoch           int16    written as 0, not read
 //	  Topics                  []Topic  written as empty, not read
@@ -34,6 +34,9 @@ type DescribedTransaction struct {
 	ErrorCode ErrorCode
 	ID        string
 	State     string // such as "Ongoing"; "" after an error
+	// StartMillis is when the transaction began, in milliseconds since 1970, or -1 if none
+	// has begun. It has no meaning after an error.
+	StartMillis int64
 }
 
 // minDescribedTransaction is the smallest size of a transaction, in bytes.
@@ -66,7 +69,7 @@ func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, er
 		w.string(t.ID)
 		w.string(t.State)
 		w.int32(0)
-		w.int64(0)
+		w.int64(t.StartMillis)
 		w.int64(0)
 		w.int16(0)
 		w.array(0)
@@ -105,7 +108,7 @@ func (t *DescribedTransaction) decode(r *reader) {
 	t.ID = r.string("TransactionalId")
 	t.State = r.string("TransactionState")
 	r.int32("TransactionTimeoutMs")
-	r.int64("TransactionStartTimeMs")
+	t.StartMillis = r.int64("TransactionStartTimeMs")
 	r.int64("ProducerId")
 	r.int16("ProducerEpoch")
 	n := r.array("Topics", 1+1+1)

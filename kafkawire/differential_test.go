@@ -83,7 +83,7 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: g.strings()}
 	case *DescribeTransactionsResponse:
 		return &DescribeTransactionsResponse{ThrottleMillis: g.int32(), Transactions: few(g, func() DescribedTransaction {
-			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string()}
+			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string(), g.int64()}
 		})}
 	case *FindCoordinatorRequest:
 		return g.findCoordinatorRequest(v)
@@ -447,6 +447,7 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		for _, t := range m.Transactions {
 			state := kmsg.NewDescribeTransactionsResponseTransactionState()
 			state.ErrorCode, state.TransactionalID, state.State = int16(t.ErrorCode), t.ID, t.State
+			state.StartTimestamp = t.StartMillis
 			k.TransactionStates = append(k.TransactionStates, state)
 		}
 		return k

@@ -8,6 +8,8 @@
 //   - Metadata lists brokers, and the partitions of internal topics.
 //   - ListGroups and ListTransactions list the keys that a broker coordinates.
 //   - OffsetFetch and DescribeTransactions show whether a broker serves a key.
+//   - DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe
+//     show the state and the members of a group.
 //   - DescribeCluster, DescribeConfigs and DescribeAcls show whether the cluster can create
 //     a topic, commit offsets, and hide keys.
 //   - DescribeQuorum, ListPartitionReassignments and DescribeLogDirs show whether a broker
@@ -61,6 +63,9 @@ package kafkawire
 //    [Response] whose doc comment names versions, layout, headers and source
 // 3. In the tests: a row and a sample in messages_test.go bring it under the
 //    tests of bad input, a line each in fuzz_test.go under the fuzzer; then as above
+//
+// The four APIs that describe groups skip most fields. Each has its layout as a table
+// (see layout.go), so a new field that we do not need is one row there.
 //
 // To add an error code: a row at the end of the table in error_code.go, and in
 // testdata/error_codes.tsv; a constant only where code acts on it.

@@ -33,6 +33,7 @@ const (
 	ErrTransactionalIDAuthorizationFailed ErrorCode = 53
 	ErrSecurityDisabled                   ErrorCode = 54
 	ErrSaslAuthenticationFailed           ErrorCode = 58
+	ErrGroupIDNotFound                    ErrorCode = 69
 	ErrListenerNotFound                   ErrorCode = 72
 	ErrTransactionalIDNotFound            ErrorCode = 105
 	ErrTransactionAbortable               ErrorCode = 120

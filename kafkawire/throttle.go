@@ -51,3 +51,15 @@ func (m *DescribeLogDirsResponse) Throttle(v Version) int32 { return v.since(1, 
 
 // Throttle implements [ThrottledResponse].
 func (m *ListPartitionReassignmentsResponse) Throttle(Version) int32 { return m.ThrottleMillis }
+
+// Throttle implements [ThrottledResponse].
+func (m *DescribeGroupsResponse) Throttle(v Version) int32 { return v.since(2, m.ThrottleMillis) }
+
+// Throttle implements [ThrottledResponse].
+func (m *ConsumerGroupDescribeResponse) Throttle(Version) int32 { return m.ThrottleMillis }
+
+// Throttle implements [ThrottledResponse].
+func (m *ShareGroupDescribeResponse) Throttle(Version) int32 { return m.ThrottleMillis }
+
+// Throttle implements [ThrottledResponse].
+func (m *StreamsGroupDescribeResponse) Throttle(Version) int32 { return m.ThrottleMillis }

@@ -1,0 +1,32 @@
+package kafkawire
+
+// A ConsumerGroupDescribeRequest (key 69, v0 and v1) asks the coordinator for the state
+// and the members of groups of the type "consumer".
+//
+//	GroupIds                     []string
+//	IncludeAuthorizedOperations  bool      written as false, not read
+//	tagged fields
+//
+// Request header v2.
+//
+// Source: ConsumerGroupDescribeRequest.json; KIP-848, KIP-1099 (v1).
+type ConsumerGroupDescribeRequest struct {
+	GroupIDs []string
+}
+
+// APIKey returns [APIKeyConsumerGroupDescribe].
+func (*ConsumerGroupDescribeRequest) APIKey() APIKey { return APIKeyConsumerGroupDescribe }
+
+// Encode appends the body; see [Request].
+func (m *ConsumerGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
+	return consumerGroupDescribeRequest.encode(dst, m.GroupIDs, v)
+}
+
+// Decode fills the message from a body; see [Request].
+func (m *ConsumerGroupDescribeRequest) Decode(src []byte, v Version) error {
+	return consumerGroupDescribeRequest.decode(&m.GroupIDs, src, v)
+}
+
+var consumerGroupDescribeRequest = groupIDsCodec{key: APIKeyConsumerGroupDescribe, message: "ConsumerGroupDescribeRequest", ids: "GroupIds", options: layout{
+	{name: "IncludeAuthorizedOperations", kind: kindInt8},
+}}

@@ -1,0 +1,32 @@
+package kafkawire
+
+// A DescribeGroupsRequest (key 15, v0 to v6) asks the coordinator for the state
+// and the members of classic groups.
+//
+//	Groups                       []string
+//	IncludeAuthorizedOperations  bool      v3 and later; written as false, not read
+//	tagged fields                          v5 and later
+//
+// Request header v1 for v0 to v4, v2 for v5 and later.
+//
+// Source: DescribeGroupsRequest.json; KIP-430 (v3), KIP-345 (v4), KIP-1043 (v6).
+type DescribeGroupsRequest struct {
+	GroupIDs []string
+}
+
+// APIKey returns [APIKeyDescribeGroups].
+func (*DescribeGroupsRequest) APIKey() APIKey { return APIKeyDescribeGroups }
+
+// Encode appends the body; see [Request].
+func (m *DescribeGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
+	return describeGroupsRequest.encode(dst, m.GroupIDs, v)
+}
+
+// Decode fills the message from a body; see [Request].
+func (m *DescribeGroupsRequest) Decode(src []byte, v Version) error {
+	return describeGroupsRequest.decode(&m.GroupIDs, src, v)
+}
+
+var describeGroupsRequest = groupIDsCodec{key: APIKeyDescribeGroups, message: "DescribeGroupsRequest", ids: "Groups", options: layout{
+	{name: "IncludeAuthorizedOperations", kind: kindInt8, since: 3},
+}}
