@@ -55,6 +55,9 @@ func TestBadBodies(t *testing.T) {
 			"kafkawire: cannot decode DescribeQuorumResponse v0, Topics at byte 2: invalid length: 2 elements, but the request selected one"},
 		"voter cut short": {&DescribeQuorumResponse{}, 1, "0000 02 0261 02 00000000 0000 00000001 00000001 0000000000000009 02 00000001 0000000000000009 00", ErrTruncated,
 			"kafkawire: cannot decode DescribeQuorumResponse v1, Topics[0].Partitions[0].CurrentVoters[0].LastFetchTimestamp at byte 41: message is truncated: 8 bytes needed, 1 left"},
+		"null member metadata": {&DescribeGroupsResponse{}, 5, "00000000 02 0000 0267 01 01 01 02 026d 00 01 01 00 01 00 80000000 00 00", ErrNull,
+			"kafkawire: cannot decode DescribeGroupsResponse v5, Groups[0].Members[0].MemberMetadata at byte 19: null where the protocol allows none"},
+		"null member id": {&DescribeGroupsResponse{}, 5, "00000000 02 0000 0267 01 01 01 02 00 00 01 01 01 01 00 80000000 00 00", ErrNull, ""},
 		"replica list cut short": {&MetadataResponse{}, 0, "00000000 00000001 0000 0001 61 00000001 0000 00000000 00000001 00000002 00000001 0000", ErrTruncated,
 			"kafkawire: cannot decode MetadataResponse v0, Topics[0].Partitions[0].ReplicaNodes at byte 27: message is truncated: 2 elements of at least 4 bytes, 6 bytes left"},
 	} {
@@ -98,6 +101,8 @@ func TestToleratedBodies(t *testing.T) {
 		"operations asked for":       {&MetadataRequest{}, &MetadataRequest{AllTopics: true, AllowAutoTopicCreation: true, ClusterOperations: true}, 8, "ffffffff 01 01 01"},
 		"operations answered": {&MetadataResponse{}, &MetadataResponse{ControllerID: 1, Topics: []MetadataTopic{{Name: "a"}}, ClusterOperations: 0xdf8}, 8,
 			"00000000 00000000 ffff 00000001 00000001 0000 0001 61 00 00000000 00000df8 00000df8"},
+		"smallest group": {&DescribeGroupsResponse{}, &DescribeGroupsResponse{Groups: make([]DescribedGroup, 2)}, 5,
+			"00000000 03 0000 01 01 01 01 01 80000000 00 0000 01 01 01 01 01 80000000 00 00"},
 		"quorum without a partition": {&DescribeQuorumResponse{}, &DescribeQuorumResponse{}, 1, "0000 02 0261 01 00 00"},
 		"null topic name v12": {&MetadataResponse{}, &MetadataResponse{ControllerID: 1, Topics: []MetadataTopic{{ErrorCode: 100, TopicID: [16]byte{15: 1}}}}, 12,
 			"00000000 01 00 00000001 02 0064 00 00000000000000000000000000000001 00 01 80000000 00 00"},

@@ -71,6 +71,16 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		})}
 	case *DescribeConfigsResponse:
 		return g.describeConfigsResponse()
+	case *DescribeGroupsRequest:
+		return &DescribeGroupsRequest{GroupIDs: g.strings()}
+	case *ConsumerGroupDescribeRequest:
+		return &ConsumerGroupDescribeRequest{GroupIDs: g.strings()}
+	case *ShareGroupDescribeRequest:
+		return &ShareGroupDescribeRequest{GroupIDs: g.strings()}
+	case *StreamsGroupDescribeRequest:
+		return &StreamsGroupDescribeRequest{GroupIDs: g.strings()}
+	case *DescribeGroupsResponse, *ConsumerGroupDescribeResponse, *ShareGroupDescribeResponse, *StreamsGroupDescribeResponse:
+		return g.groupsResponse(m.key, v)
 	case *DescribeLogDirsRequest:
 		return new(DescribeLogDirsRequest)
 	case *DescribeLogDirsResponse:
@@ -427,6 +437,16 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		return k
 	case *DescribeConfigsResponse:
 		return describeConfigsResponseToKmsg(m)
+	case *DescribeGroupsRequest:
+		return &kmsg.DescribeGroupsRequest{Groups: m.GroupIDs}
+	case *ConsumerGroupDescribeRequest:
+		return &kmsg.ConsumerGroupDescribeRequest{Groups: m.GroupIDs}
+	case *ShareGroupDescribeRequest:
+		return &kmsg.ShareGroupDescribeRequest{GroupIDs: m.GroupIDs}
+	case *StreamsGroupDescribeRequest:
+		return &kmsg.StreamsGroupDescribeRequest{Groups: m.GroupIDs}
+	case *DescribeGroupsResponse, *ConsumerGroupDescribeResponse, *ShareGroupDescribeResponse, *StreamsGroupDescribeResponse:
+		return groupsResponseToKmsg(m, setDefaults)
 	case *DescribeLogDirsRequest:
 		return kmsg.NewPtrDescribeLogDirsRequest()
 	case *DescribeLogDirsResponse:

@@ -70,6 +70,7 @@ func TestErrorCodeConstants(t *testing.T) {
 		ErrTransactionalIDAuthorizationFailed: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 		ErrSaslAuthenticationFailed:           "SASL_AUTHENTICATION_FAILED", ErrListenerNotFound: "LISTENER_NOT_FOUND",
 		ErrNotLeaderOrFollower: "NOT_LEADER_OR_FOLLOWER", ErrRequestTimedOut: "REQUEST_TIMED_OUT", ErrNotController: "NOT_CONTROLLER",
+		ErrGroupIDNotFound:      "GROUP_ID_NOT_FOUND",
 		ErrTransactionAbortable: "TRANSACTION_ABORTABLE", ErrRebootstrapRequired: "REBOOTSTRAP_REQUIRED",
 	} {
 		require.Equal(t, name, code.Name())

@@ -45,6 +45,14 @@ func FuzzSaslAuthenticateRequest(f *testing.F)      { fuzzMessage(f, "SaslAuthen
 func FuzzSaslAuthenticateResponse(f *testing.F)     { fuzzMessage(f, "SaslAuthenticateResponse") }
 func FuzzSaslHandshakeRequest(f *testing.F)         { fuzzMessage(f, "SaslHandshakeRequest") }
 func FuzzSaslHandshakeResponse(f *testing.F)        { fuzzMessage(f, "SaslHandshakeResponse") }
+func FuzzDescribeGroupsRequest(f *testing.F)        { fuzzMessage(f, "DescribeGroupsRequest") }
+func FuzzDescribeGroupsResponse(f *testing.F)       { fuzzMessage(f, "DescribeGroupsResponse") }
+func FuzzConsumerGroupRequest(f *testing.F)         { fuzzMessage(f, "ConsumerGroupDescribeRequest") }
+func FuzzConsumerGroupResponse(f *testing.F)        { fuzzMessage(f, "ConsumerGroupDescribeResponse") }
+func FuzzShareGroupRequest(f *testing.F)            { fuzzMessage(f, "ShareGroupDescribeRequest") }
+func FuzzShareGroupResponse(f *testing.F)           { fuzzMessage(f, "ShareGroupDescribeResponse") }
+func FuzzStreamsGroupRequest(f *testing.F)          { fuzzMessage(f, "StreamsGroupDescribeRequest") }
+func FuzzStreamsGroupResponse(f *testing.F)         { fuzzMessage(f, "StreamsGroupDescribeResponse") }
 
 func fuzzMessage(f *testing.F, name string) {
 	m := messageNamed(f, name)

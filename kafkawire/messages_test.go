@@ -48,6 +48,14 @@ var messages = []message{
 	{"SaslAuthenticateResponse", APIKeySaslAuthenticate, true, func() Request { return new(SaslAuthenticateResponse) }},
 	{"SaslHandshakeRequest", APIKeySaslHandshake, false, func() Request { return new(SaslHandshakeRequest) }},
 	{"SaslHandshakeResponse", APIKeySaslHandshake, true, func() Request { return new(SaslHandshakeResponse) }},
+	{"DescribeGroupsRequest", APIKeyDescribeGroups, false, func() Request { return new(DescribeGroupsRequest) }},
+	{"DescribeGroupsResponse", APIKeyDescribeGroups, true, func() Request { return new(DescribeGroupsResponse) }},
+	{"ConsumerGroupDescribeRequest", APIKeyConsumerGroupDescribe, false, func() Request { return new(ConsumerGroupDescribeRequest) }},
+	{"ConsumerGroupDescribeResponse", APIKeyConsumerGroupDescribe, true, func() Request { return new(ConsumerGroupDescribeResponse) }},
+	{"ShareGroupDescribeRequest", APIKeyShareGroupDescribe, false, func() Request { return new(ShareGroupDescribeRequest) }},
+	{"ShareGroupDescribeResponse", APIKeyShareGroupDescribe, true, func() Request { return new(ShareGroupDescribeResponse) }},
+	{"StreamsGroupDescribeRequest", APIKeyStreamsGroupDescribe, false, func() Request { return new(StreamsGroupDescribeRequest) }},
+	{"StreamsGroupDescribeResponse", APIKeyStreamsGroupDescribe, true, func() Request { return new(StreamsGroupDescribeResponse) }},
 }
 
 func messageNamed(t testing.TB, name string) message {
@@ -143,7 +151,7 @@ var samples = map[string]func(v Version) Request{
 	},
 	"DescribeTransactionsResponse": func(Version) Request {
 		return &DescribeTransactionsResponse{ThrottleMillis: 25, Transactions: []DescribedTransaction{
-			{ID: "billing", State: "Ongoing"}, {ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
+			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000}, {ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
 		}}
 	},
 	"FindCoordinatorRequest": func(v Version) Request {
@@ -230,6 +238,14 @@ var samples = map[string]func(v Version) Request{
 	"SaslHandshakeResponse": func(Version) Request {
 		return &SaslHandshakeResponse{ErrorCode: ErrUnsupportedSaslMechanism, Mechanisms: []string{"PLAIN", "OAUTHBEARER"}}
 	},
+	"DescribeGroupsRequest":         func(Version) Request { return &DescribeGroupsRequest{GroupIDs: []string{"orders", ""}} },
+	"DescribeGroupsResponse":        func(v Version) Request { return sampleGroups(APIKeyDescribeGroups, v) },
+	"ConsumerGroupDescribeRequest":  func(Version) Request { return &ConsumerGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"ConsumerGroupDescribeResponse": func(v Version) Request { return sampleGroups(APIKeyConsumerGroupDescribe, v) },
+	"ShareGroupDescribeRequest":     func(Version) Request { return &ShareGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"ShareGroupDescribeResponse":    func(v Version) Request { return sampleGroups(APIKeyShareGroupDescribe, v) },
+	"StreamsGroupDescribeRequest":   func(Version) Request { return &StreamsGroupDescribeRequest{GroupIDs: []string{"orders", ""}} },
+	"StreamsGroupDescribeResponse":  func(v Version) Request { return sampleGroups(APIKeyStreamsGroupDescribe, v) },
 }
 
 func sampleQuorum(v Version) *DescribeQuorumResponse {
@@ -430,6 +446,8 @@ func TestElementsStayInProportion(t *testing.T) {
 		"MetadataPartition":    {MetadataPartition{}, minMetadataPartition},
 		"ListedTransaction":    {ListedTransaction{}, minListedTransaction},
 		"DescribedTransaction": {DescribedTransaction{}, minDescribedTransaction},
+		"DescribedGroup":       {DescribedGroup{}, minDescribedGroup},
+		"GroupMember":          {GroupMember{}, minGroupMember},
 		"DescribedConfigs":     {DescribedConfigs{}, minDescribedConfigs},
 		"LogDir":               {LogDir{}, minLogDir},
 		"QuorumReplica":        {QuorumReplica{}, minQuorumReplica},

@@ -58,6 +58,9 @@ func TestRefusals(t *testing.T) {
 		"quorum's message":      {&DescribeQuorumResponse{Partition: &QuorumPartition{ErrorMessage: long}}, []Version{2}, ErrTooLong, ""},
 		"voter's host":          {&DescribeQuorumResponse{Nodes: []QuorumNode{{Listeners: []QuorumListener{{Host: long}}}}}, []Version{2}, ErrTooLong, ""},
 		"reassigned topic":      {&ListPartitionReassignmentsResponse{Topics: []ReassignedTopic{{Name: long}}}, []Version{0}, ErrTooLong, ""},
+		"group to describe":     {&DescribeGroupsRequest{GroupIDs: []string{"a", long}}, []Version{0, 6}, ErrTooLong, ""},
+		"described group":       {&ShareGroupDescribeResponse{Groups: []DescribedGroup{{ID: long}}}, []Version{0, 1}, ErrTooLong, ""},
+		"member's host":         {&DescribeGroupsResponse{Groups: []DescribedGroup{{Members: []GroupMember{{ClientHost: long}}}}}, []Version{0, 6}, ErrTooLong, ""},
 		"topic's name":          {&MetadataResponse{Topics: []MetadataTopic{{Name: long}}}, []Version{0, 12}, ErrTooLong, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

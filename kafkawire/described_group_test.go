@@ -1,0 +1,161 @@
+package kafkawire
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"runtime"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+var groupAPIs = []APIKey{APIKeyDescribeGroups, APIKeyConsumerGroupDescribe, APIKeyShareGroupDescribe, APIKeyStreamsGroupDescribe}
+
+// groupsResponse returns the API's response, without the fields that the version lacks.
+func groupsResponse(key APIKey, v Version, m describedGroups) Request {
+	classic := key == APIKeyDescribeGroups
+	if classic && v == 0 {
+		m.ThrottleMillis = 0
+	}
+	for i, g := range m.Groups {
+		if !classic {
+			m.Groups[i].ProtocolType = ""
+		}
+		for j := range g.Members {
+			if key == APIKeyShareGroupDescribe || classic && v < 4 {
+				g.Members[j].InstanceID = ""
+			}
+		}
+	}
+	return map[APIKey]Request{
+		APIKeyDescribeGroups:        (*DescribeGroupsResponse)(&m),
+		APIKeyConsumerGroupDescribe: (*ConsumerGroupDescribeResponse)(&m),
+		APIKeyShareGroupDescribe:    (*ShareGroupDescribeResponse)(&m),
+		APIKeyStreamsGroupDescribe:  (*StreamsGroupDescribeResponse)(&m),
+	}[key]
+}
+
+func sampleGroups(key APIKey, v Version) Request {
+	return groupsResponse(key, v, describedGroups{25, []DescribedGroup{
+		{ID: "orders", State: "Stable", ProtocolType: "consumer", Members: []GroupMember{{"m-1", "pod-0", "app", "/10.0.0.7"}, {}}},
+		{ErrorCode: ErrGroupIDNotFound, ID: "gruppe-ä"},
+	}})
+}
+
+func (g generator) groupsResponse(key APIKey, v Version) Request {
+	member := func() GroupMember { return GroupMember{g.string(), g.string(), g.string(), g.string()} }
+	return groupsResponse(key, v, describedGroups{g.int32(), few(g, func() DescribedGroup {
+		return DescribedGroup{ErrorCode(g.int16()), g.string(), g.string(), g.string(), few(g, member)}
+	})})
+}
+
+// groupsResponseToKmsg uses reflection, because kmsg has separate types for the four responses.
+// It calls prepare for each group and each member before it sets the fields that we keep.
+func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
+	ours := reflect.ValueOf(m).Elem().Convert(reflect.TypeFor[describedGroups]()).Interface().(describedGroups)
+	k := kmsg.ResponseForKey(int16(m.APIKey()))
+	k.(kmsg.SetThrottleResponse).SetThrottle(ours.ThrottleMillis)
+	set := func(s reflect.Value, fields map[string]any) {
+		prepare(s)
+		for name, value := range fields {
+			if f := s.FieldByName(name); f.IsValid() {
+				f.Set(reflect.ValueOf(value))
+			}
+		}
+	}
+	groups := resize(reflect.ValueOf(k).Elem().FieldByName("Groups"), len(ours.Groups))
+	for i, g := range ours.Groups {
+		set(groups.Index(i), map[string]any{
+			"ErrorCode": int16(g.ErrorCode), "Group": g.ID, "GroupID": g.ID, "State": g.State, "GroupState": g.State, "ProtocolType": g.ProtocolType,
+		})
+		members := resize(groups.Index(i).FieldByName("Members"), len(g.Members))
+		for j, m := range g.Members {
+			set(members.Index(j), map[string]any{"MemberID": m.MemberID, "InstanceID": nilIfEmpty(m.InstanceID), "ClientID": m.ClientID, "ClientHost": m.ClientHost})
+		}
+	}
+	return k
+}
+
+func resize(slice reflect.Value, n int) reflect.Value {
+	slice.Set(reflect.MakeSlice(slice.Type(), n, n))
+	return slice
+}
+
+func setDefaults(s reflect.Value) { s.Addr().Interface().(interface{ Default() }).Default() }
+
+// fill puts random values into a value of kmsg. It leaves some pointers and slices nil.
+func (g generator) fill(v reflect.Value) {
+	switch kind := v.Kind(); {
+	case v.Type() == reflect.TypeFor[kmsg.Tags]():
+		if g.bool() {
+			v.Addr().Interface().(*kmsg.Tags).Set(99, []byte("tag"))
+		}
+	case v.CanInt():
+		v.SetInt(g.int64())
+	case v.CanUint():
+		v.SetUint(g.Uint64())
+	case kind == reflect.Bool:
+		v.SetBool(g.bool())
+	case kind == reflect.String:
+		v.SetString("skipped"[g.IntN(8):])
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			g.fill(v.Field(i))
+		}
+	case kind == reflect.Array:
+		for i := range v.Len() {
+			g.fill(v.Index(i))
+		}
+	case g.IntN(4) == 0: // stays nil
+	case kind == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		g.fill(v.Elem())
+	default:
+		for i := range resize(v, g.IntN(3)).Len() {
+			g.fill(v.Index(i))
+		}
+	}
+}
+
+// TestAgainstKmsg leaves the skipped fields empty. Here kmsg writes something into each of them.
+func TestGroupFieldsAreSkipped(t *testing.T) {
+	for _, key := range groupAPIs {
+		m := messageNamed(t, messageName(key, "Response"))
+		for v := range Supported(key).Max + 1 {
+			g := generator{rand.New(rand.NewPCG(uint64(key), uint64(v)))}
+			for i := range 50 {
+				want := sampleGroups(key, v)
+				theirs := groupsResponseToKmsg(want, g.fill)
+				theirs.SetVersion(int16(v))
+				body := theirs.AppendTo(nil)
+				got := m.new()
+				require.NoError(t, got.Decode(body, v))
+				require.Equal(t, want, got, "%s v%d", key, v)
+				for n := 0; i < 3 && n < len(body); n++ {
+					require.ErrorIs(t, got.Decode(body[:n:n], v), ErrTruncated, "%s v%d, first %d bytes", key, v, n)
+				}
+			}
+		}
+	}
+}
+
+func TestLargeGroupAllocatesLittle(t *testing.T) {
+	large := make([]byte, 4096)
+	member := kmsg.DescribeGroupsResponseGroupMember{MemberID: "m-1", ClientID: "app", ProtocolMetadata: large, MemberAssignment: large}
+	theirs := kmsg.DescribeGroupsResponse{Version: 6, Groups: []kmsg.DescribeGroupsResponseGroup{
+		{Group: "orders", Members: slices.Repeat([]kmsg.DescribeGroupsResponseGroupMember{member}, 1000)},
+	}}
+	body := theirs.AppendTo(nil)
+
+	var got DescribeGroupsResponse
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	err := got.Decode(body, 6)
+	runtime.ReadMemStats(&after)
+	require.NoError(t, err)
+	require.Equal(t, slices.Repeat([]GroupMember{{MemberID: "m-1", ClientID: "app"}}, 1000), got.Groups[0].Members)
+	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(len(body)/20))
+	require.Less(t, testing.AllocsPerRun(5, func() { _ = got.Decode(body, 6) }), 20.0)
+}
