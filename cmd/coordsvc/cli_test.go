@@ -159,6 +159,10 @@ DescribeAcls                29   0-3
 DescribeQuorum              55   0-2
 ListPartitionReassignments  46   0-0
 DescribeLogDirs             35   0-5
+DescribeGroups              15   0-6
+ConsumerGroupDescribe       69   0-1
+ShareGroupDescribe          77   0-1
+StreamsGroupDescribe        89   0-1
 `, rest)
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "--version"))
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "serve", "--version"))

@@ -95,6 +95,10 @@ func printProtocol(w io.Writer) error {
 		kafkawire.APIKeyDescribeQuorum,
 		kafkawire.APIKeyListPartitionReassignments,
 		kafkawire.APIKeyDescribeLogDirs,
+		kafkawire.APIKeyDescribeGroups,
+		kafkawire.APIKeyConsumerGroupDescribe,
+		kafkawire.APIKeyShareGroupDescribe,
+		kafkawire.APIKeyStreamsGroupDescribe,
 	} {
 		fmt.Fprintf(table, "%s\t%d\t%s\n", key, int16(key), kafkawire.Supported(key))
 	}
