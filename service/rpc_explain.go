@@ -3,19 +3,23 @@ package service
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// explain implements FindCoordinators for a request with explain.
-func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
-	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, req.GetTimeout())))
+// explain implements the lookups with explain.
+func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, keys []string, timeout *durationpb.Duration) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, timeout)))
 	defer cancel()
-	all, err := s.inspector.Explain(ctx, t, req.GetKeys(), s.finder.findOnce)
+	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce})
 	if errors.Is(err, kafkawire.ErrKeyType) {
 		return nil, statusOf(failure(ReasonUnsupportedKeyType, ""))
 	}
@@ -23,24 +27,27 @@ func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, r
 		return nil, inspectionFailure(err)
 	}
 	results := make([]Result, len(all))
-	for i, key := range req.GetKeys() {
-		results[i] = explainedResult(key, &all[i])
+	for i, key := range keys {
+		results[i] = s.explainedResult(key, &all[i])
 	}
+	s.adviseIAM(t, results)
 	s.finder.answered(t, results)
-	resp := toProto(t, results)
-	for i, key := range req.GetKeys() {
-		resp.Results[i].Explanation = explanationToProto(t, key, &all[i])
+	resp, x := toProto(t, results), newExplanations(t, s.adviser())
+	for i, key := range keys {
+		resp.Results[i].Explanation = x.toProto(key, &all[i])
 	}
 	return resp, nil
 }
 
-func explainedResult(key string, e *inspect.Explanation) Result {
+func (s *CoordinatorService) explainedResult(key string, e *inspect.Explanation) Result {
 	r := Result{Key: key}
 	switch {
 	case e.Found == nil && e.Finding == inspect.BrokerStarting:
 		r.Err = &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable)}
+	case e.Denial != kafkawire.ErrNone:
+		r.Err = &LookupError{Contract: ContractOfCode(e.Denial)}
 	case e.Found == nil:
-		r.Err = failure(ReasonTopicMissing, "")
+		r.Err = s.topicAbsent(e.Finding == inspect.NotAllowed)
 	case !errors.As(e.Found.Err, &r.Err):
 		r.Coordinator = Coordinator{Host: e.Found.Host, NodeID: e.Found.NodeID, Port: e.Found.Port}
 	}
@@ -50,16 +57,49 @@ func explainedResult(key string, e *inspect.Explanation) Result {
 	return r
 }
 
-func explanationToProto(t kafkawire.KeyType, key string, e *inspect.Explanation) *coordsvcv1.Explanation {
-	m := &coordsvcv1.Explanation{Finding: string(e.Finding), Cause: cause(t, e)}
+// explanations translates those of one response. Its keys share the messages of partitions and gaps.
+type explanations struct {
+	*adviser
+
+	keyType    kafkawire.KeyType
+	partitions map[*partitions.Partition]*coordsvcv1.KeyPartition
+	gaps       map[*inspect.Gap]*coordsvcv1.Gap
+}
+
+func newExplanations(t kafkawire.KeyType, a *adviser) *explanations {
+	return &explanations{a, t, map[*partitions.Partition]*coordsvcv1.KeyPartition{}, map[*inspect.Gap]*coordsvcv1.Gap{}}
+}
+
+func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.Explanation {
+	t := x.keyType
+	m := &coordsvcv1.Explanation{Finding: string(e.Finding), Cause: cause(t, e), Partition: x.partition(e)}
 	m.Message, m.Advice = words(t, nameKey(t, key), e)
 	if e.Finding == inspect.NotAllowed {
-		m.Advice, m.Command = missingACL(t, key, e)
+		m.Advice, m.Command = x.grant(e.MissingACL)
+	}
+	if e.Description != nil {
+		describe(m, t, key, e)
+	}
+	for _, gap := range slices.DeleteFunc([]*inspect.Gap{e.CommitsNotSeen, e.DescriptionNotSeen}, func(g *inspect.Gap) bool { return g == nil }) {
+		if x.gaps[gap] == nil {
+			list, _ := x.gapsToProto([]inspect.Gap{*gap})
+			x.gaps[gap] = list[0]
+		}
+		m.Gaps = append(m.Gaps, x.gaps[gap])
+	}
+	if e.CommitsNotSeen != nil {
+		m.Message += " coordsvc did not check whether it can store " + stored(t) + ", because it cannot see " + e.CommitsNotSeen.Fact + "."
 	}
 	m.Message = english.Capitalized(m.Message)
-	if p := e.Partition; p != nil {
-		next, fate := p.IfStopped([]int32{p.Leader}, e.Topic.MinInSync)
-		m.Partition = partitionToProto(e.Topic, p, next, fate, 0)
-	}
 	return m
+}
+
+func (x *explanations) partition(e *inspect.Explanation) *coordsvcv1.KeyPartition {
+	p := e.Partition
+	if p != nil && x.partitions[p] == nil {
+		next, fate := p.IfStopped([]int32{p.Leader}, e.Topic.MinInSync)
+		x.partitions[p] = partitionToProto(e.Topic, p, next, fate)
+		x.partitions[p].KeysNotCounted = true
+	}
+	return x.partitions[p]
 }

@@ -25,7 +25,7 @@ func TestExplanationTexts(t *testing.T) {
 			`Broker 2 coordinates group "billing's" and serves it.`, "", ""},
 		"no leader": {inspect.Explanation{Finding: inspect.NoLeader, Topic: group, Partition: dead, Found: at(-1, kafkawire.ErrCoordinatorNotAvailable)},
 			`Group "billing's" has no coordinator, because its partition has no leader. Broker 2 has the only in-sync replica and is down.`, "Start broker 2.", ""},
-		"group not allowed": {inspect.Explanation{Finding: inspect.NotAllowed, Topic: group, Found: at(-1, kafkawire.ErrGroupAuthorizationFailed)},
+		"group not allowed": {inspect.Explanation{Finding: inspect.NotAllowed, MissingACL: inspect.KeyACL(kafkawire.KeyTypeGroup, "billing's")},
 			`Kafka does not allow coordsvc to see group "billing's".`, `Grant coordsvc's principal DESCRIBE on GROUP "billing's".`,
 			`kafka-acls.sh --bootstrap-server kafka-1.example:9092 --add --allow-principal User:coordsvc --operation Describe --group 'billing'\''s'`},
 		"topic cannot be created": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 1},
@@ -40,7 +40,7 @@ func TestExplanationTexts(t *testing.T) {
 			"Wait until broker 2 is back in sync, or start it if it is down.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := explanationToProto(kafkawire.KeyTypeGroup, "billing's", &c.explanation)
+			got := newExplanations(kafkawire.KeyTypeGroup, &adviser{server: "kafka-1.example:9092"}).toProto("billing's", &c.explanation)
 			require.Equal(t, []string{c.message, c.advice, c.command}, []string{got.GetMessage(), got.GetAdvice(), got.GetCommand()})
 		})
 	}
@@ -51,9 +51,9 @@ func TestEveryFindingHasWords(t *testing.T) {
 	p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
 	for _, finding := range []inspect.Finding{
 		inspect.BrokerStarting, inspect.NotAllowed, inspect.TopicCannotBeCreated, inspect.TopicMissing, inspect.NoLeader, inspect.ListenerMissing,
-		inspect.InvalidAnswer, inspect.PartitionsChanged, inspect.Unreachable, inspect.Loading, inspect.NotServing, inspect.CommitsFail, inspect.Serving,
+		inspect.InvalidAnswer, inspect.PartitionsChanged, inspect.Unreachable, inspect.NotChecked, inspect.Loading, inspect.NotServing, inspect.CommitsFail, inspect.Serving,
 	} {
-		got := explanationToProto(kafkawire.KeyTypeTransaction, "tx", &inspect.Explanation{
+		got := newExplanations(kafkawire.KeyTypeTransaction, new(adviser)).toProto("tx", &inspect.Explanation{
 			Finding: finding, Topic: &inspect.Topic{Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},
 		})
 		require.Regexp(t, `^[A-Z_].*\.$`, got.GetMessage(), finding)

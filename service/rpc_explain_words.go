@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -54,6 +53,8 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		}
 		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text),
 			"Wait 20 seconds, until Kafka has noticed this and chosen another broker. If this persists, check that the cluster has a controller and that coordsvc can reach the broker."
+	case inspect.NotChecked:
+		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer timeout, or with fewer keys."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
 	case inspect.NotServing:
@@ -66,6 +67,9 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
 			commitsFailAdvice(e.Partition)
 	case inspect.Serving:
+		if e.OnlyPinged {
+			return fmt.Sprintf("%s coordinates %s and responds. Kafka does not show whether it has loaded the key.", broker, name), ""
+		}
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
@@ -136,24 +140,14 @@ func anyOf(nodes []int32) string {
 	return english.Brokers(nodes)
 }
 
-// missingACL returns the advice and the command for a finding NOT_ALLOWED.
-func missingACL(t kafkawire.KeyType, key string, e *inspect.Explanation) (advice, command string) {
-	permission, operation := "DESCRIBE", "Describe"
-	resource, option := "TOPIC "+internalTopic(t), "--topic "+internalTopic(t)
-	switch {
-	case e.Found == nil:
-	case e.Found.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
-		permission, operation = "CLUSTER_ACTION", "ClusterAction"
-		resource, option = "CLUSTER", "--cluster"
-	case t == kafkawire.KeyTypeTransaction:
-		resource, option = "TRANSACTIONAL_ID "+quoteKey(key), "--transactional-id "+shell.Quote(key)
+// stored names what the coordinator of a key writes to its partition.
+func stored(t kafkawire.KeyType) string {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return "transactions"
+	case kafkawire.KeyTypeShare:
+		return "acknowledgments"
 	default:
-		resource, option = "GROUP "+quoteKey(key), "--group "+shell.Quote(key)
+		return "offsets"
 	}
-	server := "BROKER:9092"
-	if e.Found != nil {
-		server = e.Found.Addr
-	}
-	return fmt.Sprintf("Grant coordsvc's principal %s on %s.", permission, resource),
-		fmt.Sprintf("kafka-acls.sh --bootstrap-server %s --add --allow-principal User:coordsvc --operation %s %s", server, operation, option)
 }

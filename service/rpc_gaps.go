@@ -6,14 +6,16 @@ import (
 )
 
 // gapsToProto returns the fields gaps and not_seen of a response.
-func gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {
+func (a *adviser) gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {
 	for _, g := range gaps {
+		g.Cause = g.Cause.For(a.IAM)
 		m := &coordsvcv1.Gap{Kind: string(g.Kind), Fact: g.Fact, Cause: g.Cause.Text, Brokers: g.Brokers}
 		if g.Topic != nil {
 			m.KeyType = keyTypeToProto(g.Topic.KeyType)
 		}
 		if acl := g.Cause.MissingACL; acl != (inspect.ACL{}) {
 			m.MissingAcl = &coordsvcv1.Acl{Operation: acl.Operation, ResourceType: acl.ResourceType, ResourceName: acl.ResourceName}
+			m.Command = a.command(acl)
 		}
 		list, notSeen = append(list, m), append(notSeen, g.String())
 	}

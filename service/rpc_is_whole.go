@@ -36,7 +36,8 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,
 		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
 	}
-	resp.Gaps, resp.NotSeen = gapsToProto(r.Gaps)
-	resp.NotChecked, _ = gapsToProto(r.NotChecked)
+	adviser := s.adviser()
+	resp.Gaps, resp.NotSeen = adviser.gapsToProto(r.Gaps)
+	resp.NotChecked, _ = adviser.gapsToProto(r.NotChecked)
 	return resp, nil
 }

@@ -59,7 +59,7 @@ func (s *CoordinatorService) ListKeys(ctx context.Context, req *coordsvcv1.ListK
 	}
 	page, last := pageOf(keys, after, int(cmp.Or(req.GetPageSize(), defaultPageSize)))
 	resp := &coordsvcv1.ListKeysResponse{TotalSize: uint32(len(keys))}
-	resp.Gaps, resp.NotSeen = gapsToProto(gaps)
+	resp.Gaps, resp.NotSeen = s.adviser().gapsToProto(gaps)
 	if last != nil {
 		resp.NextPageToken = pageToken(req, *last)
 	}

@@ -28,21 +28,22 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		if err != nil {
 			return nil, inspectionFailure(err)
 		}
-		return listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
+		return s.adviser().listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
 	}
 	facts, err := s.inspector.Facts(ctx)
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
 	s.inspector.Complete(ctx, facts, facts.Brokers, (*inspect.Topic).Leaders)
-	resp, judge := listPartitions(facts.View, facts.Survey), verdict.NewJudge(facts, options)
+	adviser := s.adviser()
+	resp, judge := adviser.listPartitions(facts.View, facts.Survey), verdict.NewJudge(facts, options)
 	for _, node := range facts.Brokers {
-		resp.Brokers = append(resp.Brokers, runningBroker(node, judge.Stop([]int32{node}), facts.Survey))
+		resp.Brokers = append(resp.Brokers, adviser.runningBroker(node, judge.Stop([]int32{node}), facts.Survey))
 	}
 	return resp, nil
 }
 
-func listPartitions(view *inspect.View, survey *inspect.Survey) *coordsvcv1.ListPartitionsResponse {
+func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *coordsvcv1.ListPartitionsResponse {
 	resp, gaps := new(coordsvcv1.ListPartitionsResponse), view.Gaps
 	for i := range view.Topics {
 		topic := &view.Topics[i]
@@ -51,21 +52,23 @@ func listPartitions(view *inspect.View, survey *inspect.Survey) *coordsvcv1.List
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			next, fate := p.IfStopped([]int32{p.Leader}, topic.MinInSync)
-			resp.Partitions = append(resp.Partitions, partitionToProto(topic, p, next, fate, count.Keys[p.Index]))
+			row := partitionToProto(topic, p, next, fate)
+			row.Keys, row.KeysNotCounted = count.Keys[p.Index], !inspect.Listable(topic.KeyType) || !count.Covers(p)
+			resp.Partitions = append(resp.Partitions, row)
 		}
 	}
-	resp.Gaps, resp.NotSeen = gapsToProto(gaps)
+	resp.Gaps, resp.NotSeen = a.gapsToProto(gaps)
 	return resp
 }
 
-func runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coordsvcv1.RunningBroker {
+func (a *adviser) runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coordsvcv1.RunningBroker {
 	atRisk := r.Partitions.WithFate(partitions.NoCoordinator, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
 		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS, NoResponse: survey.Silent[node],
 		GroupsAtRisk: atRisk.Keys(kafkawire.KeyTypeGroup), TransactionalIdsAtRisk: atRisk.Keys(kafkawire.KeyTypeTransaction),
 		TopicsAtRisk: uint32(r.Topics.AtRisk),
 	}
-	m.NotChecked, _ = gapsToProto(r.NotChecked)
+	m.NotChecked, _ = a.gapsToProto(r.NotChecked)
 	for i := range r.Partitions {
 		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))
 	}
@@ -77,10 +80,10 @@ func runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coord
 	return m
 }
 
-func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fate partitions.Fate, keys uint32) *coordsvcv1.KeyPartition {
+func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fate partitions.Fate) *coordsvcv1.KeyPartition {
 	m := &coordsvcv1.KeyPartition{
 		KeyType: keyTypeToProto(t.KeyType), Topic: t.Name, Partition: p.Index, PartitionCount: t.Size(),
-		Replicas: p.Replicas, InSync: p.InSync, Offline: p.Offline, Fate: coordsvcv1.Fate(fate), Keys: keys,
+		Replicas: p.Replicas, InSync: p.InSync, Offline: p.Offline, Fate: coordsvcv1.Fate(fate),
 	}
 	if p.Leader != kafkawire.NoNode {
 		m.Leader = &p.Leader

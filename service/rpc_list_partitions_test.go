@@ -33,7 +33,12 @@ func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorS
 		}
 		r.Reply(resp)
 	})
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(stub), DiscoverBrokers: true})
+	return serviceAt(t, kafkatest.Addrs(stub)), stub
+}
+
+func serviceAt(t *testing.T, bootstrap []string) *CoordinatorService {
+	t.Helper()
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: bootstrap, DiscoverBrokers: true})
 	require.NoError(t, err)
 	cluster.Start()
 	finder := NewFinder(cluster, FinderConfig{})
@@ -43,7 +48,7 @@ func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorS
 		finder.Close(ctx)
 		cluster.Close(ctx)
 	})
-	return NewCoordinatorService(finder, cluster, Limits{}), stub
+	return NewCoordinatorService(finder, cluster, Limits{})
 }
 
 func TestListPartitions(t *testing.T) {
@@ -54,8 +59,8 @@ func TestListPartitions(t *testing.T) {
 	resp, err := s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{})
 	require.NoError(t, err)
 	want := []string{
-		`{"keyType":"GROUP","topic":"__consumer_offsets","partitionCount":2,"leader":1,"replicas":[1,2],"inSync":[1,2],"nextLeader":2,"fate":"MOVES"}`,
-		`{"keyType":"GROUP","topic":"__consumer_offsets","partition":1,"partitionCount":2,"replicas":[2],"inSync":[2],"offline":[2],"fate":"NO_COORDINATOR"}`,
+		`{"keyType":"GROUP","topic":"__consumer_offsets","partitionCount":2,"leader":1,"replicas":[1,2],"inSync":[1,2],"nextLeader":2,"fate":"MOVES","keysNotCounted":true}`,
+		`{"keyType":"GROUP","topic":"__consumer_offsets","partition":1,"partitionCount":2,"replicas":[2],"inSync":[2],"offline":[2],"fate":"NO_COORDINATOR","keysNotCounted":true}`,
 	}
 	require.Len(t, resp.GetPartitions(), len(want))
 	for i, p := range resp.GetPartitions() {

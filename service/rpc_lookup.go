@@ -20,7 +20,7 @@ func (s *CoordinatorService) FindCoordinators(ctx context.Context, req *coordsvc
 		return nil, err
 	}
 	if req.GetExplain() {
-		return s.explain(ctx, keyType, req)
+		return s.explain(ctx, keyType, req.GetKeys(), req.GetTimeout())
 	}
 	results, err := s.find(ctx, keyType, req.GetKeys(), req)
 	if err != nil {
@@ -37,6 +37,13 @@ func (s *CoordinatorService) GetCoordinator(ctx context.Context, req *coordsvcv1
 	keyType, err := s.check(req.GetKeyType(), req.GetTimeout(), "key", []string{req.GetKey()})
 	if err != nil {
 		return nil, err
+	}
+	if req.GetExplain() {
+		explained, err := s.explain(ctx, keyType, []string{req.GetKey()}, req.GetTimeout())
+		if err != nil {
+			return nil, err
+		}
+		return &coordsvcv1.GetCoordinatorResponse{Result: explained.GetResults()[0]}, nil
 	}
 	results, err := s.find(ctx, keyType, []string{req.GetKey()}, req)
 	if err != nil {
@@ -89,6 +96,7 @@ func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys
 	deadline := time.Now().Add(s.timeout(ctx, options.GetTimeout()))
 	if options.GetReadOnly() || s.limits.ReadOnly {
 		if results, err := s.findTopic(ctx, deadline, t, keys); results != nil || err != nil {
+			s.adviseIAM(t, results)
 			return results, err
 		}
 	}
@@ -101,6 +109,7 @@ func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys
 	case err != nil: // the caller left
 		return nil, cancelled(err)
 	}
+	s.adviseIAM(t, results)
 	return results, nil
 }
 

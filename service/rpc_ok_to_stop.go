@@ -44,7 +44,7 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	}
 	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers))
 	options.ByRack = len(racks) > 0
-	return reportToProto(verdict.NewJudge(facts, options).Stop(nodes), facts), nil
+	return s.adviser().reportToProto(verdict.NewJudge(facts, options).Stop(nodes), facts), nil
 }
 
 // findNodes returns the nodes that a request names, or the status for its first wrong name.
@@ -77,14 +77,14 @@ func findNodes(facts *inspect.Facts, ids []int32, hosts, racks []string) ([]int3
 	return nodes, nil
 }
 
-func reportToProto(r *verdict.Report, facts *inspect.Facts) *coordsvcv1.OkToStopResponse {
+func (a *adviser) reportToProto(r *verdict.Report, facts *inspect.Facts) *coordsvcv1.OkToStopResponse {
 	resp := &coordsvcv1.OkToStopResponse{
 		NodeIds: r.Nodes, Controllers: r.Controllers, Cluster: r.Cluster, ClusterId: facts.ClusterID,
 		Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), Message: r.Message, Cause: r.Cause, Advice: r.Advice, WaitingHelps: r.WaitingHelps,
 		Topics: topicsToProto(&r.Topics), Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
 	}
-	resp.Gaps, resp.NotSeen = gapsToProto(r.Gaps)
-	resp.NotChecked, _ = gapsToProto(r.NotChecked)
+	resp.Gaps, resp.NotSeen = a.gapsToProto(r.Gaps)
+	resp.NotChecked, _ = a.gapsToProto(r.NotChecked)
 	if voters := facts.Quorum.Voters; voters != nil {
 		resp.Quorum = &coordsvcv1.Quorum{Voters: voters, Lagging: r.LaggingVoters()}
 	}
@@ -92,7 +92,9 @@ func reportToProto(r *verdict.Report, facts *inspect.Facts) *coordsvcv1.OkToStop
 		resp.ActiveController = &active
 	}
 	for _, p := range r.Partitions {
-		resp.Partitions = append(resp.Partitions, partitionToProto(p.Topic, &p.Partition, p.NextLeader, p.Fate, p.Keys))
+		row := partitionToProto(p.Topic, &p.Partition, p.NextLeader, p.Fate)
+		row.Keys, row.KeysNotCounted = p.Keys, !p.Counted
+		resp.Partitions = append(resp.Partitions, row)
 	}
 	for _, o := range r.Outcomes {
 		resp.Outcomes = append(resp.Outcomes, outcomeToProto(o))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // findTopic prepares a read-only lookup. If the internal topic for the keys is missing, a
@@ -14,20 +15,39 @@ import (
 func (s *CoordinatorService) findTopic(ctx context.Context, deadline time.Time, t kafkawire.KeyType, keys []string) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	exists, err := s.inspector.TopicExists(ctx, t, keys[0])
-	missing := failure(ReasonTopicMissing, "")
+	absence, err := s.inspector.TopicAbsent(ctx, t, keys)
+	var all *LookupError
 	switch {
 	case errors.Is(err, kafkawire.ErrKeyType):
-		missing = failure(ReasonUnsupportedKeyType, "")
+		all = failure(ReasonUnsupportedKeyType, "")
 	case err != nil:
 		return nil, inspectionFailure(err)
-	case exists:
+	case absence == nil:
 		return nil, nil
+	default:
+		all = s.topicAbsent(absence.Hidden)
 	}
 	results := make([]Result, len(keys))
 	for i, key := range keys {
-		results[i] = Result{Key: key, Err: missing}
+		results[i] = Result{Key: key, Err: all}
+		if err == nil && absence.Denied[key] != kafkawire.ErrNone {
+			results[i].Err = &LookupError{Contract: ContractOfCode(absence.Denied[key])}
+		}
 	}
 	s.finder.answered(t, results)
 	return results, nil
+}
+
+// topicAbsent returns the error of a key that coordsvc must not look up. It advises a permission only
+// if one may hide the topic.
+func (s *CoordinatorService) topicAbsent(hidden bool) *LookupError {
+	e := failure(ReasonTopicMissing, "")
+	if !hidden {
+		e.Happened = "a read-only lookup does not create %[1]s, which does not exist yet"
+	}
+	e.Do = "use the first key of this type with a Kafka client, or look it up without read-only"
+	if hidden {
+		e.Do += "; if the topic exists, grant coordsvc " + inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC", ResourceName: "%[1]s"}.Permission(s.login.IAM)
+	}
+	return e
 }

@@ -36,6 +36,7 @@ type CoordinatorService struct {
 	inspector *inspect.Inspector
 	limits    Limits
 	name      string
+	login     Login
 }
 
 // NewCoordinatorService makes the service over a finder and its cluster, both of

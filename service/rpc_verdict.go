@@ -35,7 +35,7 @@ type verdictRequest interface {
 func (s *CoordinatorService) verdictOptions(ctx context.Context, req verdictRequest, bad *violations) verdict.Options {
 	bad.checkTimeout(req.GetTimeout())
 	o := verdict.Options{
-		Cluster: s.name, Strict: req.GetStrict(), IgnoreQuorum: req.GetIgnoreQuorum(),
+		Cluster: s.name, Strict: req.GetStrict(), IgnoreQuorum: req.GetIgnoreQuorum(), IAM: s.login.IAM,
 		IgnoreTopics: bad.checkNames("ignore_topics", req.GetIgnoreTopics()), IgnoreBrokers: limited(bad, "ignore_brokers", req.GetIgnoreBrokers()),
 	}
 	o.MaySee, _ = ctx.Value(topicFilterKey{}).(func(string) bool)

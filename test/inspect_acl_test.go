@@ -18,7 +18,7 @@ import (
 func TestKafkaTwoBrokers(t *testing.T) {
 	t.Parallel()
 	kafkatest.RequireReal(t, "4.4.0")
-	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_admin="s3cret";`
+	const login = saslPackage + `plain.PlainLoginModule required user_coordsvc="s3cret" user_team="s3cret" user_admin="s3cret";`
 	cluster := kafkatest.Start(t, kafkatest.Options{
 		Version: "4.4.0", Brokers: 2, Controllers: 1, ControllerOnly: []int32{8, 9},
 		Listeners: []kafkatest.Listener{{Name: "CLIENTS", Protocol: "SASL_PLAINTEXT"}, {Name: "FIRST", Protocol: "SASL_PLAINTEXT", Only: 1}},
@@ -40,11 +40,15 @@ func TestKafkaTwoBrokers(t *testing.T) {
 		o := newOperator(t, cluster)
 		aclsHideFacts(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "3s")...))
 	})
+	t.Run("the advice removes a denial", func(t *testing.T) {
+		adviceRemovesADenial(t, newOperator(t, cluster).on("CLIENTS", append(as("team"), "--timeout", "20s")...))
+	})
 	t.Run("an ACL denies one topic", func(t *testing.T) {
 		o := newOperator(t, cluster)
 		aclDeniesOneTopic(t, o, o.on("CLIENTS", append(as("coordsvc"), "--timeout", "20s")...))
 	})
 	t.Run("controllers stop", func(t *testing.T) { controllersStop(t, newOperator(t, cluster)) })
+	t.Run("keys of every type", func(t *testing.T) { keysOfEveryType(t, newOperator(t, cluster)) })
 	t.Run("a listener is missing", func(t *testing.T) {
 		o := newOperator(t, cluster)
 		listenerIsMissing(t, o, o.on("FIRST", append(as("admin"), "--timeout", "20s")...))
@@ -181,4 +185,5 @@ func tooFewInSync(t *testing.T, o operator) {
 	require.Equal(t, 50, failing, report)
 	require.NoError(t, o.cluster.Broker(2).Stop())
 	o.on("PLAINTEXT", "--timeout", "20s").awaitFinding("g1", "COMMITS_FAIL")
+	require.Error(t, o.tryCommit("g1"))
 }

@@ -162,6 +162,7 @@ func TestKafkaLookups(t *testing.T) {
 		require.NoError(t, cluster.Warm(ctx))
 		runLookupCases(t, e)
 		t.Run("brokers", func(t *testing.T) { listBrokers(t, e) })
+		t.Run("explain", func(t *testing.T) { explainOnEveryRelease(t, cluster, version) })
 		got := observe(t, e)
 		require.Equal(t, r.expected(), got)
 		rows.Store(version, got)

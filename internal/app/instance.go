@@ -38,6 +38,7 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 	if err != nil {
 		return nil, named(err, loaded)
 	}
+	login := newLogin(secure, sasl)
 	cluster, err := pool.NewCluster(pool.Config{
 		Bootstrap:               settings.Kafka.Brokers,
 		ClientID:                settings.Kafka.ClientID,
@@ -80,6 +81,7 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 		ReadOnly:       settings.Lookup.ReadOnly,
 	})
 	rpcs.SetName(loaded.Cluster)
+	rpcs.SetLogin(login)
 	return &instance{
 		CoordinatorService: rpcs,
 

@@ -4,6 +4,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"time"
 	"unicode/utf16"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -15,6 +16,12 @@ type Layout struct {
 	// Brokers is the number of brokers. Their node ids count from 1.
 	Brokers                  int32
 	Groups, TransactionalIDs []string
+	// OddGroups are further groups, with a state and a type of their own.
+	OddGroups []kafkawire.ListedGroup
+	// OpenSince has the start of each open transaction, by its id in TransactionalIDs.
+	OpenSince map[string]time.Time
+	// Unused means that no client has used a key yet, so the internal topics do not exist.
+	Unused bool
 	// Down are the brokers and controllers that do not run.
 	Down []int32
 	// Crashed are the brokers that refuse connections, although the others still list them.

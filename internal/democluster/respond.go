@@ -39,10 +39,24 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 		return &kafkawire.ListTransactionsResponse{Transactions: c.transactions[node]}, nil
 	case kafkawire.APIKeyOffsetFetch:
 		return decoded(body, v, new(kafkawire.OffsetFetchRequest), func(req *kafkawire.OffsetFetchRequest) kafkawire.Response {
-			return &kafkawire.OffsetFetchResponse{GroupID: req.GroupID}
+			return &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
 		})
 	case kafkawire.APIKeyDescribeTransactions:
-		return decoded(body, v, new(kafkawire.DescribeTransactionsRequest), describeTransactions)
+		return decoded(body, v, new(kafkawire.DescribeTransactionsRequest), func(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {
+			return c.describeTransactions(node, req.TransactionalIDs)
+		})
+	case kafkawire.APIKeyDescribeGroups:
+		return decoded(body, v, new(kafkawire.DescribeGroupsRequest), func(req *kafkawire.DescribeGroupsRequest) kafkawire.Response {
+			return &kafkawire.DescribeGroupsResponse{Groups: c.describeGroups(node, req.GroupIDs, "classic")}
+		})
+	case kafkawire.APIKeyConsumerGroupDescribe:
+		return decoded(body, v, new(kafkawire.ConsumerGroupDescribeRequest), func(req *kafkawire.ConsumerGroupDescribeRequest) kafkawire.Response {
+			return &kafkawire.ConsumerGroupDescribeResponse{Groups: c.describeGroups(node, req.GroupIDs, "consumer")}
+		})
+	case kafkawire.APIKeyShareGroupDescribe:
+		return decoded(body, v, new(kafkawire.ShareGroupDescribeRequest), func(req *kafkawire.ShareGroupDescribeRequest) kafkawire.Response {
+			return &kafkawire.ShareGroupDescribeResponse{Groups: c.describeGroups(node, req.GroupIDs, "share")}
+		})
 	default:
 		return nil, errUnsupported
 	}
@@ -62,6 +76,7 @@ func apiVersions() kafkawire.Response {
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListGroups, kafkawire.APIKeyAPIVersions,
 		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,
 		kafkawire.APIKeyDescribeCluster, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyListPartitionReassignments, kafkawire.APIKeyDescribeLogDirs,
+		kafkawire.APIKeyDescribeGroups, kafkawire.APIKeyConsumerGroupDescribe, kafkawire.APIKeyShareGroupDescribe,
 	} {
 		versions := kafkawire.Supported(key)
 		resp.APIs = append(resp.APIs, kafkawire.APIVersionRange{Key: key, Min: versions.Min, Max: versions.Max})
@@ -91,28 +106,6 @@ func (c *Cluster) findCoordinator(req *kafkawire.FindCoordinatorRequest) *kafkaw
 			}
 		}
 		resp.Coordinators = append(resp.Coordinators, row)
-	}
-	return resp
-}
-
-// placeKeys gives each group and each transactional id to its coordinator.
-func (c *Cluster) placeKeys() {
-	c.groups, c.transactions = map[int32][]kafkawire.ListedGroup{}, map[int32][]kafkawire.ListedTransaction{}
-	states := []string{"Stable", "Stable", "Stable", "Stable", "Empty"}
-	for i, id := range c.layout.Groups {
-		node := c.leader(kafkawire.KeyTypeGroup, id)
-		c.groups[node] = append(c.groups[node], kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
-	}
-	for _, id := range c.layout.TransactionalIDs {
-		node := c.leader(kafkawire.KeyTypeTransaction, id)
-		c.transactions[node] = append(c.transactions[node], kafkawire.ListedTransaction{ID: id, State: "CompleteCommit"})
-	}
-}
-
-func describeTransactions(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {
-	resp := new(kafkawire.DescribeTransactionsResponse)
-	for _, id := range req.TransactionalIDs {
-		resp.Transactions = append(resp.Transactions, kafkawire.DescribedTransaction{ID: id})
 	}
 	return resp
 }

@@ -15,6 +15,10 @@ func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	}
 	for _, topic := range c.topics {
 		switch named, hidden := slices.Contains(req.Topics, topic.Name), c.byName[topic.Name].Hidden; {
+		case topic.Internal && c.layout.Unused:
+			if named {
+				resp.Topics = append(resp.Topics, kafkawire.MetadataTopic{Name: topic.Name, ErrorCode: kafkawire.ErrUnknownTopicOrPartition})
+			}
 		case named && hidden:
 			resp.Topics = append(resp.Topics, kafkawire.MetadataTopic{Name: topic.Name, ErrorCode: kafkawire.ErrTopicAuthorizationFailed})
 		case named || req.AllTopics && !hidden:

@@ -2,7 +2,10 @@ package inspect
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -12,18 +15,24 @@ import (
 // somebody deletes one by hand, the next lookup creates it again.
 type seen [kafkawire.KeyTypeShare + 1]atomic.Bool
 
-// TopicExists reports whether the internal topic for keys of type t exists. It never
-// creates the topic. If ACLs hide the topic, it asks the brokers whether one of them serves
-// the given key.
-//
+// An Absence says why coordsvc must not look up keys: a lookup might create their internal topic.
+type Absence struct {
+	// Hidden means that the topic may exist, although coordsvc can neither see it nor find a coordinator.
+	Hidden bool
+	// Denied has the keys that Kafka does not allow coordsvc to see. It is only filled if the topic is Hidden.
+	Denied map[string]kafkawire.ErrorCode
+}
+
+// TopicAbsent returns nil if the internal topic for keys of type t exists. It never creates the topic.
 // The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// Once a topic exists, TopicExists returns true without a request, because a response for
+// Once a topic exists, TopicAbsent returns nil without a request, because a response for
 // all topics of a large cluster has megabytes.
-func (i *Inspector) TopicExists(ctx context.Context, t kafkawire.KeyType, key string) (bool, error) {
+func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	if i.seen[t].Load() {
-		return true, nil
+		return nil, nil //nolint:nilnil // nil is the good result
 	}
+	began := time.Now()
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
 		types := []kafkawire.KeyType{t}
 		m, err := readInternalTopics(ctx, lease, types)
@@ -34,24 +43,104 @@ func (i *Inspector) TopicExists(ctx context.Context, t kafkawire.KeyType, key st
 		return view, view.checkAuthorizer(ctx, lease, m.release.Metadata)
 	})
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	exists := view.Topics[0].State == Present ||
-		view.Topics[0].State == Hidden && Listable(t) && i.anyServes(ctx, view.Brokers, t, key)
-	if exists {
+	view.began = began
+	i.confirmMissing(ctx, view)
+	absence, err := i.absence(ctx, view, keys)
+	if absence == nil && err == nil {
 		i.seen[t].Store(true)
-		return true, nil
 	}
-	return false, i.checkKeyType(ctx, t, key)
+	return absence, err
 }
 
-// anyServes reports whether one of the brokers serves the key, or is loading it.
-func (i *Inspector) anyServes(ctx context.Context, brokers []int32, t kafkawire.KeyType, key string) bool {
-	for _, node := range brokers {
-		code, err := i.Probe(ctx, t, key, node)
-		if err == nil && (served(code) || code == kafkawire.ErrCoordinatorLoadInProgress) {
-			return true
+// absence is TopicAbsent for the only topic of a view.
+func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
+	topic := &view.Topics[0]
+	a := &Absence{Hidden: topic.State == Hidden}
+	exists := topic.State == Present || topic.State == Unlisted
+	if a.Hidden {
+		exists, a.Denied = i.anyServes(ctx, view, topic, keys)
+	}
+	if exists {
+		return nil, nil //nolint:nilnil // nil is the good result
+	}
+	return a, i.checkKeyType(ctx, topic.KeyType, keys[0])
+}
+
+// confirmTimeout limits the delay that a silent broker adds to a view with a missing topic.
+const confirmTimeout = time.Second
+
+// confirmMissing asks the brokers about each topic that Metadata calls unknown. Some vendors serve keys
+// without such a topic.
+func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	for n := range view.Topics {
+		topic := &view.Topics[n]
+		if topic.State != Missing {
+			continue
+		}
+		if serves, _ := i.anyServes(ctx, view, topic, []string{probeKey}); !serves {
+			continue
+		}
+		if topic.State = Unlisted; !view.Redpanda { // which has this gap already
+			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + topic.Name, Topic: topic,
+				Cause: Cause{Text: "the brokers serve " + Plural(topic.KeyType) + ", but do not show this topic"}})
 		}
 	}
-	return false
+}
+
+// probesPerRound is the number of keys after which anyServes checks whether another broker has ended the search.
+const probesPerRound = 100
+
+// anyServes reports whether a broker serves or loads one of the keys, or lists any key. If none does,
+// it also returns the keys that Kafka denies. No key can stand for the others, because ACLs and
+// leaders differ by key.
+func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, keys []string) (bool, map[string]kafkawire.ErrorCode) {
+	if !Listable(topic.KeyType) {
+		return false, nil
+	}
+	ctx, cancel := halfOf(WithoutLinger(ctx))
+	defer cancel()
+	var mu sync.Mutex
+	refused := map[string]kafkawire.ErrorCode{}
+	var serves atomic.Bool
+	var wait sync.WaitGroup
+	for _, node := range view.Brokers {
+		wait.Go(func() {
+			i.probeUntil(ctx, topic.KeyType, keys, node, &serves, func(key string, code kafkawire.ErrorCode) {
+				mu.Lock()
+				defer mu.Unlock()
+				refused[key] = code
+			})
+			if !serves.Load() && len(i.Keys(ctx, view, topic, []int32{node})[0].List) > 0 {
+				serves.Store(true)
+			}
+		})
+	}
+	wait.Wait()
+	return serves.Load(), refused
+}
+
+// probeUntil probes keys at one broker until serves is true, and reports the denied ones.
+func (i *Inspector) probeUntil(ctx context.Context, t kafkawire.KeyType, keys []string, node int32, serves *atomic.Bool, refuse func(string, kafkawire.ErrorCode)) {
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return
+	}
+	defer lease.Release()
+	for some := range slices.Chunk(keys, probesPerRound) {
+		codes, err := probe(ctx, lease, t, some)
+		for n, code := range codes {
+			if denied(code) {
+				refuse(some[n], code)
+			} else if served(code) || code == kafkawire.ErrCoordinatorLoadInProgress {
+				serves.Store(true)
+			}
+		}
+		if err != nil || serves.Load() {
+			return
+		}
+	}
 }

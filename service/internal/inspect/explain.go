@@ -3,12 +3,11 @@ package inspect
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -21,7 +20,7 @@ type Finding string
 //
 //  1. Name it here and in Explanation.finding of coordinators.proto. Run "make generate".
 //  2. Return it from explainMissing if the topic does not exist, from compare if Metadata and the
-//     lookup show it, or from probeFinding if only the coordinator does. Add it to TestFindings.
+//     lookup show it, or from findingOf if only the coordinator does. Add it to TestFindings.
 //  3. Give it a message and advice in service/rpc_explain_words.go, and add it to
 //     TestEveryFindingHasWords. The linter reports a finding without words.
 //  4. The console says that the key "is not served". For another headline, add a row to
@@ -36,6 +35,7 @@ const (
 	ListenerMissing      Finding = "LISTENER_MISSING"
 	PartitionsChanged    Finding = "PARTITIONS_CHANGED"
 	Unreachable          Finding = "UNREACHABLE"
+	NotChecked           Finding = "NOT_CHECKED"
 	Loading              Finding = "LOADING"
 	NotServing           Finding = "NOT_SERVING"
 	CommitsFail          Finding = "COMMITS_FAIL"
@@ -44,6 +44,7 @@ const (
 
 // An Explanation has the finding for one key and the facts behind it.
 type Explanation struct {
+	Key     string // "" if Found is nil
 	Finding Finding
 	// Topic is nil if no broker described it.
 	Topic *Topic
@@ -51,6 +52,19 @@ type Explanation struct {
 	Partition *partitions.Partition
 	// Found is what Kafka returned for the key. It is nil if coordsvc did not send the key.
 	Found *Found
+
+	// Description is nil if the coordinator did not describe the key. If coordsvc asked it,
+	// DescriptionNotSeen says why, or what the description lacks.
+	Description        *Description
+	DescriptionNotSeen *Gap
+	// CommitsNotSeen is the gap because of which Serving may really be CommitsFail.
+	CommitsNotSeen *Gap
+	// OnlyPinged means that the coordinator responds, but has no request that shows whether it serves the key.
+	OnlyPinged bool
+
+	// MissingACL is for the finding NotAllowed. Denial is Kafka's code for the key, if Found is nil.
+	MissingACL ACL
+	Denial     kafkawire.ErrorCode
 	// Factor and Brokers are the topic's configured replication factor and the number of
 	// brokers that can get a replica, if the finding is TopicCannotBeCreated.
 	Factor  int32
@@ -73,45 +87,97 @@ const (
 	settlePause    = 500 * time.Millisecond
 )
 
+// A Question names keys to explain.
+type Question struct {
+	KeyType kafkawire.KeyType
+	Keys    []string
+	LookUp  LookUp
+	// MaySee reports whether the caller may see the name of another key. Nil allows all names.
+	MaySee func(key string) bool
+}
+
+// MaxDetailed is the maximum number of keys in a Question whose descriptions have members and similar keys.
+const MaxDetailed = 20
+
 // Explain finds out whether each key has a coordinator that serves it, and if not, why.
 // It creates no internal topic. The error wraps [kafkawire.ErrKeyType] if the brokers do not
 // support the key type.
-func (i *Inspector) Explain(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Explanation, error) {
+func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, error) {
 	for attempt := 1; ; attempt++ {
-		all, err := i.explain(ctx, t, keys, lookUp)
+		all, err := i.explain(ctx, q)
 		settled := !slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding == PartitionsChanged })
-		if err != nil || settled || attempt == settleAttempts || pause(ctx, settlePause) != nil {
+		if err != nil || settled || attempt == settleAttempts {
 			return all, err
+		}
+		if pause(ctx, settlePause) != nil { // a leader may only be moving
+			for n := range all {
+				if all[n].Finding == PartitionsChanged && attempt == 1 {
+					all[n].Finding = NotChecked
+				}
+			}
+			return all, nil
 		}
 	}
 }
 
-func (i *Inspector) explain(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Explanation, error) {
-	all := make([]Explanation, len(keys))
-	view, err := i.View(ctx, t)
+func (i *Inspector) explain(ctx context.Context, q Question) ([]Explanation, error) {
+	view, err := i.View(ctx, q.KeyType)
 	if errors.Is(err, errStarting) {
-		return fill(all, Explanation{Finding: BrokerStarting}), nil
+		return fill(make([]Explanation, len(q.Keys)), Explanation{Finding: BrokerStarting}), nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	topic := &view.Topics[0]
-	if topic.State == Missing || topic.State == Hidden && !i.anyServes(ctx, view.Brokers, t, keys[0]) {
-		if err := i.checkKeyType(ctx, t, keys[0]); err != nil {
-			return nil, err
-		}
-		return fill(all, i.explainMissing(ctx, view, topic)), nil
-	}
-	found, err := i.find(ctx, t, keys, lookUp)
+	absence, err := i.absence(ctx, view, q.Keys)
 	if err != nil {
 		return nil, err
 	}
-	for n, key := range keys {
-		all[n] = Explanation{Topic: topic, Partition: topic.Of(key), Found: &found[n]}
-		all[n].Finding = compare(all[n].Partition, &found[n])
+	if absence != nil {
+		return i.explainAbsent(ctx, view, absence, q.Keys), nil
 	}
-	i.probeAll(ctx, t, keys, all)
+	found, err := i.find(ctx, q.KeyType, q.Keys, q.LookUp)
+	if err != nil {
+		return nil, err
+	}
+	topic, all := &view.Topics[0], make([]Explanation, len(q.Keys))
+	for n, key := range q.Keys {
+		all[n] = Explanation{Key: key, Topic: topic, Partition: topic.Of(key), Found: &found[n]}
+		all[n].setFinding(compare(all[n].Partition, &found[n]))
+	}
+	i.askCoordinators(ctx, q.KeyType, all)
+	for n := range all {
+		all[n].checkCommits(view)
+	}
+	i.checkShareGroups(ctx, all)
+	if len(all) <= MaxDetailed {
+		i.suggest(ctx, view, all, q.MaySee)
+	}
 	return all, nil
+}
+
+// setFinding also names the ACL that a denied key lacks.
+func (e *Explanation) setFinding(f Finding) {
+	if e.Finding = f; f == NotAllowed {
+		e.MissingACL = KeyACL(e.Topic.KeyType, e.Key)
+	}
+}
+
+// checkCommits turns Serving into CommitsFail, or adds the gap that may hide it.
+func (e *Explanation) checkCommits(view *View) {
+	if e.Finding != Serving {
+		return
+	}
+	if p := e.Partition; p != nil {
+		if _, fate := p.IfStopped(nil, e.Topic.MinInSync); fate == partitions.CommitsFail {
+			e.Finding = CommitsFail
+		}
+		if e.Topic.MinInSync > 0 || len(p.InSync) >= p.Required(math.MaxInt32) {
+			return
+		}
+	}
+	if n := slices.IndexFunc(view.Gaps, func(g Gap) bool { return g.Kind == GapPartitions || g.Kind == GapMinInSync }); n >= 0 {
+		e.CommitsNotSeen = &view.Gaps[n]
+	}
 }
 
 func fill[T any](all []T, e T) []T {
@@ -143,130 +209,5 @@ func compare(p *partitions.Partition, c *Found) Finding {
 		return PartitionsChanged
 	default:
 		return ""
-	}
-}
-
-// probeAll completes the findings by asking the coordinators whether they serve the keys.
-// A coordinator serves a whole partition, so one key of each partition is enough.
-func (i *Inspector) probeAll(ctx context.Context, t kafkawire.KeyType, keys []string, all []Explanation) {
-	type place struct{ partition, node int32 }
-	same := make(map[place][]int)
-	for n := range all {
-		if e := &all[n]; e.Finding == "" {
-			at := place{-1, e.Found.NodeID}
-			if e.Partition != nil {
-				at.partition = e.Partition.Index
-			}
-			same[at] = append(same[at], n)
-		}
-	}
-	var wait sync.WaitGroup
-	for at, indexes := range same {
-		wait.Go(func() {
-			first := &all[indexes[0]]
-			first.Finding, first.Trouble = i.probeFinding(ctx, t, keys[indexes[0]], at.node)
-			if first.Finding == Serving && commitsFail(first) {
-				first.Finding = CommitsFail
-			}
-			for _, n := range indexes[1:] {
-				all[n].Finding, all[n].Trouble = first.Finding, first.Trouble
-			}
-		})
-	}
-	wait.Wait()
-}
-
-func commitsFail(e *Explanation) bool {
-	if e.Partition == nil {
-		return false
-	}
-	_, fate := e.Partition.IfStopped(nil, e.Topic.MinInSync)
-	return fate == partitions.CommitsFail
-}
-
-func (i *Inspector) probeFinding(ctx context.Context, t kafkawire.KeyType, key string, node int32) (Finding, Trouble) {
-	if !Listable(t) {
-		return Serving, Trouble{} // Kafka has no request that checks a share partition
-	}
-	code, err := i.Probe(ctx, t, key, node)
-	switch {
-	case pool.KindOf(err) == pool.Unsupported:
-		return Serving, Trouble{} // Kafka before 0.10.2 for groups, and before 3.0 for transactional ids
-	case err != nil:
-		return Unreachable, Trouble{reason(err), errors.Is(err, pool.ErrUnknownBroker)}
-	case denied(code):
-		return NotAllowed, Trouble{}
-	case served(code):
-		return Serving, Trouble{}
-	case code == kafkawire.ErrCoordinatorLoadInProgress:
-		return Loading, Trouble{}
-	default:
-		return NotServing, Trouble{}
-	}
-}
-
-// explainMissing finds out why an internal topic does not exist.
-func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic) Explanation {
-	e := Explanation{Finding: TopicMissing, Topic: topic, Brokers: len(view.Brokers)}
-	if topic.State == Hidden {
-		e.Finding = NotAllowed
-		return e
-	}
-	// Each broker uses its own settings. If the caller may not read them, the reason
-	// remains open.
-	type facts struct {
-		factor  int32
-		brokers int
-	}
-	f, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (f facts, err error) {
-		setting := FactorSetting(topic.KeyType)
-		node := lease.Node()
-		if node == kafkawire.NoNode {
-			return f, errors.New("the node id of this broker is not known yet")
-		}
-		var resp kafkawire.DescribeConfigsResponse
-		err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
-			{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{setting}},
-		}}, &resp)
-		if err != nil {
-			return f, err
-		}
-		if len(resp.Resources) == 1 {
-			f.factor = positive(resp.Resources[0].Settings, setting)
-		}
-		f.brokers = registered(ctx, lease)
-		return f, nil
-	})
-	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
-	if int(e.Factor) > e.Brokers {
-		e.Finding = TopicCannotBeCreated
-	}
-	return e
-}
-
-// registered returns the number of brokers that are registered with KRaft, which also places
-// replicas on those that do not run. It returns 0 if the broker does not list them: before
-// Kafka 4.0, and with ZooKeeper.
-func registered(ctx context.Context, lease *pool.Lease) int {
-	const withFenced kafkawire.Version = 2
-	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {
-		return 0
-	}
-	var resp kafkawire.DescribeClusterResponse
-	if lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp) != nil {
-		return 0
-	}
-	return len(resp.Brokers)
-}
-
-// FactorSetting returns the broker setting with the replication factor of an internal topic.
-func FactorSetting(t kafkawire.KeyType) string {
-	switch t {
-	case kafkawire.KeyTypeTransaction:
-		return "transaction.state.log.replication.factor"
-	case kafkawire.KeyTypeShare:
-		return "share.coordinator.state.topic.replication.factor"
-	default:
-		return "offsets.topic.replication.factor"
 	}
 }

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -22,6 +23,10 @@ func lookUp(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []
 	return found, err
 }
 
+func question(t kafkawire.KeyType, keys ...string) Question {
+	return Question{KeyType: t, Keys: keys, LookUp: lookUp}
+}
+
 // lead makes lookups return the leaders of the key's partitions.
 func (s *script) lead(t *testing.T, i *Inspector) {
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
@@ -31,6 +36,14 @@ func (s *script) lead(t *testing.T, i *Inspector) {
 		stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
 			return kafkatest.CoordinatorAt(s.stubs[view.Topics[0].Of(key).Index].Broker())
 		})
+	}
+}
+
+// unused makes the cluster one without an internal topic.
+func (s *script) unused() {
+	s.topics = nil
+	for _, stub := range s.stubs {
+		s.serves(stub, slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 10)...)
 	}
 }
 
@@ -50,9 +63,9 @@ func TestFindings(t *testing.T) {
 			}
 		},
 		NotAllowed:   func(s *script) { returns(s, kafkatest.NoCoordinator(kafkawire.ErrGroupAuthorizationFailed)) },
-		TopicMissing: func(s *script) { s.topics = nil },
+		TopicMissing: func(s *script) { s.unused() },
 		TopicCannotBeCreated: func(s *script) {
-			s.topics = nil
+			s.unused()
 			s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 		},
 		NoLeader: func(s *script) {
@@ -77,7 +90,7 @@ func TestFindings(t *testing.T) {
 				i := s.inspector(t)
 				s.lead(t, i)
 				change(s)
-				all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1", "g1"}, lookUp)
+				all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1", "g1"))
 				require.NoError(t, err)
 				require.Len(t, all, 2)
 				require.Equal(t, want, all[0].Finding)
@@ -114,7 +127,7 @@ func TestEmptyTransactionalID(t *testing.T) {
 			r.Reply(&kafkawire.DescribeTransactionsResponse{Transactions: []kafkawire.DescribedTransaction{described}})
 		})
 	}
-	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeTransaction, []string{"", "polygenelubricants"}, lookUp)
+	all, err := s.inspector(t).Explain(t.Context(), question(kafkawire.KeyTypeTransaction, "", "polygenelubricants"))
 	require.NoError(t, err)
 	for _, e := range all {
 		require.EqualValues(t, 0, e.Partition.Index)
@@ -133,7 +146,7 @@ func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
 		for _, stub := range s.stubs {
 			stub.On(kafkawire.APIKeyFindCoordinator, kafkatest.First(1, kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)))
 		}
-		all, err := i.Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
+		all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 		require.NoError(t, err)
 		require.Equal(t, Serving, all[0].Finding)
 	})
@@ -142,7 +155,7 @@ func TestMovingLeaderIsNotAChangedPartitionCount(t *testing.T) {
 // KRaft places replicas also on brokers that are registered and do not run.
 func TestFencedBrokersCanGetReplicas(t *testing.T) {
 	s := newScript(t)
-	s.topics = nil
+	s.unused()
 	s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyDescribeCluster, 2)
@@ -150,7 +163,7 @@ func TestFencedBrokersCanGetReplicas(t *testing.T) {
 			r.Reply(&kafkawire.DescribeClusterResponse{Brokers: make([]kafkawire.ClusterBroker, 4)})
 		})
 	}
-	all, err := s.inspector(t).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
+	all, err := s.inspector(t).Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 	require.NoError(t, err)
 	require.Equal(t, TopicMissing, all[0].Finding)
 }
@@ -162,14 +175,14 @@ func TestTopicExistsAlthoughItIsHidden(t *testing.T) {
 		s.serves(stub, kafkawire.ErrNotCoordinator, kafkawire.ErrNotCoordinator)
 	}
 	i := s.inspector(t)
-	exists, err := i.TopicExists(t.Context(), kafkawire.KeyTypeGroup, "g1")
+	absence, err := i.TopicAbsent(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
 	require.NoError(t, err)
-	require.False(t, exists, "no broker serves the key")
+	require.True(t, absence.Hidden, "no broker serves the key")
 
 	s.serves(s.stubs[2])
-	exists, err = i.TopicExists(t.Context(), kafkawire.KeyTypeGroup, "g1")
+	absence, err = i.TopicAbsent(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"})
 	require.NoError(t, err)
-	require.True(t, exists)
+	require.Nil(t, absence)
 }
 
 func TestUnsupportedKeyType(t *testing.T) {
@@ -178,9 +191,9 @@ func TestUnsupportedKeyType(t *testing.T) {
 		s.offer(stub, kafkawire.APIKeyFindCoordinator, 3)
 	}
 	i := s.inspector(t)
-	_, err := i.Explain(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"}, lookUp)
+	_, err := i.Explain(t.Context(), question(kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0"))
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
-	_, err = i.TopicExists(t.Context(), kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0")
+	_, err = i.TopicAbsent(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"})
 	require.ErrorIs(t, err, kafkawire.ErrKeyType)
 }
 
@@ -190,7 +203,7 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	cluster, err := pool.NewCluster(pool.Config{Bootstrap: kafkatest.Addrs(s.stubs[0]), Dial: s.network.DialContext})
 	require.NoError(t, err)
 	defer cluster.Close(t.Context())
-	all, err := New(cluster).Explain(t.Context(), kafkawire.KeyTypeGroup, []string{"g1"}, lookUp)
+	all, err := New(cluster).Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 	require.NoError(t, err)
 	require.Equal(t, Unreachable, all[0].Finding)
 	require.True(t, all[0].Trouble.NoAddress)

@@ -49,6 +49,7 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 		return nil, err
 	}
 	view.began = began
+	i.confirmMissing(ctx, view)
 	f.View, f.Quorum = view, <-quorum
 	return f, nil
 }

@@ -1,11 +1,5 @@
 package inspect
 
-import (
-	"strings"
-
-	"github.com/coordsvc/coordsvc/kafkawire"
-)
-
 // A Gap is a fact that coordsvc could not see.
 type Gap struct {
 	Kind GapKind
@@ -30,6 +24,7 @@ const (
 	GapNextLeaders GapKind = "NEXT_LEADERS"
 	GapKeys        GapKind = "KEYS"
 	GapBroker      GapKind = "BROKER"
+	GapDescription GapKind = "DESCRIPTION"
 
 	GapTopics        GapKind = "TOPICS"
 	GapTopicSettings GapKind = "TOPIC_SETTINGS"
@@ -50,20 +45,3 @@ type Cause struct {
 func failed(err error) Cause { return Cause{Text: reason(err), Failed: true} }
 
 var stillLoading = Cause{Text: "still loading", loading: true}
-
-// An ACL is a permission in Kafka's words. The resource type CLUSTER has no name.
-type ACL struct{ Operation, ResourceType, ResourceName string }
-
-var describeCluster = ACL{Operation: "DESCRIBE", ResourceType: "CLUSTER"}
-
-// describeAll returns the ACL that shows all keys of a type.
-func describeAll(t kafkawire.KeyType) ACL {
-	if t == kafkawire.KeyTypeTransaction {
-		return ACL{"DESCRIBE", "TRANSACTIONAL_ID", "*"}
-	}
-	return ACL{"DESCRIBE", "GROUP", "*"}
-}
-
-func missing(acl ACL) Cause {
-	return Cause{Text: strings.TrimSpace("grant coordsvc " + acl.Operation + " on " + acl.ResourceType + " " + acl.ResourceName), MissingACL: acl}
-}

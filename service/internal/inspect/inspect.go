@@ -1,21 +1,27 @@
 // Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys.
 // It sends requests that never create a topic.
 //
-//	metadata.go    the requests for Metadata
-//	view.go        the partitions behind keys, and the settings and permissions that matter for them
-//	keys.go        groups and transactional ids of one broker
-//	probe.go       whether a broker serves a key
-//	count.go       the number of keys in each partition
-//	explain.go     the findings of explain
-//	facts.go       everything that a verdict needs, from the files below
-//	nodes.go       brokers and controllers by id, host and rack
-//	quorum.go      the voters of KRaft
-//	survey.go      which brokers respond, and which are loading
-//	topics.go      the partitions of users' topics, and their reassignments
-//	settings.go    min.insync.replicas of these topics
-//	visibility.go  topics that ACLs hide
-//	gap.go         facts that coordsvc could not see
-//	shared.go      concurrent calls share one read
+//	metadata.go             the requests for Metadata
+//	view.go                 the partitions behind keys, and the settings and permissions that matter for them
+//	exists.go               whether an internal topic exists, even if Metadata does not show it
+//	keys.go                 groups and transactional ids of one broker
+//	probe.go                whether a broker serves a key
+//	count.go                the number of keys in each partition
+//	explain.go              the findings of explain, also from the next five files
+//	explain_missing.go      why an internal topic does not exist
+//	explain_coordinator.go  what the coordinators say about the keys
+//	describe.go             the state and the members of a key
+//	share_groups.go         the second internal topic of share groups
+//	similar.go              a close name for a key that does not exist
+//	facts.go                everything that a verdict needs, from the files below
+//	nodes.go                brokers and controllers by id, host and rack
+//	quorum.go               the voters of KRaft
+//	survey.go               which brokers respond, and which are loading
+//	topics.go               the partitions of users' topics, and their reassignments
+//	settings.go             min.insync.replicas of these topics
+//	visibility.go           topics that ACLs hide
+//	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them
+//	shared.go               concurrent calls share one read
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".
@@ -32,8 +38,9 @@ import (
 // An Inspector reads from the brokers of one cluster. It is safe for concurrent use. It
 // never answers a call with what it read before the call began.
 type Inspector struct {
-	cluster *pool.Cluster
-	seen    seen
+	cluster  *pool.Cluster
+	seen     seen
+	searches searches
 
 	lists     shared[listID, *keyList]
 	snapshots shared[struct{}, *snapshot]

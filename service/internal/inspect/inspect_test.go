@@ -207,12 +207,24 @@ func TestNotSeen(t *testing.T) {
 			"the partitions of __transaction_state, if it exists: grant coordsvc DESCRIBE on TOPIC __transaction_state",
 		}},
 		"but its settings do": {func(s *script) {
-			s.metadata, s.authorizer, s.topics = 9, kafkawire.ErrNone, nil
+			s.metadata, s.authorizer = 9, kafkawire.ErrNone
+			s.unused()
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrUnknownTopicOrPartition}
 		}, nil},
 		"the settings are hidden": {func(s *script) {
 			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
-		}, []string{"min.insync.replicas of __consumer_offsets: grant coordsvc DESCRIBE_CONFIGS on TOPIC __consumer_offsets (Kafka before 0.11 does not return it)"}},
+		}, []string{"min.insync.replicas of __consumer_offsets: grant coordsvc DESCRIBE_CONFIGS on TOPIC __consumer_offsets"}},
+		"an error that is no denial": {func(s *script) {
+			s.minInSync = kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrRequestTimedOut}
+		}, []string{"min.insync.replicas of __consumer_offsets: the broker returned REQUEST_TIMED_OUT: " + kafkawire.ErrRequestTimedOut.Meaning()}},
+		"a vendor lists groups without the topic": {func(s *script) {
+			s.unused()
+			s.groups(s.stubs[1], kafkawire.ErrNone, "orders")
+		}, []string{"the partitions of __consumer_offsets: the brokers serve groups, but do not show this topic"}},
+		"a vendor serves groups without the topic": {func(s *script) {
+			s.unused()
+			s.serves(s.stubs[1])
+		}, []string{"the partitions of __consumer_offsets: the brokers serve groups, but do not show this topic"}},
 		"Redpanda": {func(s *script) {
 			for _, stub := range s.stubs {
 				stub.SetClusterID("redpanda.1234")

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -23,9 +24,9 @@ func (i *Inspector) probeLeader(ctx context.Context, topic *Topic, node int32) (
 // any partition.
 func (t *Topic) madeUpKey(partition int32) string {
 	const perPartition = 100 // far more attempts than a partition needs
-	key := "coordsvc-probe"
+	key := probeKey
 	for n := range perPartition * int(t.Size()) {
-		if key = "coordsvc-probe-" + strconv.Itoa(n); partitions.Of(t.KeyType, key, t.Size()) == partition {
+		if key = probeKey + "-" + strconv.Itoa(n); partitions.Of(t.KeyType, key, t.Size()) == partition {
 			break
 		}
 	}
@@ -41,24 +42,48 @@ func (i *Inspector) Probe(ctx context.Context, t kafkawire.KeyType, key string, 
 		return 0, err
 	}
 	defer lease.Release()
-	if t == kafkawire.KeyTypeTransaction {
-		if key == "" {
-			key = likeEmpty
-		}
-		var resp kafkawire.DescribeTransactionsResponse
-		err := lease.Do(ctx, &kafkawire.DescribeTransactionsRequest{TransactionalIDs: []string{key}}, &resp)
-		if err == nil && len(resp.Transactions) != 1 {
-			err = fmt.Errorf("%s returned %d transactional ids instead of one", lease.Addr(), len(resp.Transactions))
-		}
-		if err != nil {
-			return 0, err
-		}
-		return resp.Transactions[0].ErrorCode, nil
+	codes, err := probe(ctx, lease, t, []string{key})
+	if err != nil {
+		return 0, err
 	}
-	var resp kafkawire.OffsetFetchResponse
-	err = lease.Do(ctx, &kafkawire.OffsetFetchRequest{GroupID: key}, &resp)
-	return resp.ErrorCode, err
+	return codes[0], nil
 }
+
+// probeWindow is the maximum number of probes in flight on one connection.
+const probeWindow = 32
+
+// probe is Probe for many keys. After an error, it returns the codes of the first keys.
+func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
+	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))
+	for n, key := range keys {
+		if t == kafkawire.KeyTypeTransaction {
+			reqs[n], resps[n] = &kafkawire.DescribeTransactionsRequest{TransactionalIDs: []string{cmp.Or(key, likeEmpty)}}, new(kafkawire.DescribeTransactionsResponse)
+		} else {
+			reqs[n], resps[n] = &kafkawire.OffsetFetchRequest{GroupID: key}, new(kafkawire.OffsetFetchResponse)
+		}
+	}
+	v, err := lease.Version(reqs[0].APIKey())
+	if err != nil {
+		return nil, err
+	}
+	done, err := lease.Exchange(ctx, reqs, resps, v, probeWindow)
+	codes := make([]kafkawire.ErrorCode, done)
+	for n := range codes {
+		switch resp := resps[n].(type) {
+		case *kafkawire.OffsetFetchResponse:
+			codes[n] = resp.ErrorCode
+		case *kafkawire.DescribeTransactionsResponse:
+			if len(resp.Transactions) != 1 {
+				return codes[:n], fmt.Errorf("%s returned %d transactional ids instead of one", lease.Addr(), len(resp.Transactions))
+			}
+			codes[n] = resp.Transactions[0].ErrorCode
+		}
+	}
+	return codes, err
+}
+
+// probeKey is a key that nobody uses.
+const probeKey = "coordsvc-probe"
 
 // likeEmpty has the same hash as the empty transactional id, so it is in the same partition.
 // Kafka refuses to describe the empty one, wherever its partition is.

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -40,6 +41,8 @@ type Topic struct {
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
 	MinInSync int32
+
+	noMinInSync Cause // why MinInSync is 0
 }
 
 // Size returns the number of partitions.
@@ -78,10 +81,21 @@ const (
 	// Hidden means that coordsvc may not describe the topic, or that the broker's
 	// release does not show whether this is so. The topic may be missing, too.
 	Hidden
+	// Unlisted means that Metadata does not know the topic, although the brokers serve its keys.
+	Unlisted
 )
 
 // View reads the topics behind keys of the given types.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
+	view, err := i.MetadataView(ctx, types...)
+	if err == nil {
+		i.confirmMissing(ctx, view)
+	}
+	return view, err
+}
+
+// MetadataView is like View, but lists no keys. So a topic that it calls Missing may be Unlisted.
+func (i *Inspector) MetadataView(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
 		m, err := readInternalTopics(ctx, lease, types)
@@ -217,7 +231,12 @@ func (view *View) names(state TopicState) (names []string) {
 func (view *View) readMinInSync(ctx context.Context, lease *pool.Lease) error {
 	settings, err := describeSettings(ctx, lease, view.names(Present))
 	for i := range view.Topics {
-		view.Topics[i].MinInSync = settings[view.Topics[i].Name].MinInSync
+		t := &view.Topics[i]
+		s := settings[t.Name]
+		t.MinInSync, t.noMinInSync = s.MinInSync, *cmp.Or(s.NotSeen, notReturned)
+		if s.NotSeen == settingsDenied {
+			t.noMinInSync = missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
+		}
 	}
 	return err
 }
@@ -231,9 +250,7 @@ func (view *View) reportHidden() {
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})
 		case t.State == Present && t.MinInSync == 0:
-			cause := missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
-			cause.Text += " (Kafka before 0.11 does not return it)"
-			view.Gaps = append(view.Gaps, Gap{Kind: GapMinInSync, Fact: minInSyncSetting + " of " + t.Name, Cause: cause, Topic: t})
+			view.Gaps = append(view.Gaps, Gap{Kind: GapMinInSync, Fact: minInSyncSetting + " of " + t.Name, Cause: t.noMinInSync, Topic: t})
 		}
 	}
 }

@@ -54,6 +54,7 @@ func (s *Stop) hiddenTopics() (topics []string) {
 // topicDoubts makes a failed request decide in both modes, and a missing permission only if the question is strict.
 func (s *Stop) topicDoubts() (doubts []doubt) {
 	add := func(kind inspect.GapKind, fact string, cause inspect.Cause, decides bool) {
+		cause = cause.For(s.IAM)
 		if !slices.ContainsFunc(doubts, func(d doubt) bool { return d.Fact == fact && d.Cause == cause }) {
 			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
 		}
@@ -92,7 +93,7 @@ func topicsNotSeen(s *Stop) *Reason {
 		switch r.WaitingHelps = r.WaitingHelps && d.Cause.Failed; {
 		case d.Cause.Failed:
 			advice = append(advice, "A request to a broker failed: "+d.Cause.Text+". Ask again, with a longer --timeout if the cluster is large.")
-		case d.Cause == inspect.DescribeTopics:
+		case d.Cause == inspect.DescribeTopics && !s.IAM:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+", and remove each ACL that denies it.")
 		default:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
@@ -148,12 +149,23 @@ func (s *Stop) gaps() []inspect.Gap {
 	return gaps
 }
 
-// topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind of fact.
-func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string) {
+// topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind
+// of fact. The advice has the causes.
+func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string) {
+	var causes []string
 	for _, gap := range s.facts.Gaps {
-		if gap.Kind == kind && gap.Topic != nil && s.readsTopics() && !s.ignored[gap.Topic.Name] {
-			names = append(names, gap.Topic.Name)
+		if gap.Kind != kind || gap.Topic == nil || !s.readsTopics() || s.ignored[gap.Topic.Name] {
+			continue
 		}
+		cause := english.Capitalized(gap.Cause.Text) + "."
+		if gap.Cause.MissingACL != (inspect.ACL{}) {
+			describe, settings := inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC"}, inspect.ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "TOPIC"}
+			cause = "Grant coordsvc " + settings.Action(s.IAM) + " on each internal topic."
+			if kind == inspect.GapPartitions {
+				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on each internal topic, even if it does not exist yet."
+			}
+		}
+		names, causes = append(names, gap.Topic.Name), append(causes, cause)
 	}
-	return names
+	return names, strings.Join(distinct(causes), " ")
 }

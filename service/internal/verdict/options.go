@@ -20,6 +20,8 @@ type Options struct {
 	IgnoreTopics  []string // each must pass CheckPattern
 	IgnoreBrokers []int32
 	IgnoreQuorum  bool
+	// IAM makes the advice name the actions of Amazon MSK instead of ACLs.
+	IAM bool
 	// ByRack reports that a rack chose the nodes.
 	ByRack bool
 	// MaySee reports whether the caller may see the name of a user's topic. Nil allows all names.

@@ -20,8 +20,8 @@ type Partition struct {
 	Fate       partitions.Fate
 	// Keys is the number of keys. It is 0 if nothing changes for them.
 	Keys uint32
-
-	counted bool // Keys is complete
+	// Counted reports that Keys is complete.
+	Counted bool
 }
 
 // lacksListener reports whether the leader, now or after the stop, lacks the listener of coordsvc.
@@ -50,7 +50,7 @@ func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 // NotCounted returns the types for which Keys may be too low.
 func (list Partitions) NotCounted() (types []kafkawire.KeyType) {
 	for _, p := range list {
-		if !p.counted && inspect.Listable(p.Topic.KeyType) {
+		if !p.Counted && inspect.Listable(p.Topic.KeyType) {
 			types = append(types, p.Topic.KeyType)
 		}
 	}

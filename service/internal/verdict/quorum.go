@@ -81,13 +81,13 @@ func quorumNotSeen(s *Stop) *Reason {
 	}
 	return &Reason{
 		Message: "the quorum of the controllers is not visible",
-		Advice:  english.Capitalized(s.facts.Quorum.NotSeen.Text) + ", or accept the risk with --ignore-quorum.",
+		Advice:  english.Capitalized(s.facts.Quorum.NotSeen.For(s.IAM).Text) + ", or accept the risk with --ignore-quorum.",
 	}
 }
 
 func (s *Stop) quorumDoubts() []doubt {
 	q := s.facts.Quorum
-	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the quorum", Cause: q.NotSeen}
+	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the quorum", Cause: q.NotSeen.For(s.IAM)}
 	unproven := filter(s.remaining(s.facts.Controllers()), func(node int32) bool { return node != q.Leader })
 	switch {
 	case s.IgnoreQuorum:

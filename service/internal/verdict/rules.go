@@ -110,24 +110,24 @@ func noController(s *Stop) *Reason {
 }
 
 func partitionsNotSeen(s *Stop) *Reason {
-	topics := s.topicsWithGap(inspect.GapPartitions)
+	topics, advice := s.topicsWithGap(inspect.GapPartitions)
 	if topics == nil {
 		return nil
 	}
 	return &Reason{
 		Message: "the partitions of " + english.And(topics) + " are not visible",
-		Advice:  "Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each internal topic, even if it does not exist yet.",
+		Advice:  advice,
 	}
 }
 
 func minInSyncNotSeen(s *Stop) *Reason {
-	topics := s.topicsWithGap(inspect.GapMinInSync)
+	topics, advice := s.topicsWithGap(inspect.GapMinInSync)
 	if topics == nil {
 		return nil
 	}
 	return &Reason{
 		Message: "min.insync.replicas of " + english.And(topics) + " is not visible",
-		Advice:  "Grant coordsvc DESCRIBE_CONFIGS on each internal topic. Kafka before 0.11 does not return this setting.",
+		Advice:  advice,
 	}
 }
 

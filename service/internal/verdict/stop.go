@@ -82,7 +82,7 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 		}
 		p := Partition{placement: placement{Partition: partition, minInSync: topic.MinInSync, move: moves[partition.Index]}, Topic: topic}
 		if p.NextLeader, p.Fate = p.IfStopped(s.Brokers, topic.MinInSync); p.Fate != partitions.Stays {
-			p.Keys, p.counted = count.Keys[p.Index], count.Covers(&partition)
+			p.Keys, p.Counted = count.Keys[p.Index], count.Covers(&partition)
 		}
 		s.Partitions = append(s.Partitions, p)
 		if s.ignored[topic.Name] {

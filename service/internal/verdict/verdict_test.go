@@ -60,7 +60,9 @@ func down(node int32) change {
 func minInSync(n int32) change { return func(c *cluster) { c.view.Topics[0].MinInSync = n } }
 
 func notSeen(kind inspect.GapKind) change {
-	return func(c *cluster) { c.view.Gaps = []inspect.Gap{{Kind: kind, Topic: &c.view.Topics[0]}} }
+	return func(c *cluster) {
+		c.view.Gaps = []inspect.Gap{{Kind: kind, Topic: &c.view.Topics[0], Cause: inspect.DescribeTopics}}
+	}
 }
 
 func oneLoads(c *cluster)      { c.survey.Loading = []int32{1} }
@@ -164,7 +166,7 @@ func TestRules(t *testing.T) {
 			"Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each internal topic, even if it does not exist yet."},
 		"hidden setting": {judge(two, minInSync(0), notSeen(inspect.GapMinInSync)), Unknown, "MIN_IN_SYNC_NOT_SEEN", false,
 			unknown + "min.insync.replicas of __consumer_offsets is not visible.",
-			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic. Kafka before 0.11 does not return this setting."},
+			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic."},
 		"Redpanda": {judge(two, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
 			unknown + "this cluster is Redpanda, which assigns keys to partitions by rules of its own.", "Check the cluster with the tools of Redpanda."},
 	})

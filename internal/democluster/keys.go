@@ -1,0 +1,87 @@
+package democluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file has the responses about groups and transactional ids.
+
+// placeKeys gives each group and each transactional id to its coordinator. Each list is sorted.
+func (c *Cluster) placeKeys() {
+	c.groups, c.transactions = map[int32][]kafkawire.ListedGroup{}, map[int32][]kafkawire.ListedTransaction{}
+	states := []string{"Stable", "Stable", "Stable", "Stable", "Empty"}
+	groups := slices.Clone(c.layout.OddGroups)
+	for i, id := range c.layout.Groups {
+		groups = append(groups, kafkawire.ListedGroup{ID: id, ProtocolType: "consumer", State: states[i%len(states)], Type: "consumer"})
+	}
+	slices.SortFunc(groups, func(a, b kafkawire.ListedGroup) int { return strings.Compare(a.ID, b.ID) })
+	for _, group := range groups {
+		node := c.leader(kafkawire.KeyTypeGroup, group.ID)
+		c.groups[node] = append(c.groups[node], group)
+	}
+	for _, id := range slices.Sorted(slices.Values(c.layout.TransactionalIDs)) {
+		node, state := c.leader(kafkawire.KeyTypeTransaction, id), "CompleteCommit"
+		if _, open := c.layout.OpenSince[id]; open {
+			state = "Ongoing"
+		}
+		c.transactions[node] = append(c.transactions[node], kafkawire.ListedTransaction{ID: id, State: state})
+	}
+}
+
+// refusal returns the error with which a broker refuses a key that it does not coordinate.
+func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
+	if c.layout.Unused || c.leader(t, key) != node {
+		return kafkawire.ErrNotCoordinator
+	}
+	return kafkawire.ErrNone
+}
+
+func (c *Cluster) describeGroups(node int32, ids []string, groupType string) []kafkawire.DescribedGroup {
+	rows := make([]kafkawire.DescribedGroup, len(ids))
+	for n, id := range ids {
+		rows[n] = kafkawire.DescribedGroup{ID: id, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, id)}
+		at, found := slices.BinarySearchFunc(c.groups[node], id, func(g kafkawire.ListedGroup, id string) int { return strings.Compare(g.ID, id) })
+		switch {
+		case rows[n].ErrorCode != kafkawire.ErrNone:
+		case !found || c.groups[node][at].Type != groupType:
+			rows[n].ErrorCode = kafkawire.ErrGroupIDNotFound
+		default:
+			group := c.groups[node][at]
+			rows[n].State, rows[n].ProtocolType, rows[n].Members = group.State, group.ProtocolType, members(group)
+		}
+	}
+	return rows
+}
+
+func members(group kafkawire.ListedGroup) (list []kafkawire.GroupMember) {
+	const perGroup = 2
+	for n := 1; n <= perGroup && group.State != "Empty"; n++ {
+		client := fmt.Sprintf("%.200s-%d", group.ID, n)
+		list = append(list, kafkawire.GroupMember{MemberID: client + "-demo", ClientID: client, ClientHost: fmt.Sprintf("/192.0.2.%d", n)})
+	}
+	return list
+}
+
+func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Response {
+	resp := new(kafkawire.DescribeTransactionsResponse)
+	for _, id := range ids {
+		row := kafkawire.DescribedTransaction{ID: id, ErrorCode: c.refusal(node, kafkawire.KeyTypeTransaction, id), StartMillis: -1}
+		at, found := slices.BinarySearchFunc(c.transactions[node], id, func(t kafkawire.ListedTransaction, id string) int { return strings.Compare(t.ID, id) })
+		switch {
+		case row.ErrorCode != kafkawire.ErrNone:
+		case !found:
+			row.ErrorCode = kafkawire.ErrTransactionalIDNotFound
+		default:
+			row.State = c.transactions[node][at].State
+			if since, open := c.layout.OpenSince[id]; open {
+				row.StartMillis = since.UnixMilli()
+			}
+		}
+		resp.Transactions = append(resp.Transactions, row)
+	}
+	return resp
+}

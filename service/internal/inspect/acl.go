@@ -1,0 +1,61 @@
+package inspect
+
+import (
+	"strings"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// An ACL is a permission in Kafka's words. The resource type CLUSTER has no name.
+type ACL struct{ Operation, ResourceType, ResourceName string }
+
+var describeCluster = ACL{Operation: "DESCRIBE", ResourceType: "CLUSTER"}
+
+// describeAll returns the ACL that shows all keys of a type.
+func describeAll(t kafkawire.KeyType) ACL { return KeyACL(t, "*") }
+
+// KeyACL returns the ACL that allows the lookup of a key.
+func KeyACL(t kafkawire.KeyType, key string) ACL {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return ACL{"DESCRIBE", "TRANSACTIONAL_ID", key}
+	case kafkawire.KeyTypeShare:
+		return ACL{Operation: "CLUSTER_ACTION", ResourceType: "CLUSTER"}
+	default:
+		return ACL{"DESCRIBE", "GROUP", key}
+	}
+}
+
+// iamActions has the action of Amazon MSK for each operation and resource type.
+var iamActions = map[[2]string]string{
+	{"DESCRIBE", "CLUSTER"}:          "kafka-cluster:DescribeCluster",
+	{"DESCRIBE", "TOPIC"}:            "kafka-cluster:DescribeTopic",
+	{"DESCRIBE_CONFIGS", "TOPIC"}:    "kafka-cluster:DescribeTopicDynamicConfiguration",
+	{"DESCRIBE", "GROUP"}:            "kafka-cluster:DescribeGroup",
+	{"DESCRIBE", "TRANSACTIONAL_ID"}: "kafka-cluster:DescribeTransactionalId",
+}
+
+// Action returns the name of the operation. iam selects the name in Amazon MSK with IAM, which ignores ACLs.
+func (a ACL) Action(iam bool) string {
+	if action, ok := iamActions[[2]string{a.Operation, a.ResourceType}]; iam && ok {
+		return action
+	}
+	return a.Operation
+}
+
+// Permission returns words such as "DESCRIBE on TOPIC orders", with the name that Action returns.
+func (a ACL) Permission(iam bool) string {
+	return strings.TrimSpace(a.Action(iam) + " on " + a.ResourceType + " " + a.ResourceName)
+}
+
+func missing(acl ACL) Cause {
+	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
+}
+
+// For returns the cause with the words of [ACL.Permission] for iam.
+func (c Cause) For(iam bool) Cause {
+	if iam && c.MissingACL != (ACL{}) {
+		c.Text = strings.Replace(c.Text, c.MissingACL.Permission(false), c.MissingACL.Permission(true), 1)
+	}
+	return c
+}

@@ -1,0 +1,236 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Description is what a coordinator knows about a group or a transactional id. KeyDescription in
+// the API describes its fields.
+type Description struct {
+	Exists                bool
+	Similar               string
+	State, Type, Protocol string
+	MemberCount           int
+	Members               []kafkawire.GroupMember
+	OpenSince             time.Time
+	// ShareState is for a share group whose internal topic does not work. It has the finding of that topic.
+	ShareState *Explanation
+}
+
+const (
+	// describedPerRequest keeps a response small, although it has the assignments of all members.
+	describedPerRequest = 250
+	maxMembers          = 100
+	// maxClientText limits each text that a client chose, in bytes.
+	maxClientText = 250
+)
+
+func descriptionGap(why Cause) *Gap {
+	return &Gap{Kind: GapDescription, Fact: "whether the key exists, and its state", Cause: why}
+}
+
+// Thousands of keys share each gap.
+var (
+	tooOldForGroups = descriptionGap(Cause{Text: "coordsvc cannot ask Kafka before 0.10 for it"})
+	tooOldForIDs    = descriptionGap(Cause{Text: "Kafka before 3.0 does not describe transactional ids"})
+	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and Kafka before 0.10.1 does not show whether it has offsets"})
+	unknownType     = descriptionGap(Cause{Text: "the broker has a type of groups that this release of coordsvc cannot read"})
+	notDescribed    = descriptionGap(Cause{Text: "the coordinator's response lacks the key", Failed: true})
+	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
+)
+
+// describe adds the descriptions of keys that one broker coordinates. An error for a key changes its finding.
+func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, withMembers bool) error {
+	lease.ExpectSlow()
+	for some := range slices.Chunk(all, describedPerRequest) {
+		var err error
+		if t == kafkawire.KeyTypeTransaction {
+			err = describeTransactions(ctx, lease, some)
+		} else {
+			err = describeGroups(ctx, lease, some, withMembers)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
+	var resp kafkawire.DescribeTransactionsResponse
+	err := lease.Do(ctx, &kafkawire.DescribeTransactionsRequest{TransactionalIDs: distinctKeys(all)}, &resp)
+	if pool.KindOf(err) == pool.Unsupported {
+		setNotSeen(all, tooOldForIDs)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, e := range all {
+		n := slices.IndexFunc(resp.Transactions, func(t kafkawire.DescribedTransaction) bool { return t.ID == e.Key })
+		switch {
+		case e.Key == "", n >= 0 && resp.Transactions[n].ErrorCode == kafkawire.ErrTransactionalIDNotFound: // Kafka refuses the empty id
+			e.Description = new(Description)
+		case n < 0:
+			e.DescriptionNotSeen = notDescribed
+		case resp.Transactions[n].ErrorCode != kafkawire.ErrNone:
+			e.refused(resp.Transactions[n].ErrorCode)
+		default:
+			e.Description = transactionDescription(&resp.Transactions[n])
+		}
+	}
+	return nil
+}
+
+func transactionDescription(t *kafkawire.DescribedTransaction) *Description {
+	d := &Description{Exists: true, State: clientText(t.State)}
+	// Kafka keeps the start of a transaction after its end.
+	if open := t.State == "Ongoing" || strings.HasPrefix(t.State, "Prepare"); open && t.StartMillis > 0 {
+		d.OpenSince = time.UnixMilli(t.StartMillis)
+	}
+	return d
+}
+
+// A groupAPI describes the groups of one type. For a group of another type, it says that there is none.
+type groupAPI struct {
+	key       kafkawire.APIKey
+	groupType string
+	do        func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error)
+}
+
+// ShareGroup is the type of share groups.
+const ShareGroup = "share"
+
+var groupAPIs = []groupAPI{
+	{kafkawire.APIKeyDescribeGroups, "classic", func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error) {
+		var resp kafkawire.DescribeGroupsResponse
+		err := lease.Do(ctx, &kafkawire.DescribeGroupsRequest{GroupIDs: ids}, &resp)
+		return resp.Groups, err
+	}},
+	{kafkawire.APIKeyConsumerGroupDescribe, "consumer", func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error) {
+		var resp kafkawire.ConsumerGroupDescribeResponse
+		err := lease.Do(ctx, &kafkawire.ConsumerGroupDescribeRequest{GroupIDs: ids}, &resp)
+		return resp.Groups, err
+	}},
+	{kafkawire.APIKeyShareGroupDescribe, ShareGroup, func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error) {
+		var resp kafkawire.ShareGroupDescribeResponse
+		err := lease.Do(ctx, &kafkawire.ShareGroupDescribeRequest{GroupIDs: ids}, &resp)
+		return resp.Groups, err
+	}},
+	{kafkawire.APIKeyStreamsGroupDescribe, "streams", func(ctx context.Context, lease *pool.Lease, ids []string) ([]kafkawire.DescribedGroup, error) {
+		var resp kafkawire.StreamsGroupDescribeResponse
+		err := lease.Do(ctx, &kafkawire.StreamsGroupDescribeRequest{GroupIDs: ids}, &resp)
+		return resp.Groups, err
+	}},
+}
+
+// describeGroups asks for one type after the other. A group does not exist if it has none of them.
+func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, withMembers bool) error {
+	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
+		setNotSeen(all, tooOldForGroups)
+		return nil
+	}
+	var doubt *Gap // why a group of no type may still exist
+	if withEmptyGroups := kafkawire.Version(2); !speaks(lease, kafkawire.APIKeyMetadata, withEmptyGroups) {
+		doubt = onlyOffsets
+	}
+	open := slices.Clone(all)
+	for _, api := range groupAPIs {
+		if len(open) == 0 || !lease.Offers(api.key) {
+			continue
+		}
+		groups, err := api.do(ctx, lease, distinctKeys(open))
+		if pool.KindOf(err) == pool.Unsupported {
+			doubt = unknownType
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ErrorCode == kafkawire.ErrUnsupportedVersion }) {
+			continue // the type is turned off
+		}
+		open = slices.DeleteFunc(open, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, withMembers) })
+	}
+	if doubt != nil {
+		setNotSeen(open, doubt)
+		return nil
+	}
+	for _, e := range open {
+		e.Description = new(Description)
+	}
+	return nil
+}
+
+// readGroup returns false if the response says that the key is not a group of this type.
+func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, withMembers bool) bool {
+	n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
+	if n < 0 {
+		e.DescriptionNotSeen = notDescribed
+		return true
+	}
+	switch g := &groups[n]; {
+	case g.ErrorCode == kafkawire.ErrGroupIDNotFound, g.ErrorCode == kafkawire.ErrInvalidGroupID, g.ErrorCode == kafkawire.ErrNone && g.State == "Dead":
+		e.OnlyPinged = false
+		return false
+	case g.ErrorCode == kafkawire.ErrTopicAuthorizationFailed:
+		e.Description, e.DescriptionNotSeen = &Description{Exists: true, Type: groupType}, topicsDenied
+	case g.ErrorCode != kafkawire.ErrNone:
+		e.refused(g.ErrorCode)
+	default:
+		e.Description, e.OnlyPinged = groupDescription(g, groupType, withMembers), false
+	}
+	return true
+}
+
+func groupDescription(g *kafkawire.DescribedGroup, groupType string, withMembers bool) *Description {
+	d := &Description{Exists: true, State: clientText(g.State), Type: groupType, Protocol: groupType, MemberCount: len(g.Members)}
+	if groupType == groupAPIs[0].groupType {
+		d.Protocol = clientText(g.ProtocolType)
+	}
+	if !withMembers {
+		return d
+	}
+	slices.SortFunc(g.Members, func(a, b kafkawire.GroupMember) int {
+		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.MemberID, b.MemberID))
+	})
+	for _, m := range g.Members[:min(len(g.Members), maxMembers)] {
+		host := m.ClientHost[strings.LastIndexByte(m.ClientHost, '/')+1:] // Java writes name/address, mostly without the name
+		d.Members = append(d.Members, kafkawire.GroupMember{
+			MemberID: clientText(m.MemberID), InstanceID: clientText(m.InstanceID), ClientID: clientText(m.ClientID), ClientHost: clientText(host),
+		})
+	}
+	return d
+}
+
+// clientText returns a short and valid copy, which does not keep the response in memory.
+func clientText(text string) string {
+	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
+}
+
+// refused notes the error that a coordinator returned in place of a description.
+func (e *Explanation) refused(code kafkawire.ErrorCode) {
+	if denied(code) || concernsPartition(code) {
+		e.setFinding(findingOf(code))
+	} else {
+		e.DescriptionNotSeen = descriptionGap(failed(codeError(code)))
+	}
+}
+
+func setNotSeen(all []*Explanation, gap *Gap) {
+	for _, e := range all {
+		e.DescriptionNotSeen = gap
+	}
+}
+
+func distinctKeys(all []*Explanation) []string {
+	return slices.Compact(slices.Sorted(slices.Values(keysOfAll(all))))
+}

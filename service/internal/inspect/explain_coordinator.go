@@ -1,0 +1,163 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
+// connection for each coordinator.
+func (i *Inspector) askCoordinators(ctx context.Context, t kafkawire.KeyType, all []Explanation) {
+	byNode := map[int32][]*Explanation{}
+	for n := range all {
+		if e := &all[n]; e.Finding == "" {
+			byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
+		}
+	}
+	var wait sync.WaitGroup
+	for node, open := range byNode {
+		wait.Go(func() { i.askCoordinator(ctx, t, node, open, len(all) <= MaxDetailed) })
+	}
+	wait.Wait()
+}
+
+func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, withMembers bool) {
+	began := time.Now()
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err == nil {
+		defer lease.Release()
+		err = probeAll(ctx, lease, t, all)
+	}
+	if err != nil {
+		open := withFinding(all, "")
+		finding, trouble := blame(err, len(open) < len(all) || time.Since(began) < fairWait)
+		for _, e := range open {
+			e.Finding, e.Trouble = finding, trouble
+		}
+	}
+	if !Listable(t) {
+		return
+	}
+	serving := withFinding(all, Serving)
+	if err == nil {
+		err = describe(ctx, lease, t, serving, withMembers)
+	}
+	if err != nil {
+		gap := descriptionGap(failed(err))
+		if timedOut(err) {
+			gap.Cause.Text = "the call ran out of time"
+		}
+		for _, e := range serving {
+			if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
+				e.DescriptionNotSeen = gap
+			}
+		}
+	}
+}
+
+func withFinding(all []*Explanation, f Finding) []*Explanation {
+	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
+}
+
+// fairWait is how long a broker must be silent before coordsvc calls it unreachable.
+const fairWait = time.Second
+
+// blame returns the finding for keys whose request failed. A timeout is not the fault of a broker
+// that is excused: it answered other requests, or had too little time.
+func blame(err error, excused bool) (Finding, Trouble) {
+	if pool.KindOf(err) == pool.Exhausted || excused && timedOut(err) {
+		return NotChecked, Trouble{}
+	}
+	return Unreachable, Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}
+}
+
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || pool.KindOf(err) == pool.Timeout
+}
+
+// probeAll asks a coordinator whether it serves the keys. It loads and serves whole partitions, so one key of
+// each is enough, unless its code concerns only that key.
+func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
+	if !Listable(t) { // Kafka has no request that checks a share partition
+		return ping(ctx, lease, all)
+	}
+	var first []*Explanation
+	byPartition := map[int32][]*Explanation{}
+	for _, e := range all {
+		if e.Partition == nil || byPartition[e.Partition.Index] == nil {
+			first = append(first, e)
+		}
+		if e.Partition != nil {
+			byPartition[e.Partition.Index] = append(byPartition[e.Partition.Index], e)
+		}
+	}
+	codes, err := probeEach(ctx, lease, t, first)
+	if pool.KindOf(err) == pool.Unsupported { // Kafka before 0.10.2 for groups, and before 3.0 for transactional ids
+		return ping(ctx, lease, all)
+	}
+	for n, code := range codes {
+		if p := first[n].Partition; p != nil && concernsPartition(code) {
+			for _, e := range byPartition[p.Index] {
+				e.Finding = first[n].Finding
+			}
+		}
+	}
+	if rest := withFinding(all, ""); err == nil && len(rest) > 0 {
+		_, err = probeEach(ctx, lease, t, rest)
+	}
+	return err
+}
+
+// probeEach sets the findings of the keys that get a code.
+func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) ([]kafkawire.ErrorCode, error) {
+	codes, err := probe(ctx, lease, t, keysOfAll(all))
+	for n, code := range codes {
+		all[n].setFinding(findingOf(code))
+	}
+	return codes, err
+}
+
+func keysOfAll(all []*Explanation) []string {
+	keys := make([]string, len(all))
+	for n, e := range all {
+		keys[n] = e.Key
+	}
+	return keys
+}
+
+func concernsPartition(code kafkawire.ErrorCode) bool {
+	return served(code) || code == kafkawire.ErrCoordinatorLoadInProgress || code == kafkawire.ErrNotCoordinator || code == kafkawire.ErrCoordinatorNotAvailable
+}
+
+// findingOf returns the finding for the code that a coordinator returns for a key.
+func findingOf(code kafkawire.ErrorCode) Finding {
+	switch {
+	case denied(code):
+		return NotAllowed
+	case served(code):
+		return Serving
+	case code == kafkawire.ErrCoordinatorLoadInProgress:
+		return Loading
+	default:
+		return NotServing
+	}
+}
+
+// ping checks that a coordinator responds. With Kafka before 0.10, only the connection shows this.
+func ping(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
+	if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 would list all topics
+		if err := lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse)); err != nil {
+			return err
+		}
+	}
+	for _, e := range all {
+		e.Finding, e.OnlyPinged = Serving, true
+	}
+	return nil
+}

@@ -1,0 +1,89 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// explainAbsent returns the explanations of keys that coordsvc must not look up.
+func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Absence, keys []string) []Explanation {
+	topic, all := &view.Topics[0], make([]Explanation, len(keys))
+	if !absence.Hidden {
+		return fill(all, i.explainMissing(ctx, view, topic))
+	}
+	for n, key := range keys {
+		all[n] = Explanation{Finding: NotAllowed, Topic: topic, MissingACL: ACL{"DESCRIBE", "TOPIC", topic.Name}, Denial: absence.Denied[key]}
+		if all[n].Denial != kafkawire.ErrNone {
+			all[n].MissingACL = KeyACL(topic.KeyType, key)
+		}
+	}
+	return all
+}
+
+// explainMissing finds out why an internal topic does not exist.
+func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic) Explanation {
+	e := Explanation{Finding: TopicMissing, Topic: topic, Brokers: len(view.Brokers)}
+	if Listable(topic.KeyType) {
+		e.Description = new(Description)
+	}
+	// Each broker uses its own settings. If the caller may not read them, the reason
+	// remains open.
+	type facts struct {
+		factor  int32
+		brokers int
+	}
+	f, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (f facts, err error) {
+		setting := FactorSetting(topic.KeyType)
+		node := lease.Node()
+		if node == kafkawire.NoNode {
+			return f, errors.New("the node id of this broker is not known yet")
+		}
+		var resp kafkawire.DescribeConfigsResponse
+		err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
+			{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{setting}},
+		}}, &resp)
+		if err != nil {
+			return f, err
+		}
+		if len(resp.Resources) == 1 {
+			f.factor = positive(resp.Resources[0].Settings, setting)
+		}
+		f.brokers = registered(ctx, lease)
+		return f, nil
+	})
+	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
+	if int(e.Factor) > e.Brokers {
+		e.Finding = TopicCannotBeCreated
+	}
+	return e
+}
+
+// registered returns the number of brokers that are registered with KRaft, which also places
+// replicas on those that do not run. It returns 0 if the broker does not list them: before
+// Kafka 4.0, and with ZooKeeper.
+func registered(ctx context.Context, lease *pool.Lease) int {
+	const withFenced kafkawire.Version = 2
+	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {
+		return 0
+	}
+	var resp kafkawire.DescribeClusterResponse
+	if lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp) != nil {
+		return 0
+	}
+	return len(resp.Brokers)
+}
+
+// FactorSetting returns the broker setting with the replication factor of an internal topic.
+func FactorSetting(t kafkawire.KeyType) string {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return "transaction.state.log.replication.factor"
+	case kafkawire.KeyTypeShare:
+		return "share.coordinator.state.topic.replication.factor"
+	default:
+		return "offsets.topic.replication.factor"
+	}
+}

@@ -1,0 +1,122 @@
+package service
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// A Login says how coordsvc logs in to Kafka, so that advice about permissions works as printed.
+type Login struct {
+	// Principal returns the name by which ACLs know coordsvc, such as "User:team", or "" if it is not
+	// known. It may be nil.
+	Principal func() string
+	// Secured reports that the listener needs TLS or SASL, so that Kafka's tools need a settings file.
+	Secured bool
+	// IAM reports that Amazon MSK checks IAM policies instead of ACLs.
+	IAM bool
+}
+
+// SetLogin sets the login. Call it before the first call arrives.
+func (s *CoordinatorService) SetLogin(login Login) { s.login = login }
+
+// adminFile stands for the settings with which an administrator connects.
+const adminFile = "admin.properties"
+
+// An adviser words the advice about permissions for one response.
+type adviser struct {
+	Login
+
+	server    string // a broker for kafka-acls.sh, or "" if the brokers do not manage ACLs
+	principal string // "" if it is not known
+}
+
+func (s *CoordinatorService) adviser() *adviser {
+	a := &adviser{Login: s.login, server: "BROKER:9092"}
+	if a.Principal != nil {
+		a.principal = a.Principal()
+	}
+	brokers := s.cluster.Brokers()
+	if n := slices.IndexFunc(brokers, func(b pool.BrokerStatus) bool { return b.Reachable }); n >= 0 {
+		a.server = net.JoinHostPort(brokers[n].Host, strconv.Itoa(int(brokers[n].Port)))
+		if strings.Contains(brokers[n].Release, "0.10") { // also "before 0.10"
+			a.server = ""
+		}
+	}
+	return a
+}
+
+// grant returns what to do about a missing ACL.
+func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
+	command = a.command(acl)
+	shown := acl
+	if acl.ResourceType == "GROUP" || acl.ResourceType == "TRANSACTIONAL_ID" {
+		shown.ResourceName = quoteKey(acl.ResourceName)
+	}
+	switch {
+	case a.IAM:
+		return "Allow the IAM identity of coordsvc " + shown.Permission(true) + ".", ""
+	case a.principal != "":
+		advice = "Grant " + a.principal + " " + shown.Permission(false) + "."
+	default:
+		advice = "Grant coordsvc's principal " + shown.Permission(false) + "."
+	}
+	if acl.ResourceName == "*" || !toolReads(acl) {
+		return advice + " kafka-acls.sh would read this name as another one, so grant a prefix of it, or rename the key.", ""
+	}
+	if command != "" && a.Secured {
+		advice += " In the command, " + adminFile + " has the client settings of an administrator."
+	}
+	return advice, command
+}
+
+// toolReads reports whether kafka-acls.sh takes the name as it is. It trims names, and Kafka refuses an empty one.
+func toolReads(acl inspect.ACL) bool {
+	name := acl.ResourceName
+	return acl.ResourceType == "CLUSTER" || name != "" && name[0] > ' ' && name[len(name)-1] > ' ' && !strings.ContainsRune(name, 0)
+}
+
+// aclOptions has the options of kafka-acls.sh, by resource type.
+var aclOptions = map[string]string{"CLUSTER": "--cluster", "TOPIC": "--topic", "GROUP": "--group", "TRANSACTIONAL_ID": "--transactional-id"}
+
+// aclOperations has the operations as kafka-acls.sh spells them.
+var aclOperations = map[string]string{"DESCRIBE": "Describe", "DESCRIBE_CONFIGS": "DescribeConfigs", "CLUSTER_ACTION": "ClusterAction"}
+
+// command returns the command that adds an ACL, or "" if there is none. The name * stands for all resources.
+func (a *adviser) command(acl inspect.ACL) string {
+	if a.IAM || a.server == "" || !toolReads(acl) {
+		return ""
+	}
+	words := []string{"kafka-acls.sh", "--bootstrap-server", a.server}
+	if a.Secured {
+		words = append(words, "--command-config", adminFile)
+	}
+	words = append(words, "--add", "--allow-principal", cmp.Or(a.principal, "User:coordsvc"), "--operation", aclOperations[acl.Operation], aclOptions[acl.ResourceType])
+	if acl.ResourceType != "CLUSTER" {
+		words = append(words, acl.ResourceName)
+	}
+	return shell.Line(words...)
+}
+
+// adviseIAM replaces the advice of results that Kafka denied, if ACLs would not help.
+func (s *CoordinatorService) adviseIAM(t kafkawire.KeyType, results []Result) {
+	if !s.login.IAM || !inspect.Listable(t) {
+		return
+	}
+	do := "allow the IAM identity of coordsvc " + inspect.KeyACL(t, "%[2]s").Permission(true)
+	for i := range results {
+		if e := results[i].Err; e != nil && e.GRPC == codes.PermissionDenied {
+			advised := *e // other calls share e
+			advised.Do, results[i].Err = do, &advised
+		}
+	}
+}

@@ -1,0 +1,41 @@
+package service
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+func TestGrant(t *testing.T) {
+	team := adviser{Login: Login{Secured: true}, server: "kafka-1:9093", principal: "User:team"}
+	advice, command := team.grant(inspect.KeyACL(kafkawire.KeyTypeTransaction, "pay"))
+	require.Equal(t, `Grant User:team DESCRIBE on TRANSACTIONAL_ID "pay". In the command, admin.properties has the client settings of an administrator.`, advice)
+	require.Equal(t, "kafka-acls.sh --bootstrap-server kafka-1:9093 --command-config admin.properties --add --allow-principal User:team --operation Describe --transactional-id pay", command)
+
+	for _, name := range []string{"*", "orders ", "\torders", "", "a\x00b"} {
+		advice, command = team.grant(inspect.KeyACL(kafkawire.KeyTypeGroup, name))
+		require.Empty(t, command, "%q", name)
+		require.Contains(t, advice, "would read this name as another one")
+	}
+}
+
+func TestAdviceWithIAM(t *testing.T) {
+	s := &CoordinatorService{login: Login{IAM: true}}
+	msk := adviser{Login: s.login, server: "b-1:9098"}
+	advice, command := msk.grant(inspect.KeyACL(kafkawire.KeyTypeGroup, "orders"))
+	require.Equal(t, `Allow the IAM identity of coordsvc kafka-cluster:DescribeGroup on GROUP "orders".`, advice)
+	require.Empty(t, command)
+
+	gaps, notSeen := msk.gapsToProto([]inspect.Gap{{Fact: "topics", Cause: inspect.DescribeTopics}})
+	require.Equal(t, []string{"topics: grant coordsvc kafka-cluster:DescribeTopic on TOPIC *"}, notSeen)
+	require.Empty(t, gaps[0].GetCommand())
+
+	denied := &LookupError{Contract: ContractOfCode(kafkawire.ErrGroupAuthorizationFailed)}
+	results := []Result{{Key: "orders", Err: denied}}
+	s.adviseIAM(kafkawire.KeyTypeGroup, results)
+	require.Contains(t, results[0].Err.Message(kafkawire.KeyTypeGroup, "orders", ""), `kafka-cluster:DescribeGroup on GROUP "orders"`)
+	require.NotContains(t, denied.Do, "IAM", "other calls share the error")
+}
