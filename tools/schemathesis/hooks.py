@@ -12,7 +12,7 @@ cases, each for one reason:
   the form of a key depends on another field. A key of type SHARE is
   groupId:topicId:partition; random text is refused, and is meant to be. A cluster,
   a broker and a partition must exist, a page token must come from a response, and the document
-  cannot limit a number in a query (pageSize).
+  cannot limit a number in a query (pageSize), or the entries of a list (ignoreTopics, states).
 - described_not_a_server_error, "no answer is 5xx":
   a call may give a timeout, of microseconds too. 504 is what it asked for then.
 """
@@ -56,7 +56,9 @@ def depends_on_more_than_its_schema(case, response):
     query = as_dict(case.query)
     if query.get("cluster") or as_dict(case.body).get("cluster"):
         return True
-    return "SHARE" in key_types(case) or case.operation.path.endswith(":okToStop") or "pageSize" in query or "pageToken" in query
+    if any(name in query for name in ("pageSize", "pageToken", "ignoreTopics", "states")):
+        return True
+    return "SHARE" in key_types(case) or case.operation.path.endswith(":okToStop")
 
 
 def asked_for_a_timeout(case, response):
