@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // Clusters implements the RPCs for one or several Kafka clusters. It passes each request to
@@ -48,18 +49,33 @@ func (c *Clusters) Add(name string, service *CoordinatorService) {
 // Choose returns the name of the cluster that a request means. Without a name it means the
 // cluster without one, or the only one. The error is a status.
 func (c *Clusters) Choose(requested string) (name string, err error) {
-	cluster, err := c.choose(requested)
+	return c.ChooseFor(context.Background(), requested)
+}
+
+// ChooseFor is Choose among the clusters that the caller may see ([WithClusterFilter]).
+func (c *Clusters) ChooseFor(ctx context.Context, requested string) (name string, err error) {
+	cluster, err := c.choose(ctx, requested)
 	if err != nil {
 		return "", err
 	}
 	return cluster.name, nil
 }
 
-func (c *Clusters) choose(requested string) (*servedCluster, error) {
-	if requested == "" && len(c.list) == 1 {
-		return c.list[0], nil
+// visible returns the clusters that the caller may see.
+func (c *Clusters) visible(ctx context.Context) []*servedCluster {
+	maySee := clusterFilter(ctx)
+	if maySee == nil {
+		return c.list
 	}
-	for _, cluster := range c.list {
+	return slices.DeleteFunc(slices.Clone(c.list), func(cluster *servedCluster) bool { return !maySee(cluster.name) })
+}
+
+func (c *Clusters) choose(ctx context.Context, requested string) (*servedCluster, error) {
+	list := c.visible(ctx)
+	if requested == "" && len(list) == 1 {
+		return list[0], nil
+	}
+	for _, cluster := range list {
 		if strings.EqualFold(cluster.name, requested) {
 			return cluster, nil
 		}
@@ -69,14 +85,14 @@ func (c *Clusters) choose(requested string) (*servedCluster, error) {
 		problem = "must name a cluster, because this instance serves several"
 	}
 	var bad violations
-	bad.add("cluster", problem+"; "+c.names())
+	bad.add("cluster", problem+"; "+clusterNames(list))
 	return nil, bad.status()
 }
 
-// names returns what a request can name, for messages.
-func (c *Clusters) names() string {
+// clusterNames returns what a request can name, for messages.
+func clusterNames(list []*servedCluster) string {
 	var names []string
-	for _, cluster := range c.list {
+	for _, cluster := range list {
 		if cluster.name != "" {
 			names = append(names, cluster.name)
 		}
@@ -85,7 +101,7 @@ func (c *Clusters) names() string {
 		return "this instance serves one cluster, which has no name"
 	}
 	slices.Sort(names)
-	if len(names) < len(c.list) {
+	if len(names) < len(list) {
 		names = append(names, "and one without a name")
 	}
 	return "the clusters are " + strings.Join(names, ", ")
@@ -105,9 +121,9 @@ func (c *Clusters) AnyReady() bool {
 func (c *Clusters) Several() bool { return len(c.list) > 1 }
 
 // ListClusters implements the RPC of that name.
-func (c *Clusters) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+func (c *Clusters) ListClusters(ctx context.Context, _ *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	resp := &coordsvcv1.ListClustersResponse{}
-	for _, cluster := range c.list {
+	for _, cluster := range c.visible(ctx) {
 		s := cluster.service.cluster.Status()
 		row := &coordsvcv1.Cluster{Name: cluster.name, ClusterId: s.ID, Reachable: s.Ready, LastError: brokerErrorToProto(s.LastError)}
 		if !s.LastResponse.IsZero() {
@@ -124,7 +140,7 @@ func (c *Clusters) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoo
 	if resp.GetFailed() == 0 {
 		return resp, err
 	}
-	cluster, _ := c.choose(req.GetCluster())
+	cluster, _ := c.choose(ctx, req.GetCluster())
 	for _, r := range resp.GetResults() {
 		if e := r.GetError(); e != nil {
 			e.Message = cluster.prefix() + e.GetMessage()
@@ -141,7 +157,7 @@ func (c *Clusters) GetCoordinator(ctx context.Context, req *coordsvcv1.GetCoordi
 // ListBrokers implements the RPC of that name. It does not wait for brokers, so it works even if
 // the cluster has too many calls.
 func (c *Clusters) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
-	cluster, err := c.choose(req.GetCluster())
+	cluster, err := c.choose(ctx, req.GetCluster())
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +181,7 @@ func (c *Clusters) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) 
 
 // ListKeys implements the RPC of that name.
 func (c *Clusters) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
-	if cluster, err := c.choose(req.GetCluster()); err == nil {
+	if cluster, err := c.choose(ctx, req.GetCluster()); err == nil {
 		req = proto.CloneOf(req)
 		req.Cluster = cluster.name // a page token is for one cluster, however the request names it
 	}
@@ -176,7 +192,7 @@ func (c *Clusters) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest
 func route[Request interface{ GetCluster() string }, Response any](
 	ctx context.Context, c *Clusters, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (*Response, error) {
-	cluster, err := c.choose(req.GetCluster())
+	cluster, err := c.choose(ctx, req.GetCluster())
 	if err != nil {
 		return nil, err
 	}
@@ -185,6 +201,11 @@ func route[Request interface{ GetCluster() string }, Response any](
 	calls, free := cluster.calls.Add(1), int64(c.maxCalls)-c.calls.Add(1)
 	if c.Several() && calls > max(1, free) {
 		return nil, cluster.named(tooManyCalls(calls-1, c.maxCalls))
+	}
+	if !IsLookup(req) {
+		var end func()
+		ctx, end = inspect.BeginCall(ctx)
+		defer end()
 	}
 	resp, err := method(cluster.service, ctx, req)
 	return resp, cluster.named(err)

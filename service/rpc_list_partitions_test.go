@@ -22,6 +22,11 @@ import (
 func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorService, *kafkatest.Stub) {
 	t.Helper()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Node: 1})
+	return serviceOverStub(t, stub, topics...), stub
+}
+
+func serviceOverStub(t *testing.T, stub *kafkatest.Stub, topics ...kafkawire.MetadataTopic) *CoordinatorService {
+	t.Helper()
 	stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
 		resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 		for i := range resp.Topics {
@@ -43,7 +48,7 @@ func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorS
 		finder.Close(ctx)
 		cluster.Close(ctx)
 	})
-	return NewCoordinatorService(finder, cluster, Limits{}), stub
+	return NewCoordinatorService(finder, cluster, Limits{})
 }
 
 func TestListPartitions(t *testing.T) {

@@ -34,6 +34,7 @@ type CoordinatorService struct {
 	finder    *Finder
 	cluster   *pool.Cluster
 	inspector *inspect.Inspector
+	kept      keptListings
 	limits    Limits
 	name      string
 }

@@ -20,6 +20,9 @@ type Count struct {
 	// Incomplete are the brokers whose keys are not all counted, and Gaps say why.
 	Incomplete []int32
 	Gaps       []Gap
+	// Cut reports that a broker did not return its whole list: the request failed or ran out of time, or
+	// the broker is still loading. Keys that ACLs hide do not count.
+	Cut bool
 
 	loading []int32
 	skipped []int32 // leaders that got no request
@@ -62,6 +65,7 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
+		c.Cut = c.Cut || of.cut()
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}

@@ -343,7 +343,7 @@ func TestConcurrentCallsShareLists(t *testing.T) {
 	}
 	require.EqualValues(t, 1, s.listed.Load())
 
-	_, _, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, []int32{1}, nil)
+	_, _, err := listedGroups(t, i, []int32{1}, nil)
 	require.NoError(t, err)
 	require.EqualValues(t, 2, s.listed.Load(), "a call never gets a list that was requested before it began")
 }

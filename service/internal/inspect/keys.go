@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,10 +24,17 @@ type Key struct {
 // Keys are those that one broker coordinates.
 type Keys struct {
 	Node int32
-	List []Key
+	List []Key // sorted by ID
 	// Incomplete says why the list may lack keys. It is zero if the list is complete.
 	Incomplete Cause
 }
+
+// cut reports whether the broker did not return its whole list. Keys that ACLs hide do not count.
+func (k *Keys) cut() bool {
+	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
+}
+
+var mayBeStarting = Cause{Text: "the list is empty, and this release does not show whether the broker is still starting"}
 
 // A listID names the list of one type of keys on one broker.
 type listID struct {
@@ -110,7 +118,7 @@ func (i *Inspector) doubtEmpty(ctx context.Context, topic *Topic, node int32) (w
 	code, err := i.probeLeader(ctx, topic, node)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
-		return Cause{Text: "the list is empty, and this release does not show whether the broker is still starting"}, true
+		return mayBeStarting, true
 	case err != nil:
 		return Cause{Text: reason(err)}, false
 	case served(code):
@@ -136,6 +144,8 @@ func Plural(t kafkawire.KeyType) string {
 func reason(err error) string {
 	var e *pool.Error
 	switch {
+	case errors.Is(err, errBusy):
+		return busyText
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		return "it did not respond in time"
 	case errors.As(err, &e):
@@ -200,6 +210,7 @@ func unsupported(err error, why string) error {
 }
 
 func newList(keys []Key, code kafkawire.ErrorCode) (*keyList, error) {
+	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.ID, b.ID) })
 	switch code {
 	case kafkawire.ErrNone:
 		return &keyList{keys: keys}, nil

@@ -1,12 +1,22 @@
 package inspect
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
+
+func listedGroups(t *testing.T, i *Inspector, brokers, indexes []int32) ([]PlacedKey, []Gap, error) {
+	t.Helper()
+	l, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, brokers, indexes)
+	if err != nil {
+		return nil, nil, err
+	}
+	return slices.Collect(l.From("")), l.Gaps, nil
+}
 
 func TestListKeys(t *testing.T) {
 	s := newScript(t)
@@ -19,7 +29,7 @@ func TestListKeys(t *testing.T) {
 	_, view := s.view(t)
 	at := func(key string) int32 { return view.Topics[0].Of(key).Index }
 
-	keys, _, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	keys, _, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	names := map[string]int32{}
 	for _, key := range keys {
@@ -28,17 +38,17 @@ func TestListKeys(t *testing.T) {
 	require.Len(t, keys, 3, "each key is there once")
 	require.Equal(t, map[string]int32{"orders": at("orders"), "billing-2": at("billing-2"), "g1": 2}, names)
 
-	keys, _, err = i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, []int32{3}, nil)
+	keys, _, err = listedGroups(t, i, []int32{3}, nil)
 	require.NoError(t, err)
 	require.Equal(t, []PlacedKey{{Key{ID: "g1", State: "Stable"}, 3, 2}}, keys)
 
-	keys, _, err = i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, []int32{2})
+	keys, _, err = listedGroups(t, i, nil, []int32{2})
 	require.NoError(t, err)
 	require.Len(t, keys, 1)
 
 	// Without the permission to see the topic, the names remain, but not their partitions.
 	s.topics[1] = kafkawire.MetadataTopic{Name: "__consumer_offsets", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}
-	keys, notSeen, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	keys, notSeen, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Len(t, keys, 3)
 	require.EqualValues(t, -1, keys[0].Partition)

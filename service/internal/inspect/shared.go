@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 )
@@ -14,6 +15,7 @@ type shared[ID comparable, T any] struct {
 	pending map[ID]*sharedRead[T] // not requested yet, so every call may join
 	latest  map[ID]*sharedRead[T] // requested last: calls that began before that may join
 	running map[ID]chan struct{}  // a message ends the linger
+	inUse   map[ID]chan struct{}  // has an element for each large result that calls use, see held.go
 }
 
 type sharedRead[T any] struct {
@@ -21,6 +23,7 @@ type sharedRead[T any] struct {
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
+	users     users
 }
 
 const (
@@ -42,7 +45,12 @@ func WithoutLinger(ctx context.Context) context.Context {
 // get returns a result that was requested after a call began, with read if there is none yet.
 // Several calls may get it, so none may change it.
 func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read func() (T, error)) (value T, err error) {
+	type resultID struct {
+		of *shared[ID, T]
+		id ID
+	}
 	r := s.join(id, began, read)
+	callOf(ctx).hold(resultID{s, id}, &r.users)
 	if ctx.Value(noLingerKey{}) != nil {
 		s.endLinger(id, r)
 	}
@@ -50,8 +58,25 @@ func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read fu
 	case <-r.done:
 		return r.value, r.err
 	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.waitsForMemory(id, r) {
+			return value, errBusy
+		}
 		return value, ctx.Err()
 	}
+}
+
+// waitsForMemory reports whether r has not begun only because calls use earlier results.
+func (s *shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if latest := s.latest[id]; latest != nil {
+		select {
+		case <-latest.done:
+		default:
+			return false
+		}
+	}
+	return s.pending[id] == r && len(s.inUse[id]) == maxLargeResults
 }
 
 func (s *shared[ID, T]) join(id ID, began time.Time, read func() (T, error)) *sharedRead[T] {
@@ -64,13 +89,17 @@ func (s *shared[ID, T]) join(id ID, began time.Time, read func() (T, error)) *sh
 		return r
 	}
 	if s.pending == nil {
+		s.inUse = map[ID]chan struct{}{}
 		s.pending, s.latest, s.running = map[ID]*sharedRead[T]{}, map[ID]*sharedRead[T]{}, map[ID]chan struct{}{}
 	}
 	r := &sharedRead[T]{done: make(chan struct{})}
 	s.pending[id] = r
+	if s.inUse[id] == nil {
+		s.inUse[id] = make(chan struct{}, maxLargeResults)
+	}
 	if s.running[id] == nil {
 		s.running[id] = make(chan struct{}, 1)
-		go s.run(id, s.running[id], read)
+		go s.run(id, s.running[id], s.inUse[id], read)
 	}
 	return r
 }
@@ -84,22 +113,31 @@ func (s *shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 }
 
 // run reads until no call waits.
-func (s *shared[ID, T]) run(id ID, now <-chan struct{}, read func() (T, error)) {
+func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read func() (T, error)) {
 	for {
 		select {
 		case <-time.After(linger):
 		case <-now:
 		}
+		inUse <- struct{}{}
+		free := func() { <-inUse }
 		r := s.next(id)
 		if r == nil {
+			free()
 			return
 		}
 		r.value, r.err = read()
-		close(r.done)
-		if r.err != nil {
-			s.forget(id, r) // another attempt may succeed
+		if r.err == nil && isLarge(r.value) {
+			r.users.afterLast(free)
 		} else {
-			time.AfterFunc(keepFor, func() { s.forget(id, r) })
+			free()
+		}
+		close(r.done)
+		requested := r.requested // a timer with r would keep each result in memory, not only the latest
+		if r.err != nil {
+			s.forget(id, requested) // another attempt may succeed
+		} else {
+			time.AfterFunc(keepFor, func() { s.forget(id, requested) })
 		}
 	}
 }
@@ -119,10 +157,11 @@ func (s *shared[ID, T]) next(id ID) *sharedRead[T] {
 	return r
 }
 
-func (s *shared[ID, T]) forget(id ID, r *sharedRead[T]) {
+// forget drops the latest result if it is still the one requested at that time.
+func (s *shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.latest[id] == r {
+	if latest := s.latest[id]; latest != nil && latest.requested.Equal(requested) {
 		delete(s.latest, id)
 	}
 }

@@ -22,3 +22,36 @@ func TestWithoutLinger(t *testing.T) {
 		require.Equal(t, linger, took(t.Context()))
 	})
 }
+
+func TestAThirdLargeResultWaitsForTheEndOfACall(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		var l shared[listID, *keyList]
+		large := &keyList{keys: make([]Key, 20_000)}
+		get := func(list *keyList) (end func(), err error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			ctx, end = BeginCall(ctx)
+			_, err = l.get(ctx, listID{node: int32(len(list.keys))}, time.Now(), func() (*keyList, error) { return list, nil })
+			return end, err
+		}
+		for range 3 {
+			end, err := get(new(keyList))
+			require.NoError(t, err, "small results do not count")
+			defer end()
+		}
+		endFirst, err := get(large)
+		require.NoError(t, err)
+		endSecond, err := get(large)
+		require.NoError(t, err)
+		defer endSecond()
+		end, err := get(large)
+		end()
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.Equal(t, busyText, reason(err))
+		endFirst()
+		end, err = get(large)
+		end()
+		require.NoError(t, err)
+		time.Sleep(linger) // the reader ends
+	})
+}

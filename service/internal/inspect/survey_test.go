@@ -44,10 +44,10 @@ func TestBrokerThatStarts(t *testing.T) {
 	}
 	i := s.inspector(t)
 	const want = "groups in 1 partition of __consumer_offsets without a leader: no broker lists them"
-	_, notSeen, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	_, notSeen, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Contains(t, texts(notSeen), want)
-	_, notSeen, err = i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, []int32{0})
+	_, notSeen, err = listedGroups(t, i, nil, []int32{0})
 	require.NoError(t, err)
 	require.NotContains(t, texts(notSeen), want)
 }
@@ -98,7 +98,7 @@ func TestManyGroups(t *testing.T) {
 	}
 	require.Less(t, took, limit)
 
-	keys, _, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+	keys, _, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Len(t, keys, groups)
 }

@@ -1,0 +1,97 @@
+package inspect
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+)
+
+// A PlacedKey is a key, its coordinator and its partition.
+type PlacedKey struct {
+	Key
+	Node int32
+	// Partition is -1 if coordsvc cannot see the partitions.
+	Partition int32
+}
+
+// A Listing has the keys of some brokers. It never changes. It does not copy the brokers' lists, so
+// concurrent calls need memory only for their pages.
+type Listing struct {
+	// Began is before all requests to Kafka that the listing comes from.
+	Began time.Time
+	Gaps  []Gap
+	// Incomplete reports that a broker did not return its whole list, or that a selected partition has no leader.
+	Incomplete bool
+
+	topic   *Topic
+	indexes []int32
+	lists   []Keys
+}
+
+// From returns the keys whose name is first or sorts after it, by name. A key that moves can be in the
+// lists of two brokers, and appears once.
+func (l *Listing) From(first string) iter.Seq[PlacedKey] {
+	return func(yield func(PlacedKey) bool) {
+		var rests []Keys // not empty, and sorted by their first keys
+		add := func(rest Keys) {
+			if len(rest.List) == 0 {
+				return
+			}
+			at, _ := slices.BinarySearchFunc(rests, rest, func(a, b Keys) int {
+				return cmp.Or(strings.Compare(a.List[0].ID, b.List[0].ID), cmp.Compare(a.Node, b.Node))
+			})
+			rests = slices.Insert(rests, at, rest)
+		}
+		for _, of := range l.lists {
+			add(Keys{Node: of.Node, List: of.List[sort.Search(len(of.List), func(i int) bool { return of.List[i].ID >= first }):]})
+		}
+		var previous *Key
+		for len(rests) > 0 {
+			next := rests[0]
+			rests = slices.Delete(rests, 0, 1)
+			add(Keys{Node: next.Node, List: next.List[1:]})
+			key := PlacedKey{Key: next.List[0], Node: next.Node, Partition: -1}
+			if previous != nil && previous.ID == key.ID {
+				continue
+			}
+			previous = &next.List[0]
+			if p := l.topic.Of(key.ID); p != nil {
+				key.Partition = p.Index
+			}
+			if selects(l.indexes, key.Partition) && !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// Stateless returns a gap for the brokers whose keys have no state, or nil if all keys have one.
+func (l *Listing) Stateless() []Gap {
+	var nodes []int32
+	for _, of := range l.lists {
+		if len(of.List) > 0 && of.List[0].State == "" {
+			nodes = append(nodes, of.Node)
+		}
+	}
+	if nodes == nil {
+		return nil
+	}
+	why := Cause{Text: "Kafka before 2.6 does not list their states; leave out the filter by state"}
+	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
+}
+
+// Bytes estimates the memory of the listing. A key keeps its row and its part of the broker's response.
+func (l *Listing) Bytes() (n int64) {
+	const row, restOfResponse = 48, 16
+	for _, of := range l.lists {
+		for _, key := range of.List {
+			n += int64(row + restOfResponse + len(key.ID) + len(key.State) + len(key.Type))
+		}
+	}
+	return n
+}

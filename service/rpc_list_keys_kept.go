@@ -1,0 +1,93 @@
+package service
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+const (
+	// keepListingFor is how long later pages may come from one read.
+	keepListingFor  = 30 * time.Second
+	maxKeptListings = 16
+)
+
+// keptListings has listings for the later pages of ListKeys (docs/adr/0001-no-cache.md).
+//
+// A slot has the newest listing of one selection, so concurrent callers need the memory once. Its id is
+// random, and a page token gets it only from a call that has asked Kafka. So a token never leads to a
+// listing that is older than its first page.
+type keptListings struct {
+	mu    sync.Mutex
+	slots []*listingSlot // oldest first
+}
+
+type listingSlot struct {
+	id        uint64
+	selection string
+	listing   *inspect.Listing // nil after its end
+	release   func()
+	expiry    *time.Timer
+}
+
+// find returns the listing in one of these slots, or nil.
+func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, slot := range k.slots {
+		if slot.selection == selection && slices.Contains(ids, slot.id) {
+			return slot.listing
+		}
+	}
+	return nil
+}
+
+// keep returns the id of a slot with this listing or a newer one. It drops the oldest listings to make room.
+// An incomplete listing never replaces a complete one, because a short timeout of one caller must not
+// cut the lists of others.
+func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	id = rand.Uint64()
+	if i := slices.IndexFunc(k.slots, func(s *listingSlot) bool {
+		return s.selection == selection && s.listing.Incomplete == listing.Incomplete
+	}); i >= 0 {
+		if id = k.slots[i].id; k.slots[i].listing.Began.After(listing.Began) {
+			return id, true
+		}
+		k.drop(k.slots[i])
+	}
+	if len(k.slots) == maxKeptListings {
+		k.drop(k.slots[0])
+	}
+	size := listing.Bytes()
+	release := reserve(size)
+	for release == nil && len(k.slots) > 0 {
+		k.drop(k.slots[0])
+		release = reserve(size)
+	}
+	if release == nil {
+		return 0, false
+	}
+	slot := &listingSlot{id: id, selection: selection, listing: listing, release: release}
+	slot.expiry = time.AfterFunc(keepListingFor, func() {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.drop(slot)
+	})
+	k.slots = append(k.slots, slot)
+	return id, true
+}
+
+// drop needs the lock.
+func (k *keptListings) drop(slot *listingSlot) {
+	if i := slices.Index(k.slots, slot); i >= 0 {
+		k.slots = slices.Delete(k.slots, i, i+1)
+		slot.expiry.Stop()
+		slot.listing = nil // the runtime drops a stopped timer late
+		slot.release()
+	}
+}
