@@ -242,8 +242,42 @@ func (a *Authenticator) TopicFilter(caller Caller, cluster string) func(topic st
 		return nil
 	}
 	p := a.policy.Get()
-	prefixes := sync.OnceValue(func() []string { return p.topics(caller, cluster) }) // most calls name no topic
-	return func(topic string) bool {
-		return slices.ContainsFunc(prefixes(), func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
+	return hasPrefix(func() []string { return p.topics(caller, cluster) })
+}
+
+// KeyFilter returns a function that reports whether the caller may look up a key in a cluster. It returns
+// nil if there is no policy.
+func (a *Authenticator) KeyFilter(caller Caller, cluster string, keyType coordsvcv1.KeyType) func(key string) bool {
+	if a.policy == nil {
+		return nil
 	}
+	p := a.policy.Get()
+	return hasPrefix(func() []string { return p.allowed(caller, cluster, keyType) })
+}
+
+// hasPrefix returns a filter of names. It finds the prefixes at its first use, because most calls never use it.
+func hasPrefix(find func() []string) func(name string) bool {
+	prefixes := sync.OnceValue(find)
+	return func(name string) bool {
+		return slices.ContainsFunc(prefixes(), func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	}
+}
+
+// ClusterFilter returns a function that reports whether the caller may see a cluster. It returns nil if every
+// caller sees every cluster, and a *RefusalError if this caller sees none.
+func (a *Authenticator) ClusterFilter(caller Caller) (maySee func(cluster string) bool, err error) {
+	if a.policy == nil {
+		return maySee, nil
+	}
+	p := a.policy.Get()
+	switch {
+	case !p.hideOtherClusters:
+	case slices.ContainsFunc(p.rules, func(r rule) bool { return r.names(caller) }):
+		maySee = func(cluster string) bool {
+			return slices.ContainsFunc(p.rules, func(r rule) bool { return r.isFor(caller, cluster) })
+		}
+	default:
+		err = refuse(Denied, CauseNoClusterAllowed, "%s may not see any cluster; add a rule for this caller to the policy of this service", clip(caller.String()))
+	}
+	return maySee, err
 }

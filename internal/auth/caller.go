@@ -56,6 +56,7 @@ const (
 	CauseCertificateRefused = "CERTIFICATE_NO_LONGER_ACCEPTED"
 	CauseSubjectNotAllowed  = "SUBJECT_NOT_ALLOWED"
 	CauseKeyNotAllowed      = "KEY_NOT_ALLOWED"
+	CauseNoClusterAllowed   = "NO_CLUSTER_ALLOWED"
 )
 
 func (r *RefusalError) Error() string { return r.Message }

@@ -9,18 +9,24 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // policy says which caller may look up which keys, and see which names of topics. It denies everything
 // that no rule allows.
 //
+//	hide-other-clusters: true          # left out: every caller sees every cluster
 //	rules:
 //	  - callers: ["token:payments", "cert:spiffe://prod.example/payments/*"]
 //	    clusters: [prod-eu]              # left out: every cluster
 //	    key-types: [GROUP, TRANSACTION]  # left out: every type
 //	    prefixes: ["payments-"]          # "" is every key
 //	    topic-prefixes: ["payments-"]    # left out: no topic
-type policy struct{ rules []rule }
+type policy struct {
+	rules []rule
+	// hideOtherClusters lets a caller see only the clusters of its rules.
+	hideOtherClusters bool
+}
 
 type rule struct {
 	callers  []pattern
@@ -55,8 +61,11 @@ func (p *policy) topics(caller Caller, cluster string) (prefixes []string) {
 }
 
 func (r rule) isFor(caller Caller, cluster string) bool {
-	return (r.clusters == nil || slices.Contains(r.clusters, cluster)) &&
-		slices.ContainsFunc(r.callers, func(p pattern) bool { return slices.ContainsFunc(caller.Names, p.matches) })
+	return (r.clusters == nil || slices.Contains(r.clusters, cluster)) && r.names(caller)
+}
+
+func (r rule) names(caller Caller) bool {
+	return slices.ContainsFunc(r.callers, func(p pattern) bool { return slices.ContainsFunc(caller.Names, p.matches) })
 }
 
 // authorize returns the indexes of the keys that the caller may not look up.
@@ -84,7 +93,7 @@ func parsePolicy(content []byte, clusters []string) (*policy, error) {
 		if i > 0 {
 			return nil, mistakeAt(doc, "a second YAML document begins here; a policy file has one")
 		}
-		if err := reader.mapping(doc.Body, map[string]func(ast.Node) error{"rules": reader.rules}); err != nil {
+		if err := reader.mapping(doc.Body, map[string]func(ast.Node) error{"rules": reader.rules, "hide-other-clusters": reader.hideOtherClusters}); err != nil {
 			return nil, err
 		}
 	}
@@ -139,6 +148,16 @@ func oneOf(fields map[string]func(ast.Node) error) string {
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")
+}
+
+func (r *policyReader) hideOtherClusters(node ast.Node) error {
+	text, _ := plainyaml.Text(node)
+	hide, ok := spelling.Bool(text)
+	if !ok {
+		return mistakeAt(node, "hide-other-clusters is true or false")
+	}
+	r.policy.hideOtherClusters = hide
+	return nil
 }
 
 func (r *policyReader) rules(node ast.Node) error {

@@ -115,8 +115,8 @@ func TestPolicyMistakes(t *testing.T) {
 		"rules:":                     "line 1: rules is a list",
 		"rules: []":                  "it has no rule",
 		"rules: {}":                  "rules is a list",
-		"rule:\n":                    `line 1: "rule" is not known here: there is rules`,
-		"text":                       "line 1: rules is expected here",
+		"rule:\n":                    `line 1: "rule" is not known here: there is hide-other-clusters, rules`,
+		"text":                       "line 1: hide-other-clusters, rules is expected here",
 		"rules:\n  - a":              "line 2: callers, clusters, key-types, prefixes, topic-prefixes is expected here",
 		"rules:\n  - prefixes: [a]":  "line 2: a rule has callers",
 		"rules:\n  - callers: ['*']": "line 2: a rule has prefixes",
@@ -229,4 +229,17 @@ func TestRulesGrantNamesOfTopics(t *testing.T) {
 
 	_, err = parsePolicy([]byte(`rules: [{callers: ["*"], topic-prefixes: ["pay*"]}]`), nil)
 	require.ErrorContains(t, err, `no topic name has a star; write "pay"`)
+}
+
+func TestHideOtherClusters(t *testing.T) {
+	const rules = "rules: [{callers: ['*'], prefixes: ['']}]\n"
+	for option, want := range map[string]bool{"": false, "hide-other-clusters: false\n": false, "hide-other-clusters: true # tenants\n": true} {
+		p, err := parsePolicy([]byte(option+rules), nil)
+		require.NoError(t, err)
+		require.Equal(t, want, p.hideOtherClusters)
+	}
+	for _, value := range []string{"", "[prod]", "maybe"} {
+		_, err := parsePolicy([]byte("hide-other-clusters: "+value+"\n"+rules), nil)
+		require.ErrorContains(t, err, "line 1: hide-other-clusters is true or false")
+	}
 }
