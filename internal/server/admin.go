@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -31,7 +32,7 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 		},
 		"/readyz": func(w http.ResponseWriter, r *http.Request) {
 			ready, broker, where := ready, "no Kafka broker", "/v1/brokers"
-			name, given, err := requestedCluster(r.URL.Query(), clusters)
+			name, given, err := requestedCluster(r.Context(), r.URL.Query(), clusters)
 			switch {
 			case err != nil:
 				writeStatus(w, status.Convert(err))
@@ -78,14 +79,14 @@ func newAdmin(ready func() bool, clusters Clusters, stopping *atomic.Bool, more 
 // requestedCluster returns the cluster that the query of a probe names. It refuses a parameter that
 // is probably a misspelled cluster, because such a probe would always succeed. It ignores others,
 // such as Kubernetes' verbose.
-func requestedCluster(query url.Values, clusters Clusters) (name string, given bool, err error) {
+func requestedCluster(ctx context.Context, query url.Values, clusters Clusters) (name string, given bool, err error) {
 	if clusters == nil {
 		return "", false, nil
 	}
 	for parameter, values := range query {
 		switch {
 		case parameter == "cluster" && len(values) == 1:
-			name, err = clusters.Choose(values[0])
+			name, err = clusters.ChooseFor(ctx, values[0])
 			return name, true, err
 		case parameter == "cluster":
 			return "", true, refuse(codes.InvalidArgument, "INVALID_QUERY", "cluster is given %d times; check one cluster per request", len(values))

@@ -51,7 +51,7 @@ func TestAdminPort(t *testing.T) {
 // fakeClusters has the cluster prod, which is ready, and the cluster gone.
 type fakeClusters struct{}
 
-func (fakeClusters) Choose(name string) (string, error) {
+func (fakeClusters) ChooseFor(_ context.Context, name string) (string, error) {
 	if name = strings.ToLower(name); name != "prod" && name != "gone" {
 		return "", status.Error(codes.InvalidArgument, "there is no such cluster")
 	}

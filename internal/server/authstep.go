@@ -1,11 +1,9 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,7 +19,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/service"
 )
 
@@ -64,7 +61,14 @@ func policy(a *access, clusters Clusters) step {
 			if caller == nil {
 				return handler(ctx, req)
 			}
-			cluster, err := clusterOf(req, clusters)
+			maySee, err := a.auth.ClusterFilter(*caller)
+			if err != nil {
+				return nil, refusalStatus(err, nil)
+			}
+			if maySee != nil {
+				ctx = service.WithClusterFilter(ctx, maySee)
+			}
+			cluster, err := clusterOf(ctx, req, clusters)
 			if err != nil {
 				return nil, err
 			}
@@ -72,46 +76,31 @@ func policy(a *access, clusters Clusters) step {
 			if err := a.authorize(*caller, cluster, req); err != nil {
 				return nil, err
 			}
-			if maySee := a.auth.TopicFilter(*caller, cluster); maySee != nil {
-				ctx = service.WithTopicFilter(ctx, maySee)
-			}
-			resp, err := handler(ctx, req)
-			if list, ok := resp.(*coordsvcv1.ListKeysResponse); ok && err == nil {
-				a.hideKeys(*caller, cluster, req.(*coordsvcv1.ListKeysRequest).GetKeyType(), list)
-			}
-			return resp, err
+			return handler(a.withNameFilters(ctx, *caller, cluster, req), req)
 		},
 	}
 }
 
 // clusterOf returns the name of the cluster that a request means.
-func clusterOf(req any, clusters Clusters) (string, error) {
+func clusterOf(ctx context.Context, req any, clusters Clusters) (string, error) {
 	r, ok := req.(interface{ GetCluster() string })
 	if !ok || clusters == nil {
 		return "", nil
 	}
-	return clusters.Choose(r.GetCluster())
+	return clusters.ChooseFor(ctx, r.GetCluster())
 }
 
-// hideKeys removes the keys that this caller may not look up.
-func (a *access) hideKeys(caller auth.Caller, cluster string, keyType coordsvcv1.KeyType, list *coordsvcv1.ListKeysResponse) {
-	names := make([]string, len(list.GetKeys()))
-	for i, key := range list.GetKeys() {
-		names[i] = key.GetKey()
+// withNameFilters tells the service which names of topics and keys the caller may see.
+func (a *access) withNameFilters(ctx context.Context, caller auth.Caller, cluster string, req any) context.Context {
+	if maySee := a.auth.TopicFilter(caller, cluster); maySee != nil {
+		ctx = service.WithTopicFilter(ctx, maySee)
 	}
-	var refused *auth.RefusalError
-	if !errors.As(a.auth.Authorize(caller, cluster, keyType, names), &refused) {
-		return
+	if r, ok := req.(interface{ GetKeyType() coordsvcv1.KeyType }); ok {
+		if maySee := a.auth.KeyFilter(caller, cluster, r.GetKeyType()); maySee != nil {
+			ctx = service.WithKeyFilter(ctx, maySee)
+		}
 	}
-	for _, i := range refused.Denied {
-		list.Keys[i] = nil
-	}
-	list.Keys = slices.DeleteFunc(list.Keys, func(key *coordsvcv1.CoordinatedKey) bool { return key == nil })
-	gap := &coordsvcv1.Gap{
-		Kind: "POLICY", KeyType: cmp.Or(keyType, coordsvcv1.KeyType_GROUP),
-		Fact: english.Count(len(refused.Denied), "key") + " of this page", Cause: "the policy of coordsvc does not allow this caller to look them up",
-	}
-	list.Gaps, list.NotSeen = append(list.Gaps, gap), append(list.NotSeen, gap.GetFact()+": "+gap.GetCause())
+	return ctx
 }
 
 // isOpen reports whether a method needs no authentication.
@@ -131,11 +120,11 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		err = a.auth.Authorize(caller, cluster, r.GetKeyType(), []string{r.GetKey()})
 		field = func(int) string { return "key" }
 	case *coordsvcv1.ListBrokersRequest, *coordsvcv1.ListClustersRequest:
-		// Allowed for every authenticated caller, in every cluster.
+		// Allowed for every authenticated caller, in every cluster that it sees.
 	case *coordsvcv1.ListPartitionsRequest, *coordsvcv1.OkToStopRequest, *coordsvcv1.IsWholeRequest:
 		// The same. These responses have no names of keys, and only the names of topics that the policy grants.
 	case *coordsvcv1.ListKeysRequest:
-		// Allowed for every authenticated caller, because hideKeys removes names.
+		// Allowed for every authenticated caller, because the service leaves out names (withNameFilters).
 	default:
 		return newStatus(codes.PermissionDenied, "PERMISSION_DENIED", fmt.Sprintf(
 			"coordsvc has no rule that says who may send a %T; this is a defect in coordsvc, please report it", req)).Err()

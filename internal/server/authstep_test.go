@@ -30,26 +30,3 @@ func TestEveryRPCHasARule(t *testing.T) {
 	require.Equal(t, codes.PermissionDenied, status.Code(err), "a request without a rule")
 	require.ErrorContains(t, err, "*grpc_health_v1.HealthCheckRequest")
 }
-
-func TestListsHaveOnlyAllowedKeys(t *testing.T) {
-	config := DefaultConfig()
-	demandTokens(t)(&config)
-	config.Auth.PolicyFile = secretFile(t, "policy.yaml", "rules:\n  - callers: ['token:ci']\n    key-types: [GROUP]\n    prefixes: [ci-]\n")
-	a, err := newAccess(config, slog.New(slog.DiscardHandler))
-	require.NoError(t, err)
-	listed := func(caller string, keyType coordsvcv1.KeyType) (names, notSeen []string) {
-		list := &coordsvcv1.ListKeysResponse{Keys: []*coordsvcv1.CoordinatedKey{{Key: "a"}, {Key: "ci-a"}, {Key: "b"}, {Key: "ci-b"}}}
-		a.hideKeys(auth.Caller{Names: []string{caller}}, "", keyType, list)
-		for _, key := range list.GetKeys() {
-			names = append(names, key.GetKey())
-		}
-		return names, list.GetNotSeen()
-	}
-	names, notSeen := listed("token:ci", coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED)
-	require.Equal(t, []string{"ci-a", "ci-b"}, names)
-	require.Equal(t, []string{"2 keys of this page: the policy of coordsvc does not allow this caller to look them up"}, notSeen)
-	names, _ = listed("token:ci", coordsvcv1.KeyType_TRANSACTION)
-	require.Empty(t, names)
-	names, _ = listed("token:other", coordsvcv1.KeyType_GROUP)
-	require.Empty(t, names)
-}

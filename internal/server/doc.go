@@ -15,6 +15,7 @@
 //     and only then reads the request:
 //     grpcRequest (receive.go) for gRPC, restCall (restrequest.go) for REST.
 //   - policy (authstep.go) checks whether the caller may make this request.
+//   - sharing (shares.go) keeps a cluster, and calls that are not lookups, within their shares of the limits.
 //
 // The pages of the console call inProcess, too (console.go).
 //
@@ -29,8 +30,9 @@
 //  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
 //  5. authorize (authstep.go): decide who may call it. Until then it is refused.
 //  6. If a command needs the RPC, add it to the interface client in cmd/coordsvc/client.go.
+//  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf (memory.go).
 //
-// The compiler reports a missing step 3 or 4, and a test a missing step 5. The fields of a request
+// The compiler reports a missing step 3 or 4, and tests a missing rule or limit. The fields of a request
 // are read from its query or JSON body by their types in the .proto. A message inside a request
 // is not read, except Duration.
 //

@@ -114,8 +114,11 @@ func (f *requestFields) fill() error {
 		delete(f.values, "keys")
 	}
 	for name, values := range f.values {
+		field := f.request.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(name))
+		if err := checkList(field, len(values)); err != nil {
+			return err
+		}
 		if err := runtime.PopulateQueryParameters(f.request, url.Values{name: values}, noFilter); err != nil {
-			field := f.request.ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(name))
 			return refuseField("INVALID_ARGUMENT", name, "%s is %q: it must be %s", field.JSONName(), clip(strings.Join(values, ",")), valueOf(field))
 		}
 	}

@@ -26,6 +26,7 @@ type callRecord struct {
 	cluster   string        // the name of the Kafka cluster, known after the validation step
 	caller    *auth.Caller  // nil before the auth step, and for methods that need no authentication
 	unread    unreadRequest // read by the admission step
+	permit    *permit       // nil before the admission step, and for gRPC health
 }
 
 type callRecordKey struct{}

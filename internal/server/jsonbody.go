@@ -90,7 +90,10 @@ func (b *jsonBody) list(field protoreflect.FieldDescriptor) error {
 		return b.invalidValue(field, at, field.JSONName()+" must be a list")
 	}
 	for n := 0; b.decoder.More(); n++ {
-		if n > b.limits.maxKeys { // to count the rest of 8 MiB would take long
+		if err := checkList(field, n+1); err != nil {
+			return err
+		}
+		if field.Name() == "keys" && n > b.limits.maxKeys { // to count the rest of 8 MiB would take long
 			return b.limits.tooManyKeys(fmt.Sprintf("more than %d", n))
 		}
 		if err := b.value(field, true); err != nil {

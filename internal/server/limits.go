@@ -138,6 +138,8 @@ func newLimiter(cfg Config) *limiter {
 type permit struct {
 	limits *limiter
 	memory reservation
+	// leaveShare ends the use of a share (shares.go). It is nil if the call has none.
+	leaveShare func()
 }
 
 func (l *limiter) admit() (*permit, error) {
@@ -148,8 +150,16 @@ func (l *limiter) admit() (*permit, error) {
 }
 
 func (p *permit) release() {
+	p.endShare()
 	p.memory.release()
 	p.limits.inFlight.leave()
+}
+
+func (p *permit) endShare() {
+	if p.leaveShare != nil {
+		p.leaveShare()
+		p.leaveShare = nil
+	}
 }
 
 // unreadRequest is a request of which only the headers have been read.
@@ -180,6 +190,8 @@ func admission(l *limiter) step {
 			if err != nil {
 				return nil, l.count(err)
 			}
+			permit.endShare() // of the previous call of a page
+			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {
 				if err := unread.read(ctx, l, &permit.memory); err != nil {
 					return nil, l.count(err)

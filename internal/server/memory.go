@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"math"
 	"sync/atomic"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 // The memory that a call takes, estimated before anything is decoded. Per byte of the
@@ -14,6 +17,29 @@ const (
 	memoryPerByte = 4
 	memoryPerKey  = 512
 )
+
+// The memory that an inspection takes in addition. Per explained key: the facts, the sentences, the
+// description and their JSON. Per byte of such a key: its copies in the sentences. Per key of a
+// page: its row and its JSON. TestListsAndExplanationsFitASmallPod measures it.
+const (
+	memoryPerInspection    = 2 << 20
+	memoryPerExplainedKey  = 2560
+	memoryPerExplainedByte = 8
+	memoryPerListedKey     = 512
+)
+
+// memoryOf returns what an inspection needs while it runs, in addition to the bytes of its request.
+func memoryOf(req any) int64 {
+	need := int64(memoryPerInspection)
+	_, keys := requestedKeys(req)
+	for _, key := range keys {
+		need += memoryPerExplainedKey + memoryPerExplainedByte*int64(len(key))
+	}
+	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
+		need += memoryPerListedKey * int64(service.PageSize(list))
+	}
+	return need
+}
 
 // smallCall is the most memory of a small call. A quarter of the memory is only for
 // small calls, so that a few huge calls do not block callers with one key.
@@ -46,6 +72,20 @@ type memory struct {
 	used atomic.Int64
 }
 
+// limitFor returns up to which use of all calls a call of this size is admitted.
+func (m *memory) limitFor(call int64) int64 {
+	if call > smallCall {
+		return m.max - m.max/4
+	}
+	return m.max
+}
+
+// full returns OVERLOADED.
+func (m *memory) full(what string) error {
+	return overloaded(LimitMemory, m.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
+		"retry in a second, or send fewer keys per call; if this persists, add instances or memory", what, m.max, LimitMemory))
+}
+
 // reservation is the part of the memory that one call holds. It must be released.
 type reservation struct {
 	of    *memory
@@ -54,15 +94,11 @@ type reservation struct {
 
 // take adds n bytes to the reservation. If they do not fit, it returns OVERLOADED.
 func (r *reservation) take(n int64) error {
-	limit := r.of.max
-	if r.taken+n > smallCall {
-		limit -= r.of.max / 4
-	}
+	limit := r.of.limitFor(r.taken + n)
 	for {
 		used := r.of.used.Load()
 		if used+n > limit {
-			return overloaded(LimitMemory, r.of.max, fmt.Sprintf("the calls in flight use all of their memory, %d bytes (setting %s); "+
-				"retry in a second, or send fewer keys per call; if this persists, add instances or memory", r.of.max, LimitMemory))
+			return r.of.full("the calls in flight use all of their memory")
 		}
 		if r.of.used.CompareAndSwap(used, used+n) {
 			r.taken += n

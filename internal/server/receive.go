@@ -169,6 +169,9 @@ func (l *limiter) unmarshal(data mem.BufferSlice, into proto.Message, memory *re
 			return err
 		}
 	}
+	if err := checkEncodedLists(whole.ReadOnlyData(), into.ProtoReflect().Descriptor()); err != nil {
+		return err
+	}
 	if err := proto.Unmarshal(whole.ReadOnlyData(), into); err != nil {
 		return malformed("the message is not a " + string(into.ProtoReflect().Descriptor().FullName()) + ": " +
 			strings.TrimSpace(strings.TrimPrefix(err.Error(), "proto:")))

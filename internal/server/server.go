@@ -40,9 +40,8 @@ type Config struct {
 	// checks it before it decodes the keys.
 	MaxKeys int
 
-	// MaxMemory limits the memory of all calls in flight, in bytes. The estimate is four
-	// bytes for each byte of a request and 512 for each key. 0 means half of the memory
-	// limit of the Go runtime, or 1 GiB if it has none.
+	// MaxMemory limits the memory of all calls in flight, in bytes. memory.go has the estimate.
+	// 0 means half of the memory limit of the Go runtime, or 1 GiB if it has none.
 	MaxMemory int64
 
 	// MaxCallsInFlight limits the concurrent calls of both protocols together. Further
@@ -98,9 +97,9 @@ type Config struct {
 
 // Clusters knows the Kafka clusters of a service.
 type Clusters interface {
-	// Choose returns the name of the cluster that a request with this name means. The error is
-	// a status.
-	Choose(requested string) (name string, err error)
+	// ChooseFor returns the name of the cluster that a request with this name means, among those that
+	// the caller may see. The error is a status.
+	ChooseFor(ctx context.Context, requested string) (name string, err error)
 	// Ready reports whether the cluster can answer calls.
 	Ready(name string) bool
 	// Several reports whether there is more than one cluster.
@@ -215,12 +214,13 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 		metrics(cfg.Metrics), // this step and the next two must see the calls that later steps refuse
 		tracing(cfg.Tracing),
 		logging(logger),
-		statuses(logger),             // after logging, so that the log has the same status as the response
-		deadline(cfg.MaxTimeout),     // before the first step that may wait
-		authenticate(access),         // before admission, so that unauthenticated clients take no permits
-		admission(limits),            // takes a permit, and reads the request
-		policy(access, cfg.Clusters), // needs the request
-		endOnDrain(s.drain.streams),  // for streams only
+		statuses(logger),                // after logging, so that the log has the same status as the response
+		deadline(cfg.MaxTimeout),        // before the first step that may wait
+		authenticate(access),            // before admission, so that unauthenticated clients take no permits
+		admission(limits),               // takes a permit, and reads the request
+		policy(access, cfg.Clusters),    // needs the request
+		sharing(newShares(cfg, limits)), // needs the cluster, and may wait
+		endOnDrain(s.drain.streams),     // for streams only
 	}
 	rest, err := newRESTHandler(cfg, &inProcess{service: svc, interceptors: calls.unary()}, &s.drain.stopping, logger)
 	if err != nil {

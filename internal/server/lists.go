@@ -1,0 +1,57 @@
+package server
+
+import (
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coordsvc/coordsvc/service"
+)
+
+// checkList refuses a repeated field with too many entries. The service has the same limits, but the
+// server checks them before it decodes the entries.
+func checkList(field protoreflect.FieldDescriptor, entries int) error {
+	name := string(field.Name())
+	if limit, fixed := service.MaxEntries(name); fixed && entries > limit {
+		return refuseField("INVALID_ARGUMENT", name, "%s: has more than the limit of %d entries", name, limit)
+	}
+	return nil
+}
+
+// checkEncodedLists calls checkList for the fields of an encoded message.
+func checkEncodedLists(message []byte, of protoreflect.MessageDescriptor) error {
+	fields := of.Fields()
+	for i := range fields.Len() {
+		field := fields.Get(i)
+		if _, fixed := service.MaxEntries(string(field.Name())); !fixed {
+			continue
+		}
+		if err := checkList(field, countEntries(message, field)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// countEntries returns the length of a list of strings or varints, up to the first malformed byte of the message.
+func countEntries(message []byte, field protoreflect.FieldDescriptor) (count int) {
+	for len(message) > 0 {
+		number, wireType, n := protowire.ConsumeField(message)
+		switch {
+		case n < 0:
+			return count
+		case number != field.Number():
+		case wireType == protowire.BytesType && field.IsPacked():
+			_, _, tag := protowire.ConsumeTag(message)
+			packed, _ := protowire.ConsumeBytes(message[tag:])
+			for _, b := range packed {
+				if b < 0x80 { // the last byte of a varint
+					count++
+				}
+			}
+		default:
+			count++
+		}
+		message = message[n:]
+	}
+	return count
+}

@@ -1,0 +1,158 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// anyClusters has a cluster for every name.
+type anyClusters struct{}
+
+func (anyClusters) ChooseFor(_ context.Context, name string) (string, error) { return name, nil }
+func (anyClusters) Ready(string) bool                                        { return true }
+func (anyClusters) Several() bool                                            { return true }
+
+// stalling is a server whose calls to the cluster "stalled" last until the test opens the gate.
+type stalling struct {
+	*running
+
+	inside, gate chan struct{}
+	ended        chan error
+}
+
+func startStalling(t *testing.T, change func(*Config)) *stalling {
+	t.Helper()
+	s := &stalling{inside: make(chan struct{}, 1000), gate: make(chan struct{}), ended: make(chan error, 1000)}
+	s.running = start(t, &fakeService{find: func(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+		if req.GetCluster() == "stalled" {
+			s.inside <- struct{}{}
+			select {
+			case <-s.gate:
+			case <-ctx.Done():
+			}
+		}
+		return &coordsvcv1.FindCoordinatorsResponse{}, nil
+	}}, func(c *Config) { c.MaxMemory = 115 << 20 }, change)
+	return s
+}
+
+func request(cluster string, keys int, explain bool) *coordsvcv1.FindCoordinatorsRequest {
+	req := &coordsvcv1.FindCoordinatorsRequest{Cluster: cluster, Explain: explain, Timeout: durationpb.New(30 * time.Second)}
+	for i := range keys {
+		req.Keys = append(req.Keys, fmt.Sprintf("group-%d", i))
+	}
+	return req
+}
+
+func (s *stalling) begin(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) {
+	t.Helper()
+	go func() { s.ended <- s.call(t, req) }()
+}
+
+func (s *stalling) call(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) error {
+	t.Helper()
+	_, err := s.grpc.FindCoordinators(t.Context(), req)
+	return err
+}
+
+// fill repeats a call to the stalled cluster until one is refused.
+func (s *stalling) fill(t *testing.T, req *coordsvcv1.FindCoordinatorsRequest) (admitted int, refusal *status.Status) {
+	t.Helper()
+	for ; ; admitted++ {
+		s.begin(t, req)
+		select {
+		case <-s.inside:
+		case err := <-s.ended:
+			require.Equal(t, "OVERLOADED", reasonOf(err))
+			return admitted, status.Convert(err)
+		}
+	}
+}
+
+func (s *stalling) requireAllFree(t *testing.T, calls int) {
+	t.Helper()
+	close(s.gate)
+	for range calls {
+		require.NoError(t, <-s.ended)
+	}
+	require.Eventually(t, func() bool { return s.memory.used.Load() == 0 }, 5*time.Second, time.Millisecond)
+}
+
+func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
+	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
+	large, refusal := s.fill(t, request("stalled", 10_000, false))
+	require.Contains(t, refusal.Message(), "the calls to this cluster use their share")
+	small, _ := s.fill(t, request("stalled", 400, false))
+	require.InDelta(t, s.memory.max/2, s.memory.used.Load(), 1<<20)
+	require.NoError(t, s.call(t, request("healthy", 1, false)))
+	require.NoError(t, s.call(t, request("healthy", 10_000, false)))
+	require.NoError(t, s.call(t, request("healthy", 5_000, true)))
+	s.requireAllFree(t, large+small)
+}
+
+func TestInspectionsLeavePlacesForLookups(t *testing.T) {
+	s := startStalling(t, func(c *Config) { c.MaxCallsInFlight, c.Clusters = 16, anyClusters{} })
+	admitted, refusal := s.fill(t, request("stalled", 1, true))
+	require.Equal(t, 2, admitted)
+	require.Equal(t, LimitCallsInFlight, errorInfoOf(refusal).GetMetadata()["setting"])
+	for _, path := range []string{"/v1/partitions?", "/v1/keys?", "/v1/coordinator?key=a&explain=true&"} {
+		requireStatus(t, s.do(t, "GET", path+"cluster=stalled", ""), "OVERLOADED")
+	}
+	require.Equal(t, 200, s.do(t, "GET", "/v1/coordinator?key=a&cluster=stalled", "").status)
+	require.Equal(t, 200, s.do(t, "GET", "/v1/brokers?cluster=stalled", "").status)
+	require.NoError(t, s.call(t, request("healthy", 1, true)))
+	s.requireAllFree(t, admitted)
+}
+
+func TestInspectionsWaitForTheirTurn(t *testing.T) {
+	s := startStalling(t, func(*Config) {})
+	large := request("stalled", 10_000, true)
+	s.begin(t, large)
+	<-s.inside
+	running := s.memory.used.Load()
+	require.Greater(t, running, int64(10_000*memoryPerExplainedKey))
+
+	hasty := request("stalled", 10_000, true)
+	hasty.Timeout = durationpb.New(20 * time.Millisecond)
+	err := s.call(t, hasty)
+	require.Equal(t, "OVERLOADED", reasonOf(err))
+	require.ErrorContains(t, err, LimitMemory)
+
+	s.begin(t, large)
+	require.Eventually(t, func() bool {
+		waiting := s.memory.used.Load() - running
+		return waiting > 0 && waiting < 1<<20 && s.inFlight.count() == 2
+	}, 5*time.Second, time.Millisecond, "a call that waits has only the memory of its request")
+	require.NoError(t, s.call(t, request("", 10_000, false)))
+	require.Empty(t, s.inside)
+	s.requireAllFree(t, 2)
+}
+
+func TestAnExplanationThatNeverFitsIsNotRetriable(t *testing.T) {
+	s := startStalling(t, func(c *Config) { c.MaxMemory, c.MaxMessageBytes = 20<<20, 1<<20 })
+	err := s.call(t, request("", 10_000, true))
+	require.Equal(t, "REQUEST_TOO_LARGE", reasonOf(err))
+	require.ErrorContains(t, err, LimitMemory)
+	s.requireAllFree(t, 0)
+}
+
+func TestKeptListsGetAQuarterOfTheMemory(t *testing.T) {
+	cfg := DefaultConfig()
+	cfg.MaxMemory = 400
+	limits := newLimiter(cfg)
+	s := newShares(cfg, limits)
+	release := s.keep(100)
+	require.EqualValues(t, 100, limits.memory.used.Load())
+	require.Nil(t, s.keep(1))
+	release()
+	require.Zero(t, limits.memory.used.Load())
+	require.NotNil(t, s.keep(1))
+}
