@@ -198,6 +198,9 @@ func admission(l *limiter) step {
 				}
 			}
 			resp, err := handler(ctx, req)
+			if call := restCallOf(ctx); call != nil && status.Code(err) == codes.ResourceExhausted {
+				call.leaveEarly()
+			}
 			return resp, l.count(err)
 		},
 		streamStep: func(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) error {

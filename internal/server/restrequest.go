@@ -52,6 +52,15 @@ func (c *restCall) admit(l *limiter) (_ *permit, err error) {
 	return c.permit, err
 }
 
+// leaveEarly releases the permit of a refused call before its log line and its short response. Otherwise
+// callers that repeat such a call would fill the places of others.
+func (c *restCall) leaveEarly() {
+	if !c.page {
+		c.permit.release()
+		c.permit = nil
+	}
+}
+
 // read implements unreadRequest. It reads the query of a GET and the body of a POST.
 func (c *restCall) read(_ context.Context, l *limiter, memory *reservation) error {
 	if c.page {
