@@ -109,6 +109,10 @@ bench-codec: ## Time the wire layer beside kmsg
 bench: ## Measure coordsvc beside kadm, kgo and the rest, and write docs/performance.md (Java, Maven; 18 min)
 	cd bench && go run . -o ../docs/performance.md -readme ../README.md $(BENCHFLAGS)
 
+.PHONY: bench-lists
+bench-lists: ## Measure lists and explanations of 10,000 and 100,000 groups, and write part 9 of docs/performance.md (1 min)
+	cd bench && go run . -lists ../docs/performance.md $(BENCHFLAGS)
+
 .PHONY: bench-scaling
 bench-scaling: ## Measure 1, 2 and 4 instances on real Kafka, and write the table of docs/scaling.md (2 min)
 	cd bench && go run . -scaling ../docs/scaling.md $(BENCHFLAGS)

@@ -2,6 +2,7 @@
 // run, and writes docs/performance.md.
 //
 //	make bench          everything, with real Apache Kafka (Java, Maven): below 20 minutes on two cores
+//	make bench-lists    only part 9, on scripted brokers
 //	make bench-scaling  1, 2 and 4 instances, for docs/scaling.md
 //	make bench-smoke    every benchmark for a moment, on stub brokers: fails if one is broken, never for a time
 //

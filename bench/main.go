@@ -21,6 +21,10 @@ func main() {
 		exitOn(runContender(os.Args[2], strings.Split(os.Args[3], ",")))
 		return
 	}
+	if len(os.Args) == 3 && os.Args[1] == "list" {
+		exitOn(listWithKadm(os.Args[2]))
+		return
+	}
 	b := &bench{report: newReport()}
 	smoke := flag.Bool("smoke", false, "do everything for a moment, on stub brokers")
 	flag.BoolVar(&b.stubs, "stubs", false, "take stub brokers in place of Apache Kafka")
@@ -28,6 +32,7 @@ func main() {
 	readme := flag.String("readme", "", "file to quote the report in")
 	rows := flag.String("rows", "", "comma-separated numbers of the rows to measure; all if empty")
 	flag.StringVar(&b.scaling, "scaling", "", "measure several instances instead, and write the table into this file")
+	lists := flag.String("lists", "", "measure only part 9, and replace it in this report")
 	flag.StringVar(&b.baseline, "baseline", beforePartitions, "commit that part 8 compares with")
 	flag.IntVar(&b.rounds, "rounds", 5, "how often each contender is measured")
 	flag.DurationVar(&b.duration, "duration", time.Second, "of one measurement")
@@ -40,6 +45,9 @@ func main() {
 	if *rows != "" {
 		b.only = strings.Split(*rows, ",")
 	}
+	if *lists != "" {
+		b.only = []string{"9"}
+	}
 	err := b.run(context.Background())
 	if err != nil {
 		fmt.Println(b.report.table()) // what was measured so far; it is written nowhere
@@ -50,6 +58,13 @@ func main() {
 	}
 	b.report.rounds, b.report.duration = b.rounds, b.duration
 	fmt.Println(b.report.table())
+	if *lists != "" {
+		old, err := os.ReadFile(*lists)
+		exitOn(err)
+		text, err := withLists(string(old), b.report.table())
+		exitOn(err)
+		exitOn(os.WriteFile(*lists, []byte(text), 0o644)) //nolint:gosec // the path is a flag of this tool
+	}
 	if *out != "" {
 		exitOn(os.WriteFile(*out, []byte(b.report.document()), 0o644))
 	}
@@ -123,6 +138,7 @@ func (b *bench) run(ctx context.Context) error {
 		{"6", b.scale},
 		{"7", b.memory},
 		{"8", func() error { return b.onACLs(ctx) }},
+		{"9", b.lists},
 	} {
 		wanted := false
 		for _, r := range part.row {

@@ -152,7 +152,7 @@ var columns = []string{"", "coordsvc", "compared with", "theirs", "ratio", "targ
 // groups are the titles of the numbered parts of the report.
 var groups = map[string]string{
 	"1": "Encoding and decoding", "2": "One caller", "3": "Many callers", "4": "Many keys per call",
-	"5": "REST and gRPC", "6": "Scale", "7": "Memory", "8": "Clusters with ACLs",
+	"5": "REST and gRPC", "6": "Scale", "7": "Memory", "8": "Clusters with ACLs", "9": "Large lists",
 }
 
 // table returns all measurements.
@@ -168,6 +168,9 @@ func (r *report) table() string {
 		if s.number != begun {
 			begun = s.number
 			fmt.Fprintf(&b, "## %s. %s\n\n", s.number, groups[s.number])
+			if s.number == "9" {
+				fmt.Fprintf(&b, listsMethod, r.date.Format("2 January 2006"), r.commit, cpuModel(), podHeap)
+			}
 		}
 		if s.number == "6" {
 			r.scale(&b)
@@ -253,7 +256,7 @@ const method = `# Performance
 
 <!-- highlights -->
 
-The kadm service is the same API, built on the Kafka client kadm. ` + "`make bench`" + ` writes this page: all figures are from one run on %s, which took %v.
+The kadm service is the same API, built on the Kafka client kadm. ` + "`make bench`" + ` writes this page: the figures of parts 1 to 8 are from one run on %s, which took %v.
 
 ## How to read the tables
 

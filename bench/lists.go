@@ -1,0 +1,257 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// lists is part 9: what lists and explanations cost in a large cluster.
+func (b *bench) lists() error {
+	sizes := []int{10_000, 100_000}
+	if b.smoke {
+		sizes = []int{2_000}
+	}
+	for _, groups := range sizes {
+		if err := b.listsOf(groups); err != nil {
+			return fmt.Errorf("%d groups: %w", groups, err)
+		}
+	}
+	return nil
+}
+
+// listsMethod begins part 9, which can have a run of its own.
+const listsMethod = "`make bench-lists` measures only this part. These figures are from %s, commit %s, on %s. The brokers are scripted, and a name has 30 characters. " +
+	"kadm is a program that prints the result of its ListGroups. The service has GOMEMLIMIT=%s, as in a container of 256 MiB, and its calls have a timeout of 30 s. " +
+	"Calls that are not answered get OVERLOADED.\n\n"
+
+const podHeap = "230MiB"
+
+// withLists returns the report in document with part 9 replaced.
+func withLists(document, part string) (string, error) {
+	const next = "## Targets that were missed"
+	before, after, ok := strings.Cut(document, next)
+	if !ok {
+		return "", fmt.Errorf("the report has no heading %q", next)
+	}
+	before, _, _ = strings.Cut(before, "## 9. ")
+	return before + part + next + after, nil
+}
+
+// A largeCluster is scripted brokers that count the bytes they send.
+type largeCluster struct {
+	*democluster.Cluster
+
+	groups []string
+	sent   atomic.Int64
+}
+
+func startLargeCluster(groups int) (c *largeCluster, err error) {
+	c = new(largeCluster)
+	for n := range groups {
+		c.groups = append(c.groups, fmt.Sprintf("a-group-of-30-characters-%05d", n))
+	}
+	c.Cluster, err = democluster.Start(democluster.Layout{Brokers: 3, Groups: c.groups, Listen: func(int32) (net.Listener, error) {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		return sentListener{l, &c.sent}, err
+	}})
+	return c, err
+}
+
+type sentListener struct {
+	net.Listener
+	sent *atomic.Int64
+}
+
+func (l sentListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return sentConn{conn, l.sent}, err
+}
+
+type sentConn struct {
+	net.Conn
+	sent *atomic.Int64
+}
+
+func (c sentConn) Write(p []byte) (int, error) {
+	c.sent.Add(int64(len(p)))
+	return c.Conn.Write(p)
+}
+
+// kilobytes returns what the brokers have sent since the last call.
+func (c *largeCluster) kilobytes() float64 { return float64(c.sent.Swap(0)) / 1000 }
+
+func (b *bench) listsOf(groups int) error {
+	b.progress("lists: %d groups", groups)
+	c, err := startLargeCluster(groups)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	var ours, theirs struct{ bytes, cpu series }
+	var pages series
+	for range b.rounds {
+		errs := errors.Join(
+			c.print(&ours.bytes, &ours.cpu, b.program, "keys", "--timeout", "30s", "--kafka-brokers", c.Addrs()[0]),
+			c.print(&theirs.bytes, &theirs.cpu, self, "list", c.Addrs()[0]),
+			b.inPod(c, func(s *server) error {
+				c.kilobytes()
+				err := c.readPages(s)
+				pages = append(pages, c.kilobytes())
+				return err
+			}))
+		if errs != nil {
+			return errs
+		}
+	}
+	add := b.report.section("9", number(float64(groups))+" groups (3 scripted brokers)")
+	add(compared("`coordsvc keys`: kB from Kafka", "kadm", ours.bytes, theirs.bytes).aims(atMost(1.5), "a later page asks Kafka again", "keep the list"))
+	add(compared("`coordsvc keys`: CPU, ms", "kadm", ours.cpu, theirs.cpu).aims(atMost(3), "sorting, and aligning the table", "print no table"))
+	add(compared("all default pages by REST: kB from Kafka", "kadm", pages, theirs.bytes).aims(atMost(2), "the list does not fit into the memory", "more memory"))
+	return b.peaks(c, add)
+}
+
+// print runs a program that prints all groups, and records its cost.
+func (c *largeCluster) print(kilobytes, cpu *series, argv ...string) error {
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Env = append(cleanEnviron(), "XDG_CONFIG_HOME=/none")
+	c.kilobytes()
+	out, err := cmd.Output()
+	if n := bytes.Count(out, []byte("a-group-")); err != nil || n != len(c.groups) {
+		return errors.Join(fmt.Errorf("%s printed %d groups", argv[1], n), err)
+	}
+	*kilobytes = append(*kilobytes, c.kilobytes())
+	*cpu = append(*cpu, float64(cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())/float64(time.Millisecond))
+	return nil
+}
+
+// listWithKadm prints the groups as one would with kadm.
+func listWithKadm(broker string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(broker))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	listed, err := kadm.NewClient(client).ListGroups(context.Background())
+	if err != nil {
+		return err
+	}
+	var out bytes.Buffer
+	for _, g := range listed.Sorted() {
+		fmt.Fprintln(&out, g.Group, g.Coordinator, g.State)
+	}
+	_, err = out.WriteTo(os.Stdout)
+	return err
+}
+
+// inPod calls use with a new instance that has the memory of a small Pod.
+func (b *bench) inPod(c *largeCluster, use func(*server) error) error {
+	s, err := startCoordsvc(b.program, c.Addrs(), []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
+	if err != nil {
+		return err
+	}
+	defer s.stop()
+	return use(s)
+}
+
+func (c *largeCluster) readPages(s *server) error {
+	seen := 0
+	for token, more := "", true; more; more = token != "" {
+		resp, err := http.Get("http://" + s.rest + "/v1/keys?timeout=30s&pageToken=" + token)
+		if err != nil {
+			return err
+		}
+		var page struct {
+			Keys          []struct{}
+			NextPageToken string
+		}
+		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&page), resp.Body.Close()); err != nil {
+			return err
+		}
+		seen, token = seen+len(page.Keys), page.NextPageToken
+	}
+	if seen != len(c.groups) {
+		return fmt.Errorf("the pages have %d groups", seen)
+	}
+	return nil
+}
+
+// peaks adds the rows of the memory under concurrent calls.
+func (b *bench) peaks(c *largeCluster, add func(row)) error {
+	explain, err := json.Marshal(map[string]any{"keys": c.groups[:min(10_000, len(c.groups))], "explain": true, "timeout": "30s"})
+	if err != nil {
+		return err
+	}
+	for _, kind := range []struct {
+		name    string
+		callers []int
+		call    func(base string) (*http.Response, error)
+	}{
+		{"lists", []int{32, 100}, func(base string) (*http.Response, error) { return http.Get(base + "/v1/keys?timeout=30s") }},
+		{"`explain` calls of 10,000 keys", []int{16, 64}, func(base string) (*http.Response, error) {
+			return http.Post(base+"/v1/coordinators:find", "application/json", bytes.NewReader(explain))
+		}},
+	} {
+		for _, callers := range kind.callers {
+			var peak, answered series
+			for range min(b.rounds, 3) {
+				if err := b.inPod(c, func(s *server) error {
+					n, err := atOnce(callers, func() (*http.Response, error) { return kind.call("http://" + s.rest) })
+					mib, memoryErr := memory(s.cmd.Process.Pid, residentPeak)
+					peak, answered = append(peak, mib), append(answered, n)
+					return errors.Join(err, memoryErr)
+				}); err != nil {
+					return err
+				}
+			}
+			line := compared(fmt.Sprintf("%d concurrent %s: peak, MiB", callers, kind.name), "", peak, nil)
+			line.oursMore = ", " + number(answered.median()) + " answered"
+			add(line.aims(&target{limit: 200, most: true, absolute: true}, "the responses, and Go's garbage", "a lower limits.max-calls-memory"))
+		}
+	}
+	return nil
+}
+
+// atOnce returns how many of the concurrent calls succeed. The others must get OVERLOADED.
+func atOnce(callers int, call func() (*http.Response, error)) (float64, error) {
+	var answered atomic.Int32
+	var all errgroup.Group
+	for range callers {
+		all.Go(func() error {
+			resp, err := call()
+			if err != nil {
+				return err
+			}
+			defer resp.Body.Close()
+			if resp.StatusCode == http.StatusOK {
+				answered.Add(1)
+			} else if resp.StatusCode != http.StatusTooManyRequests {
+				return fmt.Errorf("a call returned %s", resp.Status)
+			}
+			_, err = io.Copy(io.Discard, resp.Body)
+			return err
+		})
+	}
+	err := all.Wait()
+	return float64(answered.Load()), err
+}
