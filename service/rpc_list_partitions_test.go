@@ -22,6 +22,11 @@ import (
 func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorService, *kafkatest.Stub) {
 	t.Helper()
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Node: 1})
+	return serviceOverStub(t, stub, topics...), stub
+}
+
+func serviceOverStub(t *testing.T, stub *kafkatest.Stub, topics ...kafkawire.MetadataTopic) *CoordinatorService {
+	t.Helper()
 	stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
 		resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 		for i := range resp.Topics {
@@ -33,7 +38,7 @@ func serviceOver(t *testing.T, topics ...kafkawire.MetadataTopic) (*CoordinatorS
 		}
 		r.Reply(resp)
 	})
-	return serviceAt(t, kafkatest.Addrs(stub)), stub
+	return serviceAt(t, kafkatest.Addrs(stub))
 }
 
 func serviceAt(t *testing.T, bootstrap []string) *CoordinatorService {
