@@ -50,6 +50,8 @@ linters:
             - {pkg: sync, desc: "kafkawire has no goroutine"}
         pool:
           files: ["**/pool/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/coordsvc/coordsvc/internal/english, github.com/coordsvc/coordsvc/internal/shell] # they import nothing of ours
           deny:
             - {pkg: github.com/coordsvc/coordsvc/service, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
