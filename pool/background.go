@@ -93,6 +93,10 @@ func (c *Cluster) round() int64 {
 		refreshing, due = c.discover(now)
 		next = min(next, due)
 	}
+	if c.discovered > 0 || !c.cfg.DiscoverBrokers && c.Ready() {
+		c.checkBootstrap()
+	}
+	c.noteProblems()
 	next = min(next, c.reach(now))
 	for _, b := range c.brokers {
 		b.noteState(now)

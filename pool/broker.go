@@ -40,6 +40,11 @@ type broker struct {
 	bootstrap        bool // an address of the configuration
 	discovered       bool // Metadata lists it
 	removed          bool
+	listedAt         int64                      // when Metadata first listed it
+	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; node is then -1
+	identified       *conn                      // shows where the address leads, see [Cluster.leadsTo]
+	clusterID        string                     // behind a bootstrap address, see [Cluster.sawCluster]
+	clusterChecked   bool
 	idle             int
 	inUse            int
 	dialing          int
@@ -133,8 +138,7 @@ func (b *broker) note(err error) {
 func (b *broker) trouble() error {
 	switch {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
-		return &Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(errors.New("the server accepts the connection, but has not responded yet"),
-			"if this persists, check the port in kafka.brokers, and kafka.tls.*")}
+		return b.dialer.NoResponseYet()
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("still connecting")}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // those say as much
@@ -155,3 +159,6 @@ type BrokerError struct {
 	Time          time.Time
 	err           error
 }
+
+// Err returns the error itself.
+func (e *BrokerError) Err() error { return e.err }

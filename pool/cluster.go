@@ -24,7 +24,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		departed: make(map[int32]departure),
 	}
 	c.connections = c.cfg.connections()
-	c.connections.Check = c.id.check
+	c.connections.Check, c.id.saw = c.id.check, c.sawCluster
 	c.base, c.cancel = context.WithCancel(context.Background())
 	for _, i := range rand.Perm(len(cfg.Bootstrap)) { // or all instances would start with the same broker
 		host, port, _ := splitAddr(cfg.Bootstrap[i])
@@ -60,7 +60,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // AcquireFor returns a ready connection to a broker that want accepts. It chooses, waits and fails
 // as [Cluster.Acquire] does. The caller must Release the lease.
 //
-// If want names one broker, two errors can be told apart:
+// If want names one broker, three errors can be told apart:
 //
 //   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. For an unknown
 //     node id, AcquireFor asks a broker for Metadata before it says so, so it also finds a broker
@@ -68,13 +68,17 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //   - KindOf(err) is [Unreachable], or the kind of the failure, such as [TLSFailed], without
 //     ErrUnknownBroker: the broker is down, or refuses connections. Brokers that are down for
 //     longer are missing in Metadata, but the Cluster remembers them.
-func (c *Cluster) AcquireFor(ctx context.Context, want Want) (*Lease, error) {
+//   - errors.As finds a *[AddressProblem]: the broker may run, but its address does not lead to it.
+//
+// For a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that leads
+// to another broker. If the broker cannot tell (before Kafka 0.11, or without DESCRIBE_CONFIGS on the cluster),
+// AcquireFor trusts an address that only this broker advertises.
+func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil {
-		if err := c.locate(ctx, *want.Node); err != nil {
-			return nil, err
-		}
+		lease, err = c.acquireNode(ctx, want)
+	} else {
+		lease, err = c.acquire(ctx, want, c.cfg.MaxWaiters)
 	}
-	lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,14 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -85,6 +87,21 @@ type Config struct {
 	// others. Nil means that Dial gets names only.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
+	// AddressMap changes where the pool dials, for bootstrap and advertised addresses. Keys and values are host:port,
+	// and the letter case of keys does not matter. Errors, results and TLS keep the address of the key.
+	AddressMap map[string]string
+
+	// Proxy is a SOCKS5 proxy for all connections. The pool uses its host:port, user and password. The proxy resolves
+	// names, after AddressMap. Nil means none.
+	Proxy *url.URL
+
+	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
+	MaxListBytes int
+
+	// SettingNames changes the texts of errors, which name settings of coordsvc such as kafka.tls.ca-file. It must
+	// return its own results unchanged. Nil changes nothing.
+	SettingNames func(text string) string
+
 	// Logger gets what an operator should know. Nil means no log.
 	Logger *slog.Logger
 }
@@ -105,6 +122,16 @@ func (cfg Config) withDefaults() Config {
 	orDefault(&cfg.MaxLifetime, time.Hour)
 	orDefault(&cfg.AcquireTimeout, 2*time.Second)
 	orDefault(&cfg.MaxWaiters, 1024)
+	orDefault(&cfg.MaxListBytes, 64<<20)
+	given := cfg.AddressMap
+	cfg.AddressMap = nil
+	for addr, target := range given {
+		if cfg.AddressMap == nil {
+			cfg.AddressMap = make(map[string]string, len(given))
+		}
+		host, port, _ := splitAddr(addr) // Validate has checked it
+		cfg.AddressMap[endpointKey(host, port)] = target
+	}
 	if cfg.Dial == nil {
 		cfg.Dial = (&net.Dialer{}).DialContext
 	}
@@ -116,11 +143,21 @@ func (cfg Config) withDefaults() Config {
 
 // connections returns the part of the configuration that each connection needs.
 func (cfg *Config) connections() *kafkaconn.Config {
-	return &kafkaconn.Config{
+	c := &kafkaconn.Config{
 		ClientID: cfg.ClientID, SoftwareName: cfg.SoftwareName, SoftwareVersion: cfg.SoftwareVersion,
 		DialTimeout: cfg.DialTimeout, RequestTimeout: cfg.RequestTimeout, MaxAPIVersions: cfg.MaxAPIVersions,
 		TLS: cfg.TLS, SASL: cfg.SASL, Protocol: cfg.Protocol, Dial: cfg.Dial, LookupHost: cfg.LookupHost,
+		DialAddr: cfg.dialAddr, MaxListBytes: cfg.MaxListBytes, SettingNames: cfg.SettingNames,
 	}
+	if cfg.Proxy != nil {
+		c.Dial, c.LookupHost = kafkaconn.ThroughProxy(cfg.Proxy, cfg.Dial), nil
+	}
+	return c
+}
+
+// dialAddr returns where to dial for an address.
+func (cfg *Config) dialAddr(addr string) string {
+	return cmp.Or(cfg.AddressMap[strings.ToLower(addr)], addr)
 }
 
 func orDefault[T comparable](field *T, value T) {
@@ -140,6 +177,21 @@ func (cfg *Config) Validate() error {
 		if _, _, err := splitAddr(addr); err != nil {
 			wrong = append(wrong, fmt.Errorf("bootstrap address %q: %w", addr, err))
 		}
+	}
+	for addr, target := range cfg.AddressMap {
+		for _, side := range []string{addr, target} {
+			if _, _, err := splitAddr(side); err != nil {
+				wrong = append(wrong, fmt.Errorf("address %q in the address map: %w", side, err))
+			}
+		}
+	}
+	if cfg.Proxy != nil {
+		if _, _, err := splitAddr(cfg.Proxy.Host); err != nil {
+			wrong = append(wrong, fmt.Errorf("proxy: %w", err))
+		}
+	}
+	if cfg.MaxListBytes < 0 {
+		wrong = append(wrong, fmt.Errorf("max list bytes is %d; want 1 or more, or zero for the default", cfg.MaxListBytes))
 	}
 	if len(cfg.ClientID) > kafkawire.MaxKeyLength {
 		wrong = append(wrong, fmt.Errorf("client id has %d bytes; Kafka carries at most %d", len(cfg.ClientID), kafkawire.MaxKeyLength))

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -93,6 +94,7 @@ func (c *Cluster) connect(b *broker) (cn *conn, err error) {
 	if err != nil {
 		return nil, err
 	}
+	c.dialTook.Store(c.clock.now() - created)
 	cn = &conn{Conn: ready, accepted: ready.Accepted(), idle: c.clock.now(),
 		expires: created + int64((0.9+0.1*rand.Float64())*float64(c.cfg.MaxLifetime))}
 	cn.session.Store(newSession(ready.Session(), c.clock))
@@ -244,13 +246,13 @@ func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 }
 
 // exchangeFailed changes the health of a broker after a failed exchange. It reports false if the failure says
-// nothing about the broker: the request could not be encoded, the pool was closed, or the caller's deadline was
-// short.
+// nothing about the broker: the request could not be encoded, the pool was closed, the caller's deadline was
+// short, or a list exceeded our limit.
 func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	kind := KindOf(err)
 	_, silence := cn.Waited()
 	silent := silence >= b.health.lateAfter
-	if cn.Err() == nil || kind == Closed || (kind == 0 || kind == Timeout) && !silent || c.base.Err() != nil {
+	if cn.Err() == nil || kind == Closed || (kind == 0 || kind == Timeout) && !silent || c.base.Err() != nil || errors.Is(err, ErrListTooLarge) {
 		return false
 	}
 	if kind == Unreachable && cn.Versions().Assumed {

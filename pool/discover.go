@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 const (
@@ -108,9 +110,26 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	if c.knows(node) {
 		return nil
 	}
-	resp, asked, err := c.askForBrokers(ctx, Want{}, c.cfg.MaxWaiters)
+	resp, err := c.learnBrokers(ctx)
 	if err != nil {
 		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.knowsNode(node) {
+		return nil
+	}
+	if p := c.notGiven(resp, node); p != nil {
+		return &Error{Kind: Unreachable, Op: "acquire", Err: kafkaconn.Advise(fmt.Errorf("%w: %w", ErrUnknownBroker, p), "")}
+	}
+	return c.notListed(&Want{Node: &node})
+}
+
+// learnBrokers asks any broker for Metadata now, and uses the result.
+func (c *Cluster) learnBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
+	resp, asked, err := c.askForBrokers(ctx, Want{}, c.cfg.MaxWaiters)
+	if err != nil {
+		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -120,10 +139,7 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	} else {
 		c.label(resp)
 	}
-	if !c.knowsNode(node) {
-		return c.notListed(&Want{Node: &node})
-	}
-	return nil
+	return resp, nil
 }
 
 func (c *Cluster) knows(node int32) bool {
@@ -134,7 +150,9 @@ func (c *Cluster) knows(node int32) bool {
 
 // knowsNode reports whether the pool has an address for the node. c.mu is held.
 func (c *Cluster) knowsNode(node int32) bool {
-	return slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.node.Load() == node })
+	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
+		return b.node.Load() == node || slices.ContainsFunc(b.sharedBy, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node })
+	})
 }
 
 // label notes the node ids of the bootstrap addresses, without adding brokers. c.mu is held.
@@ -143,6 +161,27 @@ func (c *Cluster) label(resp *kafkawire.MetadataResponse) {
 		m := &resp.Brokers[i]
 		if b := c.byAddr[endpointKey(m.Host, m.Port)]; b != nil && dialable(m) {
 			b.node.Store(m.NodeID)
+		}
+	}
+	c.noteShared(resp)
+	c.noteProblems()
+}
+
+// noteShared finds the addresses that several brokers advertise. Such an address stands for no node. c.mu is held.
+func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
+	advertisers := make(map[*broker][]kafkawire.MetadataBroker, len(c.brokers))
+	seen := make(map[int32]bool, len(c.brokers))
+	for _, m := range resp.Brokers {
+		if b := c.byAddr[endpointKey(m.Host, m.Port)]; b != nil && dialable(&m) && !seen[m.NodeID] && len(seen) < maxBrokers {
+			seen[m.NodeID] = true
+			advertisers[b] = append(advertisers[b], kafkawire.MetadataBroker{NodeID: m.NodeID, Rack: strings.ToValidUTF8(m.Rack, "?")})
+		}
+	}
+	for _, b := range c.brokers {
+		b.sharedBy = nil
+		if len(advertisers[b]) > 1 {
+			b.sharedBy = advertisers[b]
+			b.node.Store(kafkawire.NoNode)
 		}
 	}
 }
@@ -162,6 +201,9 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 			b = c.add(m.Host, m.Port)
 			c.cfg.Logger.Info("discovered a broker", "broker", b.addr, "node", m.NodeID)
 		}
+		if !b.discovered {
+			b.listedAt = c.clock.now()
+		}
 		b.node.Store(m.NodeID)
 		b.rack, b.discovered = strings.ToValidUTF8(m.Rack, "?"), true
 		listed[b], nodes[m.NodeID] = true, true
@@ -177,7 +219,10 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	}
 	c.id.learn(resp)
 	c.keepOmitted(listed, by)
+	c.noteShared(resp)
 	c.keepOnly(listed)
+	c.discovery.appliedAt = c.clock.now()
+	c.noteProblems()
 }
 
 // keepOmitted adds brokers to listed that still respond although the response lacks them. The sender may be cut off
@@ -226,6 +271,7 @@ func IsHost(s string) bool {
 func (c *Cluster) rebootstrap(why string) {
 	c.discovery.startOver = ""
 	c.id.forget()
+	c.recheckBootstrap()
 	if c.discovered == 0 {
 		return
 	}
@@ -249,7 +295,7 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 			c.departed[node] = departure{addr: b.addr, since: time.Now(), last: b.status(c.clock.now())}
 		}
 		b.node.Store(kafkawire.NoNode)
-		b.rack = ""
+		b.rack, b.sharedBy = "", nil
 		if b.bootstrap {
 			return false
 		}

@@ -9,7 +9,10 @@
 //	status.go       what operators see: Brokers, Known, Stats
 //	cluster.go      the other methods for callers: NewCluster, Acquire, Shun, Close
 //	background.go   Start, pings, warm connections, and when to renew or close idle ones
+//	addresses.go    checks where addresses lead, and lends the connection for a node id
+//	whois.go        asks a broker for its id
 //	discover.go     asks for Metadata, adds and removes brokers
+//	problems.go     decides which addresses do not lead to their brokers
 //	lease.go        a connection in the hands of a caller
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	connections.go  makes connections, takes them back, closes them (calls queue.go, too)

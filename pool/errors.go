@@ -41,12 +41,19 @@ const (
 	InvalidAnswer = kafkaconn.InvalidAnswer
 )
 
+// ErrListTooLarge says that a broker's list of groups or transactional ids exceeds [Config.MaxListBytes]. The error
+// around it has the kind [InvalidAnswer], but the broker remains healthy.
+var ErrListTooLarge = kafkaconn.ErrListTooLarge
+
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 
 // Advised reports whether the text of err names a specific cause and says what to do. General advice would only
 // distract from it.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
+
+// WithSettingNames applies [Config.SettingNames] of the cluster that err comes from to a text, such as general advice.
+func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
 // Excerpt returns the first 300 bytes of a broker's text as valid UTF-8, with three dots if there is more.
 func Excerpt(message string) string { return kafkaconn.Excerpt(message) }

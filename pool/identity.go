@@ -12,7 +12,13 @@ import (
 
 // identity is the id of the cluster. An address can move to a broker of another cluster, for example when
 // an IP address is reused. The responses of that broker look right but are wrong.
-type identity struct{ id atomic.Pointer[string] }
+type identity struct {
+	id  atomic.Pointer[string]
+	saw func(addr, id string) // gets the id in each response
+}
+
+// withClusterID is the first version of Metadata with the id.
+const withClusterID kafkawire.Version = 2
 
 // learn keeps the id of the first response that has one (Kafka 0.10.1 and later).
 func (i *identity) learn(resp *kafkawire.MetadataResponse) {
@@ -31,6 +37,7 @@ func (i *identity) brokers(ctx context.Context, c *kafkaconn.Conn) (*kafkawire.M
 	if err != nil {
 		return nil, err
 	}
+	i.saw(c.Addr(), resp.ClusterID)
 	known := i.id.Load()
 	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {
 		return resp, nil
@@ -42,8 +49,7 @@ func (i *identity) brokers(ctx context.Context, c *kafkaconn.Conn) (*kafkawire.M
 // check is for a new connection. The server at the address may have changed, and behind a load balancer it may
 // differ from the one of the open connections.
 func (i *identity) check(ctx context.Context, c *kafkaconn.Conn) error {
-	const withID kafkawire.Version = 2 // of Metadata
-	if i.id.Load() == nil || c.Versions().Common(kafkawire.APIKeyMetadata) < withID {
+	if i.id.Load() == nil || c.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
 		return nil
 	}
 	_, err := i.brokers(ctx, c)

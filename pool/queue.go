@@ -365,7 +365,10 @@ func (c *Cluster) noneServes(want *Want) error {
 	if e.Kind == Unsupported && errors.As(tried[0], &first) {
 		e.Have, e.Want = first.Have, first.Want
 	}
-	return e
+	if Advised(e) {
+		return e // its causes have the names already
+	}
+	return c.connections.NamedError(e)
 }
 
 func tooOld(highest *conn, least kafkawire.Version) error {

@@ -18,6 +18,9 @@ type Cluster struct {
 	respondedAt atomic.Int64 // when any broker last responded on a ready connection; 0: never
 	count       counters
 	id          identity
+	problems    atomic.Pointer[[]AddressProblem] // written under mu
+	noIDsUntil  atomic.Int64                     // see askAgainAfter
+	dialTook    atomic.Int64                     // the duration of the last successful dial
 
 	connections *kafkaconn.Config // how to make them
 
@@ -46,6 +49,9 @@ type Cluster struct {
 	discovery  discovery
 	open       map[*conn]struct{}  // all connections, idle or in use
 	departed   map[int32]departure // brokers that Metadata listed before, by node id
+
+	bootstrapCheck *check // nil: not begun
+	brokerCheck    *check // nil: not running
 }
 
 // wake makes the background look for work. It never waits.
@@ -58,12 +64,13 @@ func (c *Cluster) wake() {
 
 // discovery is the state of the Metadata refresh. [Cluster.mu] guards it.
 type discovery struct {
-	running  bool
-	due      int64
-	begun    int64 // when the last refresh began
-	failures int
-	starved  bool // the last refresh got no connection; the next begins with the first new one
-	none     bool // the last broker does not offer Metadata, or has just started and lists no broker
+	running   bool
+	due       int64
+	begun     int64 // when the last refresh began
+	appliedAt int64 // when the pool last used a Metadata response
+	failures  int
+	starved   bool // the last refresh got no connection; the next begins with the first new one
+	none      bool // the last broker does not offer Metadata, or has just started and lists no broker
 	// startOver is why the next refresh begins with the bootstrap addresses, see rebootstrap.
 	startOver string
 	// asked has the brokers that sent Metadata in this round. The next refresh asks another one.

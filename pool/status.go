@@ -89,15 +89,39 @@ func (c *Cluster) Status() ClusterStatus {
 
 // Brokers describes the discovered brokers, and the bootstrap addresses that are not among them. Such an address may
 // lead to a discovered broker under another name. The pool uses it only if it can reach no discovered broker.
+// Brokers that advertise one address share its state, and the first of them has its connections.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
 	all := make([]BrokerStatus, 0, len(c.brokers))
 	for _, b := range c.brokers {
-		all = append(all, b.status(now))
+		s := b.status(now)
+		c.showProblem(&s)
+		if b.sharedBy == nil {
+			all = append(all, s)
+		}
+		for _, m := range b.sharedBy {
+			s.NodeID, s.Rack = m.NodeID, m.Rack
+			all = append(all, s)
+			s.Open, s.Idle, s.InUse = 0, 0, 0 // each connection counts once
+		}
 	}
 	return all
+}
+
+// showProblem corrects the status of a broker whose address does not lead to it.
+func (c *Cluster) showProblem(s *BrokerStatus) {
+	switch p := c.problemOf(s.NodeID); {
+	case p == nil:
+	case p.Kind == WrongBroker && s.State == BrokerUp:
+		s.State, s.Reachable = BrokerSuspect, false
+	case p.Kind == AdvertisedUnreachable && s.LastError != nil:
+		e := *s.LastError
+		e.Advice = "correct advertised.listeners, or set " + c.connections.Named("kafka.address-map")
+		e.Message = joinAddr(s.Host, s.Port) + ": " + e.Cause + "; " + e.Advice
+		s.LastError = &e
+	}
 }
 
 // Departed describes the brokers that the pool once discovered and no longer uses, because the cluster does not list

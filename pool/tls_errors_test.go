@@ -56,6 +56,10 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			[]string{"no cipher in common", "ssl.cipher.suites"}, "certificate"},
 		"old TLS": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, trusting(root), //nolint:gosec // old on purpose
 			[]string{"supports only TLS versions older than 1.2", "ssl.enabled.protocols"}, ""},
+		"only TLS 1.3 here": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12}, &tls.Config{RootCAs: root.Pool(), MinVersion: tls.VersionTLS13},
+			[]string{"does not support TLS 1.3", "kafka.tls.version", "allow TLSv1.3"}, "older"},
+		"only TLS 1.2 here": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS13}, &tls.Config{RootCAs: root.Pool(), MaxVersion: tls.VersionTLS12},
+			[]string{"does not support TLS 1.2", "kafka.tls.version", "allow TLSv1.2"}, "older"},
 		"no client certificate, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root), []string{"the broker wants a client certificate; set kafka.tls.cert-file"}, ""},
 		"no client certificate, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root), []string{"the broker wants a client certificate; set kafka.tls.cert-file"}, ""},
 		"issuer not accepted, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root, alone),

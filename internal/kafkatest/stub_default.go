@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -49,6 +50,8 @@ func (s *Stub) defaultAnswer(r *Request) kafkawire.Response {
 		return s.findCoordinator(r)
 	case kafkawire.APIKeyMetadata:
 		return s.metadata(r)
+	case kafkawire.APIKeyDescribeConfigs:
+		return s.brokerID(r)
 	case kafkawire.APIKeySaslHandshake: // as on a listener without SASL
 		return &kafkawire.SaslHandshakeResponse{ErrorCode: kafkawire.ErrIllegalSaslState}
 	case kafkawire.APIKeySaslAuthenticate:
@@ -92,6 +95,22 @@ func (s *Stub) metadata(r *Request) kafkawire.Response {
 		answer.Topics = append(answer.Topics, kafkawire.MetadataTopic{ErrorCode: kafkawire.ErrUnknownTopicOrPartition, Name: topic})
 	}
 	return answer
+}
+
+// brokerID answers a request for the settings of a broker. Kafka refuses it for the id of another broker.
+func (s *Stub) brokerID(r *Request) kafkawire.Response {
+	var asked kafkawire.DescribeConfigsRequest
+	if asked.Decode(r.Body, r.Version) != nil || len(asked.Resources) != 1 || asked.Resources[0].Type != kafkawire.ConfigResourceBroker {
+		return nil
+	}
+	id, result := strconv.Itoa(int(s.node)), kafkawire.DescribedConfigs{Type: kafkawire.ConfigResourceBroker, Name: asked.Resources[0].Name}
+	if result.Name == id {
+		result.Settings = []kafkawire.ConfigSetting{{Name: "broker.id", Value: id}}
+	} else {
+		result.ErrorCode = kafkawire.ErrInvalidRequest
+		result.ErrorMessage = "Unexpected broker id, expected " + id + " or empty string, but received " + result.Name
+	}
+	return &kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{result}}
 }
 
 func (s *Stub) findCoordinator(r *Request) kafkawire.Response {

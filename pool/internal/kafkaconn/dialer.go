@@ -15,7 +15,7 @@ import (
 )
 
 // Config says how connections are made and used. The Dialers of a cluster share one. Package pool
-// describes the fields for its users; all must be set, except for TLS, SASL, Protocol and LookupHost.
+// describes the fields for its users; all must be set, except for TLS, SASL, Protocol, LookupHost, DialAddr and SettingNames.
 type Config struct {
 	ClientID        string
 	SoftwareName    string
@@ -28,6 +28,9 @@ type Config struct {
 	Protocol        string
 	Dial            func(ctx context.Context, network, addr string) (net.Conn, error)
 	LookupHost      func(ctx context.Context, host string) ([]string, error)
+	DialAddr        func(addr string) string // where to dial for an address
+	MaxListBytes    int
+	SettingNames    func(text string) string
 
 	// Check, if set, decides about a connection before it is ready. Connect returns its error.
 	Check func(context.Context, *Conn) error
@@ -56,6 +59,7 @@ type Observer interface {
 type Dialer struct {
 	cfg      *Config
 	addr     string // host:port
+	target   string // where to dial: addr, unless the address map changes it
 	observer Observer
 	learned  learned
 	spokeTLS atomic.Bool   // a TLS handshake has succeeded
@@ -65,7 +69,11 @@ type Dialer struct {
 
 // NewDialer returns a Dialer for an address, host:port.
 func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
-	return &Dialer{cfg: cfg, addr: addr, observer: observer}
+	d := &Dialer{cfg: cfg, addr: addr, target: addr, observer: observer}
+	if cfg.DialAddr != nil {
+		d.target = cfg.DialAddr(addr)
+	}
+	return d
 }
 
 // Connect makes a connection ready. Each step has DialTimeout:
@@ -81,7 +89,7 @@ func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 	c, err := d.connect(ctx)
 	if err != nil {
 		d.failed.Add(1)
-		return nil, err
+		return nil, d.cfg.NamedError(err)
 	}
 	return c, nil
 }
@@ -146,6 +154,10 @@ func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
 	var dns *net.DNSError
 	switch {
+	case Advised(err): // by Config.Dial
+		return err
+	case d.target != d.addr:
+		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct kafka.brokers")
 	case errors.As(err, &dns) && dns.IsNotFound:
@@ -162,13 +174,13 @@ var errClosed = errors.New("the pool was closed")
 func (d *Dialer) dial(ctx context.Context) (net.Conn, error) {
 	var addresses []string
 	failed := int(d.failed.Load())
-	host, port, _ := net.SplitHostPort(d.addr) // the caller has checked it
+	host, port, _ := net.SplitHostPort(d.target) // the caller has checked it
 	if failed > 0 && d.cfg.LookupHost != nil {
 		addresses, _ = d.cfg.LookupHost(ctx, host) // Dial resolves the name again, and returns the error
 		slices.Sort(addresses)                     // DNS servers rotate them
 	}
 	if len(addresses) == 0 {
-		return d.cfg.Dial(ctx, "tcp", d.addr)
+		return d.cfg.Dial(ctx, "tcp", d.target)
 	}
 	errs := make([]error, len(addresses)) // in the order of addresses, so that equal failures have equal texts
 	for i := range addresses {
@@ -198,6 +210,12 @@ func (d *Dialer) dialInPart(ctx context.Context, remaining int, address string) 
 
 // Silent reports whether a dial is in progress whose server has accepted the connection, but has not responded yet.
 func (d *Dialer) Silent() bool { return d.silent.Load() }
+
+// NoResponseYet returns the error for a dial for which Silent reports true.
+func (d *Dialer) NoResponseYet() error {
+	return d.cfg.NamedError(&Error{Kind: Unreachable, Addr: d.addr, Err: Advise(errors.New("the server accepts the connection, but has not responded yet"),
+		"if this persists, check the port in kafka.brokers, and kafka.tls.*")})
+}
 
 // SpokeRecently reports whether the address has responded to ApiVersions in the last ten minutes.
 func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }

@@ -151,6 +151,11 @@ func (c *Conn) receive(x *exchange) error {
 	resp, id := x.resps[x.done], x.firstID+int32(x.done)
 	key := resp.APIKey()
 	frame, err := c.in.next(c.maxResponse(key, x.v, x.sizes[x.done]))
+	if size, ok := c.in.announced(); err != nil && ok && isList(key) && size > c.cfg.MaxListBytes {
+		c.observer.Responded(c.ready)
+		return c.fail(InvalidAnswer, key, x.v, Advise(fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrListTooLarge, size, c.cfg.MaxListBytes),
+			"raise kafka.max-list-bytes, and give coordsvc the memory for it"))
+	}
 	if err != nil {
 		return c.lost(key, x.v, err)
 	}
@@ -185,8 +190,18 @@ const (
 	maxSlow         = 32 << 20  // the same for a verdict: 600,000 partitions
 )
 
+// ErrListTooLarge says that a response exceeds Config.MaxListBytes.
+var ErrListTooLarge = errors.New("the broker's list is too large")
+
+func isList(key kafkawire.APIKey) bool {
+	return key == kafkawire.APIKeyListGroups || key == kafkawire.APIKeyListTransactions
+}
+
 // maxResponse returns the maximum size of the response to a request of so many bytes.
 func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request int) int {
+	if isList(key) {
+		return c.cfg.MaxListBytes
+	}
 	if c.Slow {
 		return maxSlow
 	}
@@ -202,7 +217,7 @@ func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request in
 			limit = maxAllTopics
 		}
 	case kafkawire.APIKeyAPIVersions, kafkawire.APIKeySaslHandshake, kafkawire.APIKeySaslAuthenticate:
-	default: // such as ListGroups: the request does not show how many groups there are
+	default: // such as DescribeLogDirs: the request does not show the size of the response
 		limit = maxFrame
 	}
 	return min(limit, c.maxFrame)

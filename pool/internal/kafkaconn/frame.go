@@ -41,7 +41,7 @@ func (f *frameReader) sized(minSize, limit int) ([]byte, error) {
 	if err := f.want(sizeLength); err != nil {
 		return nil, err
 	}
-	size := int(int32(binary.BigEndian.Uint32(f.buf[f.r:])))
+	size, _ := f.announced()
 	if size < minSize || size > limit {
 		return nil, f.noFrame(size, limit)
 	}
@@ -51,6 +51,14 @@ func (f *frameReader) sized(minSize, limit int) ([]byte, error) {
 	frame := f.buf[f.r+sizeLength : f.r+sizeLength+size]
 	f.r += sizeLength + size
 	return frame, nil
+}
+
+// announced returns the size of the next frame, if the buffer has it.
+func (f *frameReader) announced() (size int, ok bool) {
+	if f.buffered() < sizeLength {
+		return 0, false
+	}
+	return int(int32(binary.BigEndian.Uint32(f.buf[f.r:]))), true
 }
 
 // want reads until n bytes are in the buffer.

@@ -17,17 +17,21 @@ import (
 // handshake is what we know about a TLS handshake. It explains later errors: an alert does
 // not say which certificate it is about, nor whether we sent one.
 type handshake struct {
-	serverName string
-	requested  bool      // the broker asked for a client certificate
-	configured bool      // we have one
-	sent       bool      // we sent it
-	unfit      diagnosis // why we did not send it
+	serverName  string
+	onlyVersion uint16    // 0 if we offer TLS 1.2 and 1.3
+	requested   bool      // the broker asked for a client certificate
+	configured  bool      // we have one
+	sent        bool      // we sent it
+	unfit       diagnosis // why we did not send it
 }
 
 // observeHandshake changes cfg so that the handshake records what happens to our certificate.
 func observeHandshake(cfg *tls.Config) *handshake {
 	own, certificates := cfg.GetClientCertificate, cfg.Certificates
 	h := &handshake{serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: diagnosis{cause: "GetClientCertificate returned none"}}
+	if lowest := max(cfg.MinVersion, tls.VersionTLS12); lowest == cfg.MaxVersion || lowest == tls.VersionTLS13 {
+		h.onlyVersion = lowest
+	}
 	cfg.GetClientCertificate = func(request *tls.CertificateRequestInfo) (chosen *tls.Certificate, err error) {
 		if own != nil {
 			chosen, err = own(request)
@@ -111,7 +115,7 @@ func (h *handshake) explain(err error, switchTLS string) error {
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
-		return noCommonVersion.of(err)
+		return h.noCommonVersion().of(err)
 	case isHangUp(err):
 		return Advise(errors.New("the broker closed the connection in place of an answer, as a plaintext listener does"),
 			"use its TLS port, or "+switchTLS)
@@ -128,7 +132,15 @@ func (d diagnosis) of(err error) error {
 	return &advisedError{fmt.Errorf("%w: %w", Advise(errors.New(d.cause), d.advice), err), d.cause, d.advice}
 }
 
-var noCommonVersion = diagnosis{"the broker supports only TLS versions older than 1.2", "allow TLSv1.2 in its ssl.enabled.protocols"}
+// noCommonVersion names the versions that we offered.
+func (h *handshake) noCommonVersion() diagnosis {
+	if h.onlyVersion == 0 {
+		return diagnosis{"the broker supports only TLS versions older than 1.2", "allow TLSv1.2 in its ssl.enabled.protocols"}
+	}
+	name := tls.VersionName(h.onlyVersion)
+	return diagnosis{"the broker does not support " + name + ", the only version that kafka.tls.version allows",
+		"change this setting, or allow " + strings.Replace(name, " ", "v", 1) + " in the broker's ssl.enabled.protocols"}
+}
 
 // sentByBroker returns the certificates that the broker sent, its own first.
 func sentByBroker(err error) []*x509.Certificate {
@@ -222,7 +234,7 @@ func (h *handshake) explainAlert(err error) error {
 	case aboutRequest:
 		return diagnosis{"the broker wants a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.of(op.Err)
 	case strings.Contains(alert, "protocol version"):
-		return noCommonVersion.of(op.Err)
+		return h.noCommonVersion().of(op.Err)
 	case strings.Contains(alert, "handshake failure"):
 		return diagnosis{"the broker and coordsvc have no cipher in common", "allow an ECDHE cipher of TLS 1.2 or 1.3 in its ssl.cipher.suites"}.of(op.Err)
 	case op.Op == "local error":

@@ -115,6 +115,6 @@ func (c *Conn) partly() string {
 }
 
 func (c *Conn) fail(kind ErrorKind, key kafkawire.APIKey, v kafkawire.Version, err error) error {
-	c.broken = &Error{Kind: kind, Addr: c.addr, Op: fmt.Sprintf("%s v%d", key, v), Err: err}
+	c.broken = c.cfg.NamedError(&Error{Kind: kind, Addr: c.addr, Op: fmt.Sprintf("%s v%d", key, v), Err: err})
 	return c.broken
 }

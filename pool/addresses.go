@@ -1,0 +1,223 @@
+package pool
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file checks where addresses lead. problems.go draws the conclusions.
+
+// checkTimeout is how long a caller waits for a silent address, in addition to the time of two normal dials.
+const checkTimeout = 500 * time.Millisecond
+
+// A check is work in the background that callers may wait for. [Cluster.mu] guards the pointers to it.
+type check struct {
+	done chan struct{} // closed when the work has ended, or has taken too long
+	end  func()        // closes done once
+}
+
+// beginCheck runs work in the background. c.mu is held, and the cluster is not closed.
+func (c *Cluster) beginCheck(work func(*check)) *check {
+	k := &check{done: make(chan struct{})}
+	k.end = sync.OnceFunc(func() { close(k.done) })
+	c.work.Go(func() {
+		defer k.end()
+		work(k)
+	})
+	return k
+}
+
+// forEach calls f for all brokers at the same time. It ends the wait for the check if that takes too long.
+func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
+	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), k.end).Stop()
+	var all sync.WaitGroup
+	for _, b := range brokers {
+		all.Go(func() { f(b) })
+	}
+	all.Wait()
+}
+
+func (k *check) wait(ctx context.Context) {
+	if k == nil {
+		return
+	}
+	select {
+	case <-k.done:
+	case <-ctx.Done():
+	}
+}
+
+// CheckBootstrap returns when the pool has tried every bootstrap address once, or when ctx ends. Afterwards,
+// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. After the first broker has
+// responded, it waits about half a second for silent addresses, and later calls do not wait at all.
+func (c *Cluster) CheckBootstrap(ctx context.Context) {
+	c.mu.Lock()
+	k := c.checkBootstrap()
+	c.mu.Unlock()
+	k.wait(ctx)
+}
+
+// checkBootstrap begins the check, unless it has begun before. It returns nil if there is nothing to compare. c.mu is held.
+func (c *Cluster) checkBootstrap() *check {
+	if c.bootstrapCheck == nil && len(c.cfg.Bootstrap) > 1 && !c.closed {
+		c.bootstrapCheck = c.beginCheck(c.compareBootstrap)
+	}
+	return c.bootstrapCheck
+}
+
+// compareBootstrap learns the id of the cluster first, so that no connection to another cluster enters the pool.
+func (c *Cluster) compareBootstrap(k *check) {
+	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
+		if _, err := c.learnBrokers(c.base); err != nil {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if KindOf(err) != Unsupported {
+				c.bootstrapCheck = nil // try again when a broker responds
+			}
+			return
+		}
+	}
+	unchecked := func(b *broker) bool { return b.bootstrap && !b.clusterChecked }
+	c.forEach(k, c.brokersWith(unchecked), func(b *broker) {
+		lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
+		if err != nil {
+			return // the dial has noted the error, and the id of another cluster
+		}
+		defer lease.Release()
+		if !slices.Contains(c.brokersWith(unchecked), b) || lease.conn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
+			return
+		}
+		if _, err := c.id.brokers(c.base, lease.conn.Conn); err != nil {
+			c.exchangeFailed(b, lease.conn, err)
+		}
+	})
+}
+
+func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !keep(b) })
+}
+
+// sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later, the list of
+// addresses is not at fault, and identity deals with it.
+func (c *Cluster) sawCluster(addr, id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
+	if b == nil || !b.bootstrap || b.clusterChecked && ours != nil && id != *ours {
+		return
+	}
+	b.clusterChecked = true
+	if b.clusterID != id {
+		b.clusterID = strings.Clone(id)
+		c.noteProblems()
+	}
+}
+
+// recheckBootstrap is for a cluster that may have been created again. A mixed list keeps its problem, because the pool
+// may now switch to the other cluster. c.mu is held.
+func (c *Cluster) recheckBootstrap() {
+	mixed := c.mixedClusters() != nil
+	for _, b := range c.brokers {
+		b.clusterChecked = false
+		if !mixed {
+			b.clusterID = ""
+		}
+	}
+	c.bootstrapCheck = nil
+}
+
+// CheckAddresses is CheckBootstrap, and also asks the connected brokers for their ids, once per connection. Afterwards,
+// [Cluster.AddressProblems] has every problem that the pool can see. If no broker responds, it returns immediately.
+func (c *Cluster) CheckAddresses(ctx context.Context) {
+	if !c.Ready() {
+		return
+	}
+	c.CheckBootstrap(ctx)
+	c.mu.Lock()
+	if c.brokerCheck == nil && !c.closed {
+		c.brokerCheck = c.beginCheck(c.identifyAll)
+	}
+	k := c.brokerCheck
+	c.mu.Unlock()
+	k.wait(ctx)
+}
+
+func (c *Cluster) identifyAll(k *check) {
+	unreached := c.brokersWith((*broker).neverReached)
+	c.forEach(k, c.brokersWith(func(b *broker) bool {
+		_, known := c.open[b.identified]
+		return !known && b.idle > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isEntrance() && len(unreached) > 0)
+	}), func(b *broker) {
+		if lease, _, err := c.acquireIdentified(c.base, Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
+			lease.Release()
+		}
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.brokerCheck = nil
+	c.noteProblems()
+}
+
+// acquireNode is [Cluster.AcquireFor] for a Want with a node id.
+func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
+	node := *want.Node
+	if err := c.locate(ctx, node); err != nil {
+		return nil, err
+	}
+	if p := c.problemOf(node); p != nil && p.Kind == SharedAddress {
+		return nil, p.asError()
+	}
+	lease, found, err := c.acquireIdentified(ctx, want, node)
+	if err != nil {
+		if p := c.whyUnreachable(ctx, node); p != nil {
+			return nil, p.asError()
+		}
+		return nil, err
+	}
+	if found != node && found != kafkawire.NoNode {
+		defer lease.Release()
+		p := c.wrongBroker(lease.Addr(), node, found)
+		p.Advice = c.connections.Named(p.Advice)
+		return nil, p.asError()
+	}
+	return lease, nil
+}
+
+// whyUnreachable returns the problem of a broker that the pool could not connect to, or nil if it may just be down.
+func (c *Cluster) whyUnreachable(ctx context.Context, node int32) *AddressProblem {
+	if len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && b.neverReached() })) == 0 {
+		return nil
+	}
+	if len(c.brokersWith((*broker).isEntrance)) > 0 || len(c.cfg.AddressMap) > 0 {
+		c.tryAdvertised(ctx)
+		c.CheckAddresses(ctx)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.noteProblems()
+	return c.problemOf(node)
+}
+
+// tryAdvertised waits briefly for the first dial to each discovered broker.
+func (c *Cluster) tryAdvertised(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	untried := c.brokersWith(func(b *broker) bool { return b.discovered && b.newest == nil && b.lastError == nil })
+	var all sync.WaitGroup
+	for _, b := range untried[:min(len(untried), maxBackgroundDials)] {
+		all.Go(func() {
+			if lease, err := c.acquire(ctx, Want{Addr: b.addr}, c.cfg.MaxWaiters); err == nil {
+				lease.Release()
+			}
+		})
+	}
+	all.Wait()
+}

@@ -1,0 +1,276 @@
+package pool
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
+)
+
+// This file decides which addresses do not lead to their brokers, from what the pool has seen. It has no I/O.
+
+// An AddressProblemKind is a stable name for programs.
+type AddressProblemKind string
+
+// The kinds of [AddressProblem].
+const (
+	// MixedClusters means that the bootstrap addresses belong to different clusters.
+	MixedClusters AddressProblemKind = "MIXED_CLUSTERS"
+	// SharedAddress means that several brokers advertise one address.
+	SharedAddress AddressProblemKind = "SHARED_ADDRESS"
+	// WrongBroker means that the address of a broker leads to another broker.
+	WrongBroker AddressProblemKind = "WRONG_BROKER"
+	// AdvertisedUnreachable means that a broker runs, but the pool cannot reach the address that it advertises.
+	AdvertisedUnreachable AddressProblemKind = "ADVERTISED_UNREACHABLE"
+)
+
+// An AddressProblem is an address that does not lead to the broker that it stands for. If [Cluster.AcquireFor]
+// fails because of one, its error has the kind [Unreachable] and wraps a *AddressProblem.
+type AddressProblem struct { //nolint:errname // most callers get it as data
+	Kind AddressProblemKind
+	// Nodes are the ids of the brokers that the problem concerns, sorted. Nil means all.
+	Nodes []int32
+	// Message says what is wrong, in one sentence without a period. Advice has whole sentences.
+	Message, Advice string
+}
+
+func (p *AddressProblem) Error() string { return p.Message + ". " + p.Advice }
+
+// asError returns the error of AcquireFor.
+func (p *AddressProblem) asError() error {
+	return &Error{Kind: Unreachable, Op: "acquire", Err: kafkaconn.Advise(p, "")}
+}
+
+// AddressProblems returns the problems that the pool has seen and that still exist. It takes no lock and sends no
+// request. [Cluster.CheckBootstrap] and [Cluster.CheckAddresses] look for problems. The caller must not change the
+// result.
+func (c *Cluster) AddressProblems() []AddressProblem {
+	if list := c.problems.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// problemOf returns the problem that names a broker, or nil.
+func (c *Cluster) problemOf(node int32) *AddressProblem {
+	for _, p := range c.AddressProblems() {
+		if slices.Contains(p.Nodes, node) {
+			return &p
+		}
+	}
+	return nil
+}
+
+// noteProblems updates the result of AddressProblems, and logs new problems. c.mu is held.
+func (c *Cluster) noteProblems() {
+	list := c.mixedClusters()
+	for _, b := range c.brokers {
+		switch {
+		case b.sharedBy != nil:
+			list = append(list, sharedAddress(b))
+		case c.misleads(b):
+			list = append(list, c.wrongBroker(b.addr, b.node.Load(), b.identified.leadsTo))
+		}
+	}
+	list = append(list, c.advertisedUnreachable()...)
+	slices.SortFunc(list, func(a, b AddressProblem) int { return slices.Compare(a.Nodes, b.Nodes) })
+	before := c.AddressProblems()
+	for i := range list {
+		p := &list[i]
+		p.Message, p.Advice = c.connections.Named(p.Message), c.connections.Named(p.Advice)
+		if !slices.ContainsFunc(before, func(old AddressProblem) bool { return old.Kind == p.Kind && slices.Equal(old.Nodes, p.Nodes) }) {
+			c.cfg.Logger.Warn(p.Message, "problem", string(p.Kind), "advice", p.Advice)
+		}
+	}
+	c.problems.Store(&list)
+}
+
+// mixedClusters returns one problem or none. c.mu is held.
+func (c *Cluster) mixedClusters() []AddressProblem {
+	byCluster := map[string][]string{}
+	for _, b := range c.brokers {
+		// Without discovery the pool never starts over, so the id of an address that is down may be old.
+		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
+			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
+		}
+	}
+	if len(byCluster) < 2 {
+		return nil
+	}
+	var parts []string
+	for _, id := range slices.Sorted(maps.Keys(byCluster)) {
+		slices.Sort(byCluster[id])
+		parts = append(parts, fmt.Sprintf("%q at %s", Excerpt(id), english.And(byCluster[id])))
+	}
+	used := "results can come from any of them"
+	if id := c.id.id.Load(); id != nil {
+		used = fmt.Sprintf("results come from %q, which responded first", Excerpt(*id))
+	}
+	return []AddressProblem{{
+		Kind:    MixedClusters,
+		Message: fmt.Sprintf("the addresses in kafka.brokers belong to different clusters (%s); %s", strings.Join(parts, ", "), used),
+		Advice:  "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters.",
+	}}
+}
+
+func sharedAddress(b *broker) AddressProblem {
+	nodes := make([]int32, len(b.sharedBy))
+	for i := range b.sharedBy {
+		nodes[i] = b.sharedBy[i].NodeID
+	}
+	slices.Sort(nodes)
+	return AddressProblem{
+		Kind: SharedAddress, Nodes: nodes,
+		Message: fmt.Sprintf("brokers %s advertise the same address, %s, so a client cannot choose one of them", someNodes(nodes), b.addr),
+		Advice:  "Give each broker a host or a port of its own in advertised.listeners. Only the bootstrap address may be that of a load balancer.",
+	}
+}
+
+// misleads reports whether an open connection to the address of a broker leads to another broker. c.mu is held.
+func (c *Cluster) misleads(b *broker) bool {
+	node, found := b.node.Load(), c.leadsTo(b)
+	return node != kafkawire.NoNode && found != kafkawire.NoNode && found != node
+}
+
+func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
+	p := AddressProblem{
+		Kind: WrongBroker, Nodes: []int32{node},
+		Message: fmt.Sprintf("broker %d advertises %s, but this address leads to broker %d", node, addr, found),
+		Advice:  fmt.Sprintf("Correct advertised.listeners of broker %d, or the DNS name, load balancer or tunnel behind this address.", node),
+	}
+	if target, mapped := c.cfg.AddressMap[strings.ToLower(addr)]; mapped {
+		p.Advice = fmt.Sprintf("Correct the entry %s=%s of kafka.address-map, or the tunnel behind it.", addr, target)
+	}
+	return p
+}
+
+// listedWhileDown is longer than Metadata lists a broker that has crashed: 9 seconds with KRaft, 18 with ZooKeeper.
+const listedWhileDown = time.Minute
+
+// advertisedUnreachable returns one problem or none. A broker that has just crashed is unreachable, too, so we need
+// a sign that it runs or that the network is the cause. c.mu is held.
+func (c *Cluster) advertisedUnreachable() []AddressProblem {
+	var failing, entrances []*broker
+	tunneled := false // the address map leads to another broker
+	for _, b := range c.brokers {
+		switch {
+		case b.neverReached() && b.sharedBy == nil:
+			failing = append(failing, b)
+		case b.isEntrance():
+			entrances = append(entrances, b)
+		case b.discovered && b.health.connected && c.cfg.dialAddr(b.addr) != b.addr:
+			tunneled = true
+		}
+	}
+	allFail := len(failing) == c.discovered && len(entrances) > 0
+	failing = slices.DeleteFunc(failing, func(b *broker) bool {
+		runs := c.entranceTo(b, entrances) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
+		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
+	})
+	if len(failing) == 0 {
+		return nil
+	}
+	slices.SortFunc(failing, func(a, b *broker) int { return cmp.Compare(a.node.Load(), b.node.Load()) })
+	slices.SortFunc(entrances, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
+	p := AddressProblem{Kind: AdvertisedUnreachable, Advice: c.tunnelAdvice(failing, entrances)}
+	var addrs []string
+	for _, b := range failing {
+		p.Nodes, addrs = append(p.Nodes, b.node.Load()), append(addrs, b.addr)
+	}
+	works := "other brokers respond"
+	if len(entrances) > 0 {
+		works = "the bootstrap address " + entrances[0].addr + " works"
+	}
+	which := fmt.Sprintf("the address that broker %d advertises", p.Nodes[0])
+	if len(failing) > 1 {
+		which = fmt.Sprintf("the addresses that brokers %s advertise", someNodes(p.Nodes))
+	}
+	p.Message = fmt.Sprintf("%s, but coordsvc cannot reach %s, %s: %s", works, which, english.Some(addrs, maxNamed, len(addrs)), failing[0].lastError.Cause)
+	return []AddressProblem{p}
+}
+
+// neverReached reports whether Metadata lists the broker, and no dial has found it at its address.
+func (b *broker) neverReached() bool {
+	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
+}
+
+// isEntrance reports whether b is a bootstrap address that works, and that no broker advertises.
+func (b *broker) isEntrance() bool {
+	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
+}
+
+// entranceTo returns the entrance that leads to a broker, or nil. c.mu is held.
+func (c *Cluster) entranceTo(b *broker, entrances []*broker) *broker {
+	for _, e := range entrances {
+		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
+			return e
+		}
+	}
+	return nil
+}
+
+// tunnelAdvice prints the whole address map, because the flag replaces the one in use. c.mu is held.
+func (c *Cluster) tunnelAdvice(failing, entrances []*broker) string {
+	targets := map[string]string{}
+	maps.Copy(targets, c.cfg.AddressMap)
+	var unknown []int32
+	for _, b := range failing[:min(len(failing), maxNamed)] {
+		target := "HOST:PORT"
+		if e := c.entranceTo(b, entrances); e != nil {
+			target = c.cfg.dialAddr(e.addr)
+		} else {
+			unknown = append(unknown, b.node.Load())
+		}
+		targets[strings.ToLower(b.addr)] = target
+	}
+	var entries []string
+	for _, addr := range slices.Sorted(maps.Keys(targets)) {
+		entries = append(entries, addr+"="+targets[addr])
+	}
+	advice := "If clients connect from here, correct advertised.listeners. Behind Docker, a port-forward or a tunnel, set kafka.address-map: " +
+		"--kafka-address-map " + shell.Quote(strings.Join(entries, ","))
+	if unknown != nil {
+		advice += fmt.Sprintf(" (replace HOST:PORT with an address that leads to this broker only; node ids: %s)", someNodes(unknown))
+	}
+	return advice
+}
+
+// notGiven returns the problem of a listed broker that the pool may not dial, because discovery is off, while it uses
+// an address that no broker advertises. Otherwise it returns nil. c.mu is held.
+func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
+	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
+	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isEntrance() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })
+	if c.cfg.DiscoverBrokers || m < 0 || e < 0 {
+		return nil
+	}
+	addr, target := joinAddr(resp.Brokers[m].Host, resp.Brokers[m].Port), "HOST:PORT"
+	if len(resp.Brokers) == 1 {
+		target = c.cfg.dialAddr(c.brokers[e].addr)
+	}
+	return &AddressProblem{
+		Kind: AdvertisedUnreachable, Nodes: []int32{node},
+		Message: c.connections.Named(fmt.Sprintf("the bootstrap address %s works, but broker %d has %s in advertised.listeners, which coordsvc does not dial "+
+			"while the discovery of brokers is off", c.brokers[e].addr, node, addr)),
+		Advice: c.connections.Named("Turn on kafka.discover-brokers. If the advertised address does not work from here, also set kafka.address-map: " +
+			"--kafka-address-map " + shell.Quote(addr+"="+target)),
+	}
+}
+
+// maxNamed limits the lists in a problem: Metadata may list thousands of brokers.
+const maxNamed = 20
+
+func someNodes(nodes []int32) string {
+	var ids []string
+	for _, node := range nodes[:min(len(nodes), maxNamed)] {
+		ids = append(ids, strconv.Itoa(int(node)))
+	}
+	return english.Some(ids, maxNamed, len(nodes))
+}
