@@ -181,6 +181,7 @@ func meaning(code kafkawire.ErrorCode) string {
 // only distract, so they are empty.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
+	c.Do = pool.WithSettingNames(e, c.Do)
 	if pool.Advised(e) {
 		c.Happened, c.Do = "", ""
 	}

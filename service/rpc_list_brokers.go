@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -11,11 +12,47 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // ListBrokers implements the RPC of that name.
-func (s *CoordinatorService) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
-	return &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(s.cluster.Brokers()), Departed: brokersToProto(s.cluster.Departed())}, nil
+func (s *CoordinatorService) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	brokers, gaps := s.checkedBrokers(ctx)
+	resp := &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(brokers), Departed: brokersToProto(s.cluster.Departed()), Problems: s.addressProblems()}
+	resp.Gaps, _ = gapsToProto(gaps)
+	return resp, nil
+}
+
+// checkedBrokers checks again if the pool reaches or loses a broker meanwhile, as it does after a start.
+func (s *CoordinatorService) checkedBrokers(ctx context.Context) (brokers []pool.BrokerStatus, gaps []inspect.Gap) {
+	const (
+		maxRounds = 3
+		maxWait   = 2 * time.Second
+	)
+	ctx, cancel := context.WithTimeout(ctx, min(maxWait, s.timeout(ctx, nil)))
+	defer cancel()
+	same := func(a, b pool.BrokerStatus) bool { return a.NodeID == b.NodeID && a.State == b.State }
+	for range maxRounds {
+		before := s.cluster.Brokers()
+		s.cluster.CheckAddresses(ctx)
+		gaps = s.roster.Refresh(ctx)
+		if brokers = s.roster.Brokers(); slices.EqualFunc(before, s.cluster.Brokers(), same) {
+			break
+		}
+	}
+	return brokers, gaps
+}
+
+// Brokers returns the brokers of the pool, and those that are down and still have replicas. It never waits, so it
+// notices a change only at a later call.
+func (s *CoordinatorService) Brokers() []pool.BrokerStatus { return s.roster.Brokers() }
+
+// addressProblems returns the field problems of a response. It never waits.
+func (s *CoordinatorService) addressProblems() (list []*coordsvcv1.AddressProblem) {
+	for _, p := range s.cluster.AddressProblems() {
+		list = append(list, &coordsvcv1.AddressProblem{Kind: string(p.Kind), Message: p.Message, Advice: p.Advice, Brokers: p.Nodes})
+	}
+	return list
 }
 
 func brokersToProto(known []pool.BrokerStatus) []*coordsvcv1.Broker {
@@ -54,7 +91,7 @@ func brokerErrorToProto(e *pool.BrokerError) *coordsvcv1.BrokerError {
 	}
 	return &coordsvcv1.BrokerError{
 		Reason: string(reasonOf(e.Kind)), Message: e.Message, Time: timestamppb.New(e.Time),
-		Cause: e.Cause, Advice: cmp.Or(e.Advice, generalAdvice(e.Kind)),
+		Cause: e.Cause, Advice: cmp.Or(e.Advice, pool.WithSettingNames(e.Err(), generalAdvice(e.Kind))),
 	}
 }
 

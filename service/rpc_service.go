@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -36,6 +37,9 @@ type CoordinatorService struct {
 	inspector *inspect.Inspector
 	limits    Limits
 	name      string
+
+	roster        *inspect.Roster
+	keyPartitions atomic.Pointer[[]KeyPartitions]
 }
 
 // NewCoordinatorService makes the service over a finder and its cluster, both of
@@ -44,7 +48,7 @@ func NewCoordinatorService(finder *Finder, cluster *pool.Cluster, limits Limits)
 	limits.MaxKeys = cmp.Or(limits.MaxKeys, 10_000)
 	limits.DefaultTimeout = cmp.Or(limits.DefaultTimeout, 5*time.Second)
 	limits.MaxTimeout = cmp.Or(limits.MaxTimeout, 30*time.Second)
-	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits}
+	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits, roster: inspect.NewRoster(cluster)}
 }
 
 // SetName sets the name by which verdicts call the cluster. Call it before the first call arrives.

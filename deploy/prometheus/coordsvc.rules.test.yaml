@@ -44,6 +44,34 @@ tests:
       - {eval_time: 55m, alertname: CoordsvcConnectionsExhausted}
       - {eval_time: 55m, alertname: CoordsvcCertificateEnds}
 
+  - name: partitions behind keys fail while nobody looks up a key
+    interval: 1m
+    input_series:
+      - {series: 'coordsvc_key_partitions{job="c",instance="a",cluster="eu",key_type="GROUP",state="no_coordinator"}', values: '0x4 16x10 0x10'}
+      - {series: 'coordsvc_key_partitions{job="c",instance="b",cluster="eu",key_type="GROUP",state="no_coordinator"}', values: '0x4 16x10 0x10'}
+      - {series: 'coordsvc_key_partitions{job="c",instance="a",cluster="us",key_type="GROUP",state="no_coordinator"}', values: '0x8 9 0x15'} # an election
+      - {series: 'coordsvc_key_partitions{job="c",instance="a",key_type="TRANSACTION",state="commits_fail"}', values: '0x4 34x10 0x10'}
+      - {series: 'coordsvc_key_partitions{job="c",instance="a",key_type="TRANSACTION",state="healthy"}', values: '50x4 16x10 50x10'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: CoordsvcPartitionsWithoutCoordinator}
+      - {eval_time: 6m, alertname: CoordsvcCommitsFail}
+      - eval_time: 9m
+        alertname: CoordsvcPartitionsWithoutCoordinator
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, cluster: eu, key_type: GROUP}
+            exp_annotations:
+              summary: 16 partitions behind GROUP keys have no coordinator (cluster eu)
+              description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
+      - eval_time: 9m
+        alertname: CoordsvcCommitsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, key_type: TRANSACTION}
+            exp_annotations:
+              summary: Commits fail in 34 partitions behind TRANSACTION keys
+              description: Fewer replicas are in sync than min.insync.replicas requires. coordsvc partitions shows the replicas that are missing.
+      - {eval_time: 20m, alertname: CoordsvcPartitionsWithoutCoordinator}
+      - {eval_time: 20m, alertname: CoordsvcCommitsFail}
+
   - name: one of two clusters is gone
     interval: 1m
     input_series:

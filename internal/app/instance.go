@@ -31,8 +31,10 @@ type instance struct {
 // without metrics and traces.
 func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
+	var settingNames func(string) string
 	if loaded.Cluster != "" {
-		logger = logger.With("cluster", loaded.Cluster)
+		settingNames = loaded.OwnNames
+		logger = slog.New(ownNames{logger.Handler(), settingNames}).With("cluster", loaded.Cluster)
 	}
 	secure, sasl, err := brokerAuth(settings, logger)
 	if err != nil {
@@ -55,6 +57,10 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 		TLS:                     secure,
 		SASL:                    sasl,
 		Protocol:                settings.Kafka.Protocol,
+		AddressMap:              settings.Kafka.Targets(),
+		Proxy:                   settings.Kafka.ProxyURL(),
+		MaxListBytes:            int(settings.Kafka.MaxListBytes),
+		SettingNames:            settingNames,
 		LookupHost:              net.DefaultResolver.LookupHost,
 		Logger:                  logger,
 	})
@@ -70,9 +76,6 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 	}
 	metrics := seen.watchFinder(&finderConfig, loaded.Cluster)
 	finder := service.NewFinder(cluster, finderConfig)
-	if metrics != nil {
-		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: cluster.Brokers, Finder: finder.Stats})
-	}
 	rpcs := service.NewCoordinatorService(finder, cluster, service.Limits{
 		MaxKeys:        settings.Lookup.MaxKeys,
 		DefaultTimeout: settings.Lookup.DefaultTimeout,
@@ -80,6 +83,9 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 		ReadOnly:       settings.Lookup.ReadOnly,
 	})
 	rpcs.SetName(loaded.Cluster)
+	if metrics != nil {
+		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: rpcs.Brokers, Finder: finder.Stats, KeyPartitions: rpcs.KeyPartitions})
+	}
 	return &instance{
 		CoordinatorService: rpcs,
 

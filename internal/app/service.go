@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"log/slog"
 	"sync"
 
@@ -22,6 +23,9 @@ type Service struct {
 	instances []*instance // one for each Kafka cluster
 	seen      *observation
 	logger    *slog.Logger
+
+	stopWatches context.CancelFunc // nil before Open
+	watches     sync.WaitGroup
 }
 
 // buildService builds the service, without a connection or a port.
@@ -68,14 +72,23 @@ func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, er
 		built.Close()
 		return nil, err
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	built.stopWatches = cancel
 	for _, i := range built.instances {
 		i.start()
+		if interval := loaded.Admin.KeyPartitionsInterval; interval > 0 {
+			built.watches.Go(func() { i.WatchKeyPartitions(ctx, interval) })
+		}
 	}
 	return built, nil
 }
 
 // Close closes the connections to Kafka, and sends the last spans. Call it after Run.
 func (s *Service) Close() {
+	if s.stopWatches != nil {
+		s.stopWatches()
+		s.watches.Wait()
+	}
 	var closing sync.WaitGroup
 	for _, i := range s.instances {
 		closing.Go(i.close)

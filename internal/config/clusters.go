@@ -90,8 +90,23 @@ func inCluster(name string, err error) error {
 
 // textIn makes a text name the settings of a cluster.
 func textIn(cluster, text string) string {
-	return kafkaPaths.ReplaceAllStringFunc(text, func(path string) string { return pathIn(cluster, path) })
+	var named strings.Builder
+	done := 0
+	for _, at := range kafkaPaths.FindAllStringIndex(text, -1) {
+		if start, end := at[0], at[1]; !strings.ContainsAny(text[max(0, start-1):start], ".-/@") && !restOfAddress.MatchString(text[end:]) {
+			named.WriteString(text[done:start] + pathIn(cluster, text[start:end]))
+			done = end
+		}
+	}
+	return named.String() + text[done:]
 }
+
+// restOfAddress matches the text after a path if the path is a part of an address, as in kafka.proxy.example:9092.
+var restOfAddress = regexp.MustCompile(`^([.-]\w|:\d)`)
+
+// OwnNames makes a text name the settings of this cluster: clusters.NAME.tls.ca-file in place of kafka.tls.ca-file.
+// It returns its own results unchanged.
+func (l *Loaded) OwnNames(text string) string { return textIn(l.Cluster, text) }
 
 // pathIn returns the path of a Kafka setting in a cluster.
 func pathIn(cluster, path string) string {
@@ -109,7 +124,7 @@ var kafkaPaths = func() *regexp.Regexp {
 		paths = append(paths, regexp.QuoteMeta(s.Path))
 	}
 	slices.SortFunc(paths, func(a, b string) int { return len(b) - len(a) }) // kafka.sasl.password-file before kafka.sasl.password
-	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b`)
+	return regexp.MustCompile(`\b(` + strings.Join(paths, "|") + `)\b|\bkafka(\.[a-z]+)+\.\*`)
 }()
 
 // replaces lists settings that a cluster does not take from the section kafka if it sets another one itself. Otherwise

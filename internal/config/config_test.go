@@ -28,6 +28,7 @@ func TestDefaults(t *testing.T) {
 			DialTimeout:     5 * time.Second,
 			RequestTimeout:  10 * time.Second,
 			MaxAPIVersions:  3,
+			MaxListBytes:    64 << 20,
 		},
 		Pool: Pool{
 			MaxConnectionsPerBroker: 4,
@@ -45,7 +46,7 @@ func TestDefaults(t *testing.T) {
 		},
 		GRPC:     GRPC{Listener: Listener{Address: ":9090"}, Reflection: true},
 		HTTP:     HTTP{Listener: Listener{Address: ":8080"}, Console: true, Docs: true, IdleTimeout: 65 * time.Minute},
-		Admin:    Admin{Listener: Listener{Address: ":8081"}},
+		Admin:    Admin{Listener: Listener{Address: ":8081"}, KeyPartitionsInterval: 30 * time.Second},
 		TLS:      TLS{ClientAuth: "off"},
 		Auth:     Auth{OIDC: OIDC{ClockSkew: time.Minute}},
 		Limits:   Limits{MaxCallsInFlight: 2000, MaxMessageBytes: 8 << 20, MaxConnectionAge: 5 * time.Minute, MaxWaitingKeys: 1_000_000},

@@ -160,6 +160,22 @@ list the clusters, and say whether coordsvc reaches them.
 - Each cluster has its own connections, queues and ` + "`limits.max-waiting-keys`" + `. All share ` + "`limits.max-calls-memory`" + `. A slow
   cluster gets at most half of ` + "`limits.max-calls-in-flight`" + `, so that calls to the others always have room.
 
+## Reach brokers through a tunnel
+
+Brokers tell clients to connect to the addresses in their ` + "`advertised.listeners`" + `. If these do not work from where coordsvc runs,
+give each broker a tunnel, or use one proxy for all:
+
+` + "```sh" + `
+kubectl port-forward kafka-0 19092:9092 &
+coordsvc brokers --kafka-brokers kafka-0.kafka:9092 --kafka-address-map kafka-0.kafka:9092=127.0.0.1:19092
+
+ssh -N -D 1080 bastion.example &
+coordsvc brokers --kafka-brokers kafka-1.example:9092 --kafka-proxy 127.0.0.1:1080
+` + "```" + `
+
+` + "`coordsvc brokers`" + ` names an advertised address that does not work or leads to another broker, and prints the flag. To learn which
+broker responds at an address, coordsvc needs DESCRIBE_CONFIGS on the cluster. The proxy is only for brokers, not for a token endpoint.
+
 ## Amazon MSK with IAM
 
 ` + "```yaml" + `

@@ -33,6 +33,9 @@ type Kafka struct {
 	DialTimeout     time.Duration
 	RequestTimeout  time.Duration
 	MaxAPIVersions  int
+	MaxListBytes    Size
+	AddressMap      []string // host:port=host:port
+	Proxy           string   // a URL, which may have a password
 	TLS             KafkaTLS
 	SASL            KafkaSASL
 }
@@ -160,7 +163,8 @@ type OIDC struct {
 type Admin struct {
 	Listener
 
-	Pprof bool
+	Pprof                 bool
+	KeyPartitionsInterval time.Duration // 0: off
 }
 
 // Limits has the limits for all callers together.

@@ -121,6 +121,30 @@ var table = []*Setting{
 		field: func(s *Settings) any { return &s.Kafka.DiscoverBrokers },
 	},
 	{
+		Path:    "kafka.address-map",
+		Example: "kafka-0.kafka:9092=127.0.0.1:19092",
+		Doc: "Addresses to dial in place of those of brokers, as host:port=host:port. " +
+			"Use it behind Docker, kubectl port-forward or ssh -L. It applies to bootstrap and advertised addresses. Results and TLS checks keep the broker's own name.",
+		Limit: addressMap(),
+		field: func(s *Settings) any { return &s.Kafka.AddressMap },
+	},
+	{
+		Path:    "kafka.proxy",
+		Example: "socks5://127.0.0.1:1080",
+		Doc: "SOCKS5 proxy for connections to brokers, such as the one of ssh -D. " +
+			"Write host:port, or a URL with socks5:// or socks5h://, which may have a user and a password. The proxy always resolves the names of brokers.",
+		Limit: socksProxy(),
+		field: func(s *Settings) any { return &s.Kafka.Proxy },
+	},
+	{
+		Path:    "kafka.max-list-bytes",
+		Default: "64MiB",
+		Doc: "Maximum size of one broker's list of groups or transactional ids. " +
+			"64MiB is enough for 500,000 groups with names of 90 bytes. While coordsvc reads a list, it needs several times its size in memory.",
+		Limit: sizes(64<<10, 1<<30),
+		field: func(s *Settings) any { return &s.Kafka.MaxListBytes },
+	},
+	{
 		Path:    "kafka.dial-timeout",
 		Default: "5s",
 		Doc: "Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for versions or authentication. " +
@@ -523,6 +547,15 @@ var table = []*Setting{
 		Default: "false",
 		Doc:     "Serve Go profiles at /debug/pprof/ on the admin port. A CPU profile costs a few percent of the CPU while it runs.",
 		field:   func(s *Settings) any { return &s.Admin.Pprof },
+	},
+	{
+		Path:    "admin.key-partitions-interval",
+		Default: "30s",
+		Doc: "How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns this off. " +
+			"A read needs DESCRIBE and DESCRIBE_CONFIGS on the internal topics. After a denial, coordsvc waits at least 15 minutes. " +
+			"Brokers before Kafka 2.8 send all topics for each read.",
+		Limit: between(0, time.Hour),
+		field: func(s *Settings) any { return &s.Admin.KeyPartitionsInterval },
 	},
 
 	{

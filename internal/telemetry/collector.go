@@ -17,6 +17,8 @@ type Sources struct {
 	Pool    func() pool.Stats
 	Brokers func() []pool.BrokerStatus
 	Finder  func() service.FinderStats
+	// KeyPartitions may be nil.
+	KeyPartitions func() []service.KeyPartitions
 }
 
 // Collect adds the metrics whose values come from the sources.
@@ -48,7 +50,7 @@ var (
 
 	brokerConnections = desc("broker_connections", "Open connections to a broker, by its node id and by state. The node is \"unknown\" for brokers without a known id, "+
 		"and \"other\" for brokers beyond the first "+strconv.Itoa(brokersShown)+".", "node", "state")
-	brokerReachable = desc("broker_reachable", "1 if a connection to the broker is open and works, else 0. For \"unknown\" and \"other\", the number of such brokers.", "node")
+	brokerReachable = desc("broker_reachable", "1 if a connection to the broker is open and works, else 0. A broker that is down keeps its series while it has replicas. For \"unknown\" and \"other\", the number of such brokers.", "node")
 	brokers         = desc("brokers", "Known brokers, by whether they are reachable.", "reachable")
 
 	waitingKeys    = desc("waiting_keys", "Keys that callers wait for.")
@@ -61,7 +63,7 @@ var (
 func (c collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		poolConnections, poolWaiters, poolAcquires, poolWaits, poolExhausted, poolThrottles, poolDials, poolRetirements, poolRenewals, kafkaRequests,
-		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches,
+		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches, keyPartitions, keyPartitionsLed,
 	} {
 		ch <- d
 	}
@@ -83,6 +85,11 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	ch := scrape(metrics)
 	ch.pool(c.Pool())
 	ch.brokers(c.Brokers())
+	if c.KeyPartitions != nil {
+		for _, k := range c.KeyPartitions() {
+			ch.partitions(&k)
+		}
+	}
 	f := c.Finder()
 	ch.gauge(waitingKeys, f.WaitingKeys)
 	ch.gauge(maxWaitingKeys, f.MaxWaitingKeys)

@@ -18,7 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/metrics.md")
@@ -32,6 +34,12 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 	text := page(t, telemetry.Sources{
 		Pool:    cluster.Stats,
 		Brokers: func() []pool.BrokerStatus { return brokersOf(1) },
+		KeyPartitions: func() (all []service.KeyPartitions) {
+			for _, t := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
+				all = append(all, service.KeyPartitions{KeyType: t, CommitsKnown: true, Led: map[int32]int{1: 0}})
+			}
+			return all
+		},
 	}, telemetry.Certificate{Name: "server", NotAfter: time.Now()})
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	all, err := parser.TextToMetricFamilies(strings.NewReader(text))

@@ -20,6 +20,8 @@ var choices = map[string][]any{
 	"kafka.brokers":                       {"a:9092", []string{"a:9092", "[::1]:9093"}, "a", "", "a:0", "a:9092,", "http://a:9092", "a b:1", "[::1:9092", ":9092", []string{"a:1,b:2"}, []string{}, " a:1 , b:2\n", "a:09092", "a;b:1"},
 	"kafka.client-id":                     {"a", "", strings.Repeat("a", 256), "ä"},
 	"kafka.discover-brokers":              {true, false, "no", "maybe", "", 1, 2, `"on`},
+	"kafka.address-map":                   {"a:1=b:2", []string{"a:1=b:2", "[::1]:1=c:3"}},
+	"kafka.proxy":                         {"a:1080", "socks5h://a:1080"},
 	"kafka.dial-timeout":                  {"1s", "1ms", "6m", "1", "-1s", "", 0, "500 milliseconds", ".5s", `"1s`, "400 sec"},
 	"kafka.max-api-versions":              {0, 4, 5, -1, 2.5, "4", "5", "-1", "2.5", "", `"4"`, "4_0"},
 	"kafka.tls.enabled":                   {true, false, "off", "Yes", "'0'"},

@@ -1,0 +1,43 @@
+package app
+
+import (
+	"bytes"
+	"log/slog"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
+	for name, handler := range map[string]kafkatest.Handler{"specific advice": kafkatest.Raw([]byte("HTTP/1.1 400\r\n")), "general advice": kafkatest.Reset} {
+		t.Run(name, func(t *testing.T) {
+			stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
+			stub.On(kafkawire.APIKeyAPIVersions, handler)
+			stub.On(kafkawire.APIKeyMetadata, handler)
+			stub.On(kafkawire.APIKeyFindCoordinator, handler)
+			_, port, _ := net.SplitHostPort(stub.Addr())
+			loaded := &config.Loaded{Cluster: "eu"}
+			loaded.Kafka.Brokers, loaded.Kafka.DiscoverBrokers, loaded.Lookup.DefaultTimeout = []string{stub.Addr()}, true, 300*time.Millisecond
+			var log bytes.Buffer
+			direct, err := Connect(loaded, Build{}, slog.New(slog.NewTextHandler(&log, nil)))
+			require.NoError(t, err)
+			_, lookupErr := direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+			brokers, err := direct.ListBrokers(t.Context(), nil)
+			require.NoError(t, err)
+			direct.logger.Warn("check kafka.tls.*", "setting", "kafka.tls.ca-file")
+			direct.Close()
+
+			require.ErrorContains(t, lookupErr, "clusters.eu.")
+			require.Contains(t, brokers.String(), port)
+			require.Contains(t, log.String(), "setting=clusters.eu.tls.ca-file")
+			require.NotRegexp(t, `kafka\.[a-z]`, lookupErr.Error()+brokers.String()+log.String())
+		})
+	}
+}

@@ -1,0 +1,221 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A Roster knows the brokers that belong to a cluster although Metadata does not list them: they are down and still
+// have replicas. Only Metadata of all topics shows them, so a Roster remembers it. It is safe for concurrent use.
+type Roster struct {
+	cluster *pool.Cluster
+
+	mu      sync.Mutex
+	members *members      // of the last successful read
+	err     error         // of the last read
+	reading chan struct{} // closed when the read ends; nil if none runs
+	began   time.Time     // of the last read
+	state   string        // of the pool's brokers at that time
+}
+
+// members are the brokers of a cluster at one moment.
+type members struct {
+	at      time.Time
+	running []int32
+	all     map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
+	hidden  bool                               // ACLs may hide all replicas of a broker that is down
+}
+
+const (
+	// rosterInterval is how long a read counts while the pool sees no change.
+	rosterInterval = time.Minute
+	// rosterRetry is the same for a read that failed.
+	rosterRetry = 5 * time.Second
+	// rosterWait is how long callers wait for one read.
+	rosterWait = time.Second
+)
+
+// NewRoster returns a Roster that has read nothing yet. The cluster remains the caller's.
+func NewRoster(cluster *pool.Cluster) *Roster { return &Roster{cluster: cluster} }
+
+// Refresh begins a read if one is due, and waits briefly for it. The gaps say why Brokers may lack a broker.
+func (r *Roster) Refresh(ctx context.Context) []Gap {
+	if reading, began := r.begin(); reading != nil {
+		ctx, cancel := context.WithDeadline(ctx, began.Add(rosterWait))
+		defer cancel()
+		select {
+		case <-reading:
+		case <-ctx.Done():
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	gap := Gap{Kind: GapBroker, Fact: "whether more brokers are down"}
+	switch {
+	case r.reading != nil:
+		gap.Cause = failed(errors.New("no broker has listed the replicas of all topics yet"))
+	case r.err != nil:
+		gap.Cause = failed(r.err)
+	case r.members != nil && r.members.hidden:
+		gap.Cause = DescribeTopics
+	default:
+		return nil
+	}
+	return []Gap{gap}
+}
+
+// begin returns the read in progress, or nil.
+func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
+	var states []string
+	for _, b := range r.cluster.Brokers() {
+		if b.NodeID != kafkawire.NoNode || b.State == pool.BrokerDown {
+			states = append(states, fmt.Sprint(b.NodeID, b.State == pool.BrokerDown))
+		}
+	}
+	slices.Sort(states)
+	state := fmt.Sprint(states)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	age := time.Since(r.began)
+	if r.reading == nil && r.cluster.Ready() && (state != r.state || age > rosterInterval || r.err != nil && age > rosterRetry) {
+		r.reading, r.began, r.state = make(chan struct{}), time.Now(), state
+		go r.read(r.members)
+	}
+	return r.reading, r.began
+}
+
+func (r *Roster) read(before *members) {
+	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	defer cancel()
+	m, err := anyBroker(ctx, r.cluster, func(ctx context.Context, lease *pool.Lease) (*members, error) {
+		return readMembers(ctx, lease, before)
+	})
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.err = err; err == nil {
+		r.members = m
+	}
+	close(r.reading)
+	r.reading = nil
+}
+
+// readMembers requests all topics only if other brokers run than before, or if one has been down for a while.
+func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*members, error) {
+	if before != nil && (len(before.all) == len(before.running) || time.Since(before.at) < rosterInterval) && speaks(lease, kafkawire.APIKeyMetadata, 1) {
+		now, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
+		if err != nil || slices.Equal(now.running, before.running) {
+			return before, err
+		}
+	}
+	lease.ExpectSlow()
+	began := time.Now()
+	all, err := readMetadata(ctx, lease, &kafkawire.MetadataRequest{AllTopics: true})
+	if err != nil {
+		return nil, err
+	}
+	m := &members{at: began, running: all.running, all: map[int32]kafkawire.MetadataBroker{}, hidden: true}
+	for i := range all.Topics {
+		m.add(&all.Topics[i])
+	}
+	for _, b := range all.Brokers {
+		m.all[b.NodeID] = kafkawire.MetadataBroker{NodeID: b.NodeID} // the pool knows the address
+	}
+	if m.hidden {
+		if m.hidden, err = lease.HasAuthorizer(ctx); err != nil {
+			return nil, err
+		}
+		m.hidden = m.hidden && lease.Offers(kafkawire.APIKeyDescribeACLs)
+	}
+	return m, m.addFenced(ctx, lease)
+}
+
+// add adds the brokers with replicas of a topic. If coordsvc sees the topic of groups, which has replicas on nearly
+// every broker, we take it that no broker is hidden.
+func (m *members) add(t *kafkawire.MetadataTopic) {
+	m.hidden = m.hidden && t.Name != partitions.Topic(kafkawire.KeyTypeGroup)
+	for i := range t.Partitions {
+		for _, node := range t.Partitions[i].Replicas {
+			if _, known := m.all[node]; !known && node >= 0 && len(m.all) < maxMembers {
+				m.all[node] = kafkawire.MetadataBroker{NodeID: node}
+			}
+		}
+	}
+}
+
+// maxMembers limits the brokers that we take from the replicas.
+const maxMembers = 2000
+
+// addFenced adds the addresses of the brokers that are down, from Kafka 4.0 on. A broker that was drained remains
+// fenced until someone unregisters it, so a fenced broker without replicas counts only if ACLs hide the replicas.
+func (m *members) addFenced(ctx context.Context, lease *pool.Lease) error {
+	if !speaks(lease, kafkawire.APIKeyDescribeCluster, 2) || len(m.all) == len(m.running) && !m.hidden {
+		return nil
+	}
+	var resp kafkawire.DescribeClusterResponse
+	if err := lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp); err != nil || resp.ErrorCode != kafkawire.ErrNone {
+		return err
+	}
+	for _, b := range resp.Brokers {
+		if _, known := m.all[b.NodeID]; b.Fenced && pool.IsHost(b.Host) && (known || m.hidden && len(m.all) < maxMembers) {
+			m.all[b.NodeID] = b.MetadataBroker
+		}
+	}
+	m.hidden = false
+	return nil
+}
+
+// Brokers returns the brokers of the pool, and those that are down. It begins a read if one is due, but never waits.
+func (r *Roster) Brokers() []pool.BrokerStatus {
+	r.begin()
+	r.mu.Lock()
+	m := r.members
+	r.mu.Unlock()
+	list := r.cluster.Brokers()
+	if m == nil {
+		return list
+	}
+	down := map[int32]pool.BrokerStatus{}
+	for node, b := range m.all {
+		if !slices.Contains(m.running, node) {
+			down[node] = pool.BrokerStatus{NodeID: node, Host: b.Host, Port: b.Port, Rack: strings.ToValidUTF8(b.Rack, "?"), State: pool.BrokerDown, StateSince: m.at}
+		}
+	}
+	for _, b := range r.cluster.Departed() {
+		if _, member := m.all[b.NodeID]; member || m.hidden && time.Since(b.StateSince) < goneAfter {
+			down[b.NodeID] = b
+		}
+	}
+	list = slices.DeleteFunc(list, func(b pool.BrokerStatus) bool { // a bootstrap address of a broker that is down
+		return b.NodeID == kafkawire.NoNode && b.Open == 0 && adopt(down, &b)
+	})
+	for i := range list {
+		delete(down, list[i].NodeID)
+	}
+	return slices.AppendSeq(list, maps.Values(down))
+}
+
+// goneAfter is how long a broker that left counts as down if ACLs hide whether it has replicas.
+const goneAfter = 24 * time.Hour
+
+// adopt gives the error of an address to the broker that had this address. It reports whether there is one.
+func adopt(down map[int32]pool.BrokerStatus, address *pool.BrokerStatus) bool {
+	for node, b := range down {
+		if strings.EqualFold(b.Host, address.Host) && b.Port == address.Port {
+			b.LastError = cmp.Or(address.LastError, b.LastError)
+			down[node] = b
+			return true
+		}
+	}
+	return false
+}
