@@ -27,6 +27,21 @@ kafka:
   # can reach only the brokers of kafka.brokers.
   #discover-brokers: true
 
+  # Addresses to dial in place of those of brokers, as host:port=host:port. Use it behind Docker,
+  # kubectl port-forward or ssh -L. It applies to bootstrap and advertised addresses. Results and
+  # TLS checks keep the broker's own name.
+  #address-map: "kafka-0.kafka:9092=127.0.0.1:19092"
+
+  # SOCKS5 proxy for connections to brokers, such as the one of ssh -D. Write host:port, or a URL
+  # with socks5:// or socks5h://, which may have a user and a password. The proxy always resolves
+  # the names of brokers.
+  #proxy: "socks5://127.0.0.1:1080"
+
+  # Maximum size of one broker's list of groups or transactional ids. 64MiB is enough for 500,000
+  # groups with names of 90 bytes. While coordsvc reads a list, it needs several times its size in
+  # memory.
+  #max-list-bytes: 64MiB
+
   # Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for
   # versions or authentication. A broker that never responds to ApiVersions (Kafka 0.9) costs one
   # such timeout.
@@ -265,6 +280,11 @@ admin:
   # Serve Go profiles at /debug/pprof/ on the admin port. A CPU profile costs a few percent of the
   # CPU while it runs.
   #pprof: false
+
+  # How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns
+  # this off. A read needs DESCRIBE and DESCRIBE_CONFIGS on the internal topics. After a denial,
+  # coordsvc waits at least 15 minutes. Brokers before Kafka 2.8 send all topics for each read.
+  #key-partitions-interval: 30s
 
 # TLS on the gRPC and REST ports.
 tls:

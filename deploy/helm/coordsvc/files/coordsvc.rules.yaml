@@ -80,6 +80,22 @@ groups:
             Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
             it says why there is no coordinator, and which broker to start.
 
+      - alert: CoordsvcPartitionsWithoutCoordinator
+        expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="no_coordinator"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions behind {{ $labels.key_type }} keys have no coordinator{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
+
+      - alert: CoordsvcCommitsFail
+        expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="commits_fail"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Commits fail in {{ $value }} partitions behind {{ $labels.key_type }} keys{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: Fewer replicas are in sync than min.insync.replicas requires. coordsvc partitions shows the replicas that are missing.
+
       - alert: CoordsvcSlow
         expr: |
           histogram_quantile(0.99, sum by (job, le) (rate(coordsvc_call_duration_seconds_bucket{method!="other"}[5m]))) > 2

@@ -1,4 +1,5 @@
 # Generated from the settings table. To change it: make generate
+kafka.max-list-bytes: {type: size, min: "64KiB", max: "1GiB"}
 kafka.dial-timeout: {type: duration, min: "10ms", max: "5m"}
 kafka.request-timeout: {type: duration, min: "10ms", max: "5m"}
 kafka.max-api-versions: {type: integer, min: "0", max: "4"}
@@ -13,6 +14,7 @@ lookup.pipeline-window: {type: integer, min: "1", max: "1024"}
 lookup.default-timeout: {type: duration, min: "1ms", max: "1h"}
 lookup.max-timeout: {type: duration, min: "1ms", max: "1h"}
 http.idle-timeout: {type: duration, min: "1s", max: "24h"}
+admin.key-partitions-interval: {type: duration, min: "0s", max: "1h"}
 auth.oidc.clock-skew: {type: duration, min: "0s", max: "10m"}
 limits.max-calls-in-flight: {type: integer, min: "1", max: "1000000"}
 limits.max-calls-memory: {type: size, min: "0B", max: "1024GiB"}
