@@ -536,7 +536,7 @@ func TestFormatDuration(t *testing.T) {
 
 func TestFlagsOfSomeSections(t *testing.T) {
 	flags := NewFlags("admin", "log")
-	require.Len(t, flags.settings, 4)
+	require.Len(t, flags.settings, 5)
 	require.Empty(t, flags.values())
 }
 

@@ -21,12 +21,13 @@ import (
 type Roster struct {
 	cluster *pool.Cluster
 
-	mu      sync.Mutex
-	members *members      // of the last successful read
-	err     error         // of the last read
-	reading chan struct{} // closed when the read ends; nil if none runs
-	began   time.Time     // of the last read
-	state   string        // of the pool's brokers at that time
+	mu       sync.Mutex
+	members  *members      // of the last successful read
+	err      error         // of the last read
+	failedAt []string      // the broker of the last read, if it failed
+	reading  chan struct{} // closed when the read ends; nil if none runs
+	began    time.Time     // of the last read
+	state    string        // of the pool's brokers at that time
 }
 
 // members are the brokers of a cluster at one moment.
@@ -90,21 +91,26 @@ func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
 	age := time.Since(r.began)
 	if r.reading == nil && r.cluster.Ready() && (state != r.state || age > rosterInterval || r.err != nil && age > rosterRetry) {
 		r.reading, r.began, r.state = make(chan struct{}), time.Now(), state
-		go r.read(r.members)
+		go r.read(r.members, r.failedAt)
 	}
 	return r.reading, r.began
 }
 
-func (r *Roster) read(before *members) {
+// read sends one request at a time, because the response may have megabytes. After a failure, the next read avoids the broker.
+func (r *Roster) read(before *members, avoid []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
-	m, err := anyBroker(ctx, r.cluster, func(ctx context.Context, lease *pool.Lease) (*members, error) {
-		return readMembers(ctx, lease, before)
-	})
+	var m *members
+	lease, err := r.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
+	if err == nil {
+		m, err = readMembers(ctx, lease, before)
+		avoid = []string{lease.Addr()}
+		lease.Release()
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.err = err; err == nil {
-		r.members = m
+	if r.err, r.failedAt = err, avoid; err == nil {
+		r.members, r.failedAt = m, nil
 	}
 	close(r.reading)
 	r.reading = nil
