@@ -1,0 +1,31 @@
+package kafkawire
+
+// DecodeEachTopic fills Brokers and ClusterID only, and calls visit for each topic instead of keeping it. Decoded, all
+// topics of a cluster take many times their bytes. The topic is valid only during the call.
+func (m *MetadataResponse) DecodeEachTopic(src []byte, v Version, visit func(*MetadataTopic)) error {
+	r := reader{src: src, message: "MetadataResponse", version: v}
+	r.body(APIKeyMetadata)
+	d := MetadataResponse{ControllerID: NoNode}
+	if v >= 3 {
+		d.ThrottleMillis = r.int32("ThrottleTimeMs")
+	}
+	d.decodeBrokers(&r, v)
+	if v >= 2 {
+		d.ClusterID = r.nullableString("ClusterId")
+	}
+	if v >= 1 {
+		r.int32("ControllerId")
+	}
+	var topic MetadataTopic
+	var partitions blocks[MetadataPartition]
+	n := r.array("Topics", minMetadataTopic)
+	r.enter("Topics")
+	for i := 0; i < n && r.err == nil; i++ {
+		r.at(i)
+		if topic.decode(&r, v, &partitions); r.err == nil {
+			visit(&topic)
+		}
+	}
+	r.leave()
+	return decoded(m, d, r.err)
+}
