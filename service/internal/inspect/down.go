@@ -125,18 +125,20 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 		}
 	}
 	lease.ExpectSlow()
-	began := time.Now()
-	all, err := readMetadata(ctx, lease, &kafkawire.MetadataRequest{AllTopics: true})
+	m := &members{at: time.Now(), all: map[int32]kafkawire.MetadataBroker{}, hidden: true}
+	all := &eachTopic{visit: m.add}
+	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, all)
 	if err != nil {
 		return nil, err
 	}
-	m := &members{at: began, running: all.running, all: map[int32]kafkawire.MetadataBroker{}, hidden: true}
-	for i := range all.Topics {
-		m.add(&all.Topics[i])
+	if len(all.Brokers) == 0 {
+		return nil, errStarting
 	}
 	for _, b := range all.Brokers {
+		m.running = append(m.running, b.NodeID)
 		m.all[b.NodeID] = kafkawire.MetadataBroker{NodeID: b.NodeID} // the pool knows the address
 	}
+	slices.Sort(m.running)
 	if m.hidden {
 		if m.hidden, err = lease.HasAuthorizer(ctx); err != nil {
 			return nil, err
@@ -144,6 +146,16 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 		m.hidden = m.hidden && lease.Offers(kafkawire.APIKeyDescribeACLs)
 	}
 	return m, m.addFenced(ctx, lease)
+}
+
+// eachTopic is a Metadata response that does not keep its topics.
+type eachTopic struct {
+	kafkawire.MetadataResponse
+	visit func(*kafkawire.MetadataTopic)
+}
+
+func (r *eachTopic) Decode(src []byte, v kafkawire.Version) error {
+	return r.DecodeEachTopic(src, v, r.visit)
 }
 
 // add adds the brokers with replicas of a topic. If coordsvc sees the topic of groups, which has replicas on nearly
