@@ -28,7 +28,7 @@ type Description struct {
 const (
 	// describedPerRequest keeps a response small, although it has the assignments of all members.
 	describedPerRequest = 250
-	maxMembers          = 100
+	maxShownMembers     = 100
 	// maxClientText limits each text that a client chose, in bytes.
 	maxClientText = 250
 )
@@ -202,7 +202,7 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, withMembers
 	slices.SortFunc(g.Members, func(a, b kafkawire.GroupMember) int {
 		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.MemberID, b.MemberID))
 	})
-	for _, m := range g.Members[:min(len(g.Members), maxMembers)] {
+	for _, m := range g.Members[:min(len(g.Members), maxShownMembers)] {
 		host := m.ClientHost[strings.LastIndexByte(m.ClientHost, '/')+1:] // Java writes name/address, mostly without the name
 		d.Members = append(d.Members, kafkawire.GroupMember{
 			MemberID: clientText(m.MemberID), InstanceID: clientText(m.InstanceID), ClientID: clientText(m.ClientID), ClientHost: clientText(host),
