@@ -57,3 +57,6 @@ func WithSettingNames(err error, text string) string { return kafkaconn.NamedLik
 
 // Excerpt returns the first 300 bytes of a broker's text as valid UTF-8, with three dots if there is more.
 func Excerpt(message string) string { return kafkaconn.Excerpt(message) }
+
+// WithSettingNames applies [Config.SettingNames] to a text.
+func (c *Cluster) WithSettingNames(text string) string { return c.connections.Named(text) }

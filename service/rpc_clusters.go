@@ -126,6 +126,7 @@ func (c *Clusters) ListClusters(ctx context.Context, _ *coordsvcv1.ListClustersR
 	for _, cluster := range c.visible(ctx) {
 		s := cluster.service.cluster.Status()
 		row := &coordsvcv1.Cluster{Name: cluster.name, ClusterId: s.ID, Reachable: s.Ready, LastError: brokerErrorToProto(s.LastError)}
+		row.Problems = cluster.service.addressProblems()
 		if !s.LastResponse.IsZero() {
 			row.LastResponse = timestamppb.New(s.LastResponse)
 		}
@@ -154,7 +155,7 @@ func (c *Clusters) GetCoordinator(ctx context.Context, req *coordsvcv1.GetCoordi
 	return route(ctx, c, req, (*CoordinatorService).GetCoordinator)
 }
 
-// ListBrokers implements the RPC of that name. It does not wait for brokers, so it works even if
+// ListBrokers implements the RPC of that name. It waits only briefly for brokers, so it works even if
 // the cluster has too many calls.
 func (c *Clusters) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	cluster, err := c.choose(ctx, req.GetCluster())

@@ -19,7 +19,7 @@ import (
 func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, keys []string, timeout *durationpb.Duration) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, timeout)))
 	defer cancel()
-	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce})
+	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce, MaySee: keyFilter(ctx)})
 	if errors.Is(err, kafkawire.ErrKeyType) {
 		return nil, statusOf(failure(ReasonUnsupportedKeyType, ""))
 	}
@@ -35,7 +35,11 @@ func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, k
 	resp, x := toProto(t, results), newExplanations(t, s.adviser())
 	for i, key := range keys {
 		resp.Results[i].Explanation = x.toProto(key, &all[i])
+		if all[i].Trouble.NoAddress && all[i].Trouble.Problem == nil {
+			resp.Results[i].Explanation.Advice = s.cluster.WithSettingNames(resp.GetResults()[i].GetExplanation().GetAdvice())
+		}
 	}
+	resp.Warning = s.warning()
 	return resp, nil
 }
 

@@ -47,6 +47,9 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("Kafka returns %s for %s, but broker %d leads its partition. Somebody created %s or changed its number of partitions after the brokers started.", returned, name, e.Partition.Leader, topic),
 			"Restart the brokers one by one. They read the number of partitions only when they start."
 	case inspect.Unreachable:
+		if p := e.Trouble.Problem; p != nil {
+			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, p.Message), p.Advice
+		}
 		if e.Trouble.NoAddress {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
 				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
@@ -85,6 +88,9 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.NoLeader:
 		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
 	case inspect.Unreachable:
+		if p := e.Trouble.Problem; p != nil {
+			return english.Capitalized(p.Message) + "."
+		}
 		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
 	case inspect.CommitsFail:
 		return fmt.Sprintf("The partition has %s and needs %d.", english.Count(len(e.Partition.InSync), "in-sync replica"), e.Partition.Required(e.Topic.MinInSync))

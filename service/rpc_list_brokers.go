@@ -19,7 +19,9 @@ import (
 func (s *CoordinatorService) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	brokers, gaps := s.checkedBrokers(ctx)
 	resp := &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(brokers), Departed: brokersToProto(s.cluster.Departed()), Problems: s.addressProblems()}
-	resp.Gaps, _ = s.adviser().gapsToProto(gaps)
+	adviser := s.adviser()
+	resp.Gaps, _ = adviser.gapsToProto(gaps)
+	resp.GrantCommand = adviser.tool()
 	return resp, nil
 }
 

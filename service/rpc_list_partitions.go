@@ -48,6 +48,7 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		count := survey.Counts[topic.KeyType]
+		resp.Incomplete = resp.GetIncomplete() || count.Cut || view.Mixed != nil
 		gaps = slices.Concat(gaps, count.Gaps, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]

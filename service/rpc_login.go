@@ -91,16 +91,25 @@ var aclOptions = map[string]string{"CLUSTER": "--cluster", "TOPIC": "--topic", "
 // aclOperations has the operations as kafka-acls.sh spells them.
 var aclOperations = map[string]string{"DESCRIBE": "Describe", "DESCRIBE_CONFIGS": "DescribeConfigs", "CLUSTER_ACTION": "ClusterAction"}
 
-// command returns the command that adds an ACL, or "" if there is none. The name * stands for all resources.
-func (a *adviser) command(acl inspect.ACL) string {
-	if a.IAM || a.server == "" || !toolReads(acl) {
-		return ""
+// tool returns the first words of a command that adds an ACL, or nil if there is none.
+func (a *adviser) tool() []string {
+	if a.IAM || a.server == "" {
+		return nil
 	}
 	words := []string{"kafka-acls.sh", "--bootstrap-server", a.server}
 	if a.Secured {
 		words = append(words, "--command-config", adminFile)
 	}
-	words = append(words, "--add", "--allow-principal", cmp.Or(a.principal, "User:coordsvc"), "--operation", aclOperations[acl.Operation], aclOptions[acl.ResourceType])
+	return append(words, "--add", "--allow-principal", cmp.Or(a.principal, "User:coordsvc"))
+}
+
+// command returns the command that adds an ACL, or "" if there is none. The name * stands for all resources.
+func (a *adviser) command(acl inspect.ACL) string {
+	words := a.tool()
+	if words == nil || !toolReads(acl) {
+		return ""
+	}
+	words = append(words, "--operation", aclOperations[acl.Operation], aclOptions[acl.ResourceType])
 	if acl.ResourceType != "CLUSTER" {
 		words = append(words, acl.ResourceName)
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -29,7 +30,9 @@ func (s *CoordinatorService) FindCoordinators(ctx context.Context, req *coordsvc
 	if err := wholeFailure(results); err != nil {
 		return nil, err
 	}
-	return toProto(keyType, results), nil
+	resp := toProto(keyType, results)
+	resp.Warning = s.warning()
+	return resp, nil
 }
 
 // GetCoordinator implements the RPC of that name.
@@ -43,7 +46,7 @@ func (s *CoordinatorService) GetCoordinator(ctx context.Context, req *coordsvcv1
 		if err != nil {
 			return nil, err
 		}
-		return &coordsvcv1.GetCoordinatorResponse{Result: explained.GetResults()[0]}, nil
+		return &coordsvcv1.GetCoordinatorResponse{Result: explained.GetResults()[0], Warning: explained.Warning}, nil
 	}
 	results, err := s.find(ctx, keyType, []string{req.GetKey()}, req)
 	if err != nil {
@@ -54,7 +57,7 @@ func (s *CoordinatorService) GetCoordinator(ctx context.Context, req *coordsvcv1
 	}
 	row := &coordsvcv1.CoordinatorResult{}
 	translate(row, &explainer{keyType: keyType}, &results[0], coordinators{})
-	return &coordsvcv1.GetCoordinatorResponse{Result: row}, nil
+	return &coordsvcv1.GetCoordinatorResponse{Result: row, Warning: s.warning()}, nil
 }
 
 // check refuses what no broker should be asked. The status names each bad field.
@@ -93,7 +96,8 @@ type lookupOptions interface {
 
 // find returns a result for each key.
 func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys []string, options lookupOptions) ([]Result, error) {
-	deadline := time.Now().Add(s.timeout(ctx, options.GetTimeout()))
+	began := time.Now()
+	deadline := began.Add(s.timeout(ctx, options.GetTimeout()))
 	if options.GetReadOnly() || s.limits.ReadOnly {
 		if results, err := s.findTopic(ctx, deadline, t, keys); results != nil || err != nil {
 			s.adviseIAM(t, results)
@@ -110,7 +114,27 @@ func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys
 		return nil, cancelled(err)
 	}
 	s.adviseIAM(t, results)
+	if results[0].AnsweredBy != "" && !s.lookedUp.Load() && !s.lookedUp.Swap(true) {
+		s.awaitBootstrap(ctx, time.Since(began), deadline)
+	}
 	return results, nil
+}
+
+// awaitBootstrap lets the first lookup, which may be the only one of a command, notice a mixed bootstrap
+// list. The other addresses need about as long as the lookup took. A silent one must not add much more.
+func (s *CoordinatorService) awaitBootstrap(ctx context.Context, took time.Duration, deadline time.Time) {
+	const minWait = 100 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, min(max(minWait, took), time.Until(deadline)))
+	defer cancel()
+	s.cluster.CheckBootstrap(ctx)
+}
+
+// warning returns the field of that name in the responses to lookups.
+func (s *CoordinatorService) warning() *string {
+	if mixed := s.inspector.Mixed(); mixed != nil {
+		return new(english.Capitalized(mixed.Error()))
+	}
+	return nil
 }
 
 // toProto translates results. Long answers are the rule, so the rows are made in one

@@ -33,11 +33,13 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 		return nil, inspectionFailure(err)
 	}
 	nodes, err := findNodes(facts, ids, hosts, racks)
-	if err != nil {
-		return nil, err
-	}
 	brokers := slices.DeleteFunc(slices.Clone(facts.Brokers), func(node int32) bool { return !slices.Contains(nodes, node) })
-	if len(brokers) == len(facts.Brokers) {
+	switch {
+	case facts.Mixed != nil: // the names may be right for the other cluster
+		nodes, brokers = ids, nil
+	case err != nil:
+		return nil, err
+	case len(brokers) == len(facts.Brokers):
 		bad.add("node_ids", fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", english.And(facts.Brokers)))
 		bad.cause = verdict.NoBrokerRemains
 		return nil, bad.status()

@@ -38,6 +38,7 @@ type CoordinatorService struct {
 	kept      keptListings
 	limits    Limits
 	name      string
+	lookedUp  atomic.Bool // a lookup has got a response
 	login     Login
 
 	roster        *inspect.Roster

@@ -916,17 +916,18 @@ func (x *Explanation) GetGaps() []*Gap {
 // KeyDescription is what a coordinator knows about a group or a transactional id.
 type KeyDescription struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether the key exists. If not, only `similar_key` can be set.
+	// Whether the key exists. If not, only `similar_key` and `summary` can be set.
 	Exists bool `protobuf:"varint,1,opt,name=exists,proto3" json:"exists,omitempty"`
 	// A key that exists and has almost the same name, among those that the caller may see.
-	// Example: `orders`.
+	// Empty if the request has more than 20 keys. Example: `orders`.
 	SimilarKey string `protobuf:"bytes,2,opt,name=similar_key,json=similarKey,proto3" json:"similar_key,omitempty"`
 	// Kafka's name of the state, such as `Stable`, `PreparingRebalance` or `Ongoing`.
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// The type of a group: `classic`, `consumer`, `share` or `streams`.
 	Type string `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"`
 	// What the members of a group do, as their clients name it: `consumer`, `connect` for Kafka
-	// Connect, or `sr` for Schema Registry. Empty for a group that only stores offsets.
+	// Connect, or `sr` for Schema Registry. It repeats `type` unless that is `classic`. Empty for a
+	// group that only stores offsets.
 	Protocol string `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// How many members the group has.
 	MemberCount uint32 `protobuf:"varint,6,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
@@ -1319,7 +1320,10 @@ type ListBrokersResponse struct {
 	// What is wrong with the addresses of the brokers. Empty if coordsvc saw nothing.
 	Problems []*AddressProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
 	// Facts that coordsvc could not see, such as whether more brokers are down.
-	Gaps          []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// The first words of a command that grants coordsvc a permission, for programs that add
+	// `--operation` and resources. Empty if `kafka-acls.sh` cannot help: with IAM, and before Kafka 0.11.
+	GrantCommand  []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1378,6 +1382,13 @@ func (x *ListBrokersResponse) GetProblems() []*AddressProblem {
 func (x *ListBrokersResponse) GetGaps() []*Gap {
 	if x != nil {
 		return x.Gaps
+	}
+	return nil
+}
+
+func (x *ListBrokersResponse) GetGrantCommand() []string {
+	if x != nil {
+		return x.GrantCommand
 	}
 	return nil
 }
@@ -2333,7 +2344,7 @@ func (x *RunningBroker) GetTopicsAtRisk() uint32 {
 	return 0
 }
 
-// ListKeysRequest selects keys.
+// ListKeysRequest selects keys. `partitions` has at most 10,000 entries, and each other list 256.
 type ListKeysRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// GROUP or TRANSACTION. Default: GROUP. Kafka cannot list share partitions.
@@ -2456,15 +2467,16 @@ func (x *ListKeysRequest) GetCluster() string {
 // ListKeysResponse has one page of keys.
 type ListKeysResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The keys of this page, by name. The pages themselves are in no particular order, and a
-	// page can have fewer keys than `page_size`.
+	// The keys of this page. All pages together are sorted by name. A page of long names can have
+	// fewer keys than `page_size`.
 	Keys []*CoordinatedKey `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
 	// The token of the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// Keys that coordsvc could not see, with the permission that shows them. Empty if the
 	// list is complete.
 	NotSeen []string `protobuf:"bytes,3,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
-	// The number of keys on all pages, including those that the policy of coordsvc hides.
+	// The number of keys on all pages, including those that the policy of coordsvc hides, unless
+	// the request has `contains` or `states`.
 	TotalSize uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
 	// The entries of `not_seen` as fields, in the same order.
 	Gaps []*Gap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
@@ -3821,6 +3833,7 @@ type Gap struct {
 	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of topics of users.
 	//   - `REASSIGNMENTS`: whether a replica lags only because a reassignment adds it.
 	//   - `QUORUM`: the KRaft quorum, or some of its voters.
+	//   - `CLUSTER`: which cluster is meant, because the addresses in `kafka.brokers` mix several.
 	//   - `DESCRIPTION`: whether a key exists, and its state.
 	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -4232,12 +4245,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tretriable\x18\x04 \x01(\bR\tretriable\".\n" +
 	"\x12ListBrokersRequest\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xd4\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xf9\x01\n" +
 	"\x13ListBrokersResponse\x12-\n" +
 	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\x12/\n" +
 	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\x127\n" +
 	"\bproblems\x18\x03 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\x12$\n" +
-	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"p\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12#\n" +
+	"\rgrant_command\x18\x05 \x03(\tR\fgrantCommand\"p\n" +
 	"\x0eAddressProblem\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +

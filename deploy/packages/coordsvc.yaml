@@ -345,7 +345,7 @@ limits:
   #max-calls-in-flight: 2000
 
   # Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the
-  # process. The estimate is 4 bytes for each byte of a request and 512 bytes for each key. coordsvc
+  # process. docs/operations.md has the estimate, and how clusters and lists share it. coordsvc
   # refuses a call beyond it with OVERLOADED, and reserves a quarter for small calls. 0B means half
   # of GOMEMLIMIT, or half of nine tenths of the container's memory, or 1GiB if neither limits the
   # process. It is never less than the largest call needs.

@@ -157,8 +157,8 @@ list the clusters, and say whether coordsvc reaches them.
 - A cluster with its own ` + "`properties-file`" + ` takes no TLS and no login from ` + "`kafka`" + `. To connect another cluster without
   them, begin its brokers with the protocol: ` + "`PLAINTEXT://dev.example:9092`" + `.
 - ` + "`kafka.brokers`" + ` defines one more cluster, without a name. Calls that name no cluster go to it, or to the only cluster.
-- Each cluster has its own connections, queues and ` + "`limits.max-waiting-keys`" + `. All share ` + "`limits.max-calls-memory`" + `. A slow
-  cluster gets at most half of ` + "`limits.max-calls-in-flight`" + `, so that calls to the others always have room.
+- Each cluster has its own connections, queues and ` + "`limits.max-waiting-keys`" + `. A slow cluster gets only a
+  [share](operations.md) of the other limits, so that calls to the others always have room.
 
 ## Reach brokers through a tunnel
 

@@ -78,6 +78,8 @@ type Trouble struct {
 	Text string
 	// NoAddress means that the pool has no address for the broker. The broker itself may work.
 	NoAddress bool
+	// Problem is not nil if the address of the broker is at fault.
+	Problem *AddressProblem
 }
 
 const (

@@ -74,7 +74,9 @@ func blame(err error, excused bool) (Finding, Trouble) {
 	if pool.KindOf(err) == pool.Exhausted || excused && timedOut(err) {
 		return NotChecked, Trouble{}
 	}
-	return Unreachable, Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}
+	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}
+	errors.As(err, &trouble.Problem)
+	return Unreachable, trouble
 }
 
 func timedOut(err error) bool {

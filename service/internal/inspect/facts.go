@@ -27,6 +27,8 @@ type Facts struct {
 	TopicsNotSeen Cause
 	Visibility    map[int32]Visibility
 	Moves         Moves
+	// AddressProblems may be why brokers of the survey are silent.
+	AddressProblems []AddressProblem
 
 	snapshot *snapshot // nil if the view did not need one
 }
@@ -49,7 +51,7 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 		return nil, err
 	}
 	view.began = began
-	i.confirmMissing(ctx, view)
+	i.confirm(ctx, view)
 	f.View, f.Quorum = view, <-quorum
 	return f, nil
 }
@@ -83,6 +85,7 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 		raised = i.readUserTopics(ctx, f, brokers)
 	}
 	survey.Wait()
+	f.AddressProblems = i.cluster.AddressProblems()
 	for n, minInSync := range raised {
 		f.Topics[n].MinInSync = minInSync
 	}

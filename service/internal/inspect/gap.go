@@ -24,6 +24,7 @@ const (
 	GapNextLeaders GapKind = "NEXT_LEADERS"
 	GapKeys        GapKind = "KEYS"
 	GapBroker      GapKind = "BROKER"
+	GapCluster     GapKind = "CLUSTER"
 	GapDescription GapKind = "DESCRIPTION"
 
 	GapTopics        GapKind = "TOPICS"

@@ -5,6 +5,7 @@
 //	view.go                 the partitions behind keys, and the settings and permissions that matter for them
 //	exists.go               whether an internal topic exists, even if Metadata does not show it
 //	keys.go                 groups and transactional ids of one broker
+//	listkeys.go, listing.go the keys of all brokers as one sorted list
 //	probe.go                whether a broker serves a key
 //	count.go                the number of keys in each partition
 //	explain.go              the findings of explain, also from the next five files
@@ -21,7 +22,9 @@
 //	settings.go             min.insync.replicas of these topics
 //	visibility.go           topics that ACLs hide
 //	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them
-//	shared.go               concurrent calls share one read
+//	down.go                 brokers that are down and still have replicas
+//	addresses.go            addresses that lead to another broker or cluster
+//	shared.go, held.go      concurrent calls share one read, and few large results are in memory
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".

@@ -286,11 +286,11 @@ func TestCountKeys(t *testing.T) {
 	require.Equal(t, map[int32]uint32{0: uint32(len(inPartition[0])), 1: uint32(len(inPartition[1])), 2: uint32(len(inPartition[2]))}, keys)
 
 	// A broker that lists groups of other partitions uses another number of partitions.
-	s.groups(s.stubs[0], kafkawire.ErrNone, inPartition[1]...)
+	s.groups(s.stubs[0], kafkawire.ErrNone, inPartition[1][1:]...)
 	keys, notSeen = s.count(t, i, view, 5*time.Second)
 	require.Zero(t, keys[0])
 	require.Len(t, notSeen, 1)
-	require.Contains(t, notSeen[0], fmt.Sprintf("the partitions of %d groups of broker 1: ", len(inPartition[1])))
+	require.Contains(t, notSeen[0], fmt.Sprintf("the partitions of %d groups of broker 1: ", len(inPartition[1])-1))
 }
 
 // In the first second after its start, a broker lists no group and returns no error.

@@ -66,6 +66,7 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 		wait.Go(func() { all[n] = i.keysOf(ctx, view.began, topic, node) })
 	}
 	wait.Wait()
+	topic.dropCopies(all)
 	return all
 }
 
@@ -181,7 +182,7 @@ func (i *Inspector) list(t kafkawire.KeyType, node int32) (*keyList, error) {
 func listGroups(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp kafkawire.ListGroupsResponse
 	if err := lease.Do(ctx, new(kafkawire.ListGroupsRequest), &resp); err != nil {
-		return nil, unsupported(err, "this release of Kafka, before 0.9, does not list groups")
+		return nil, unsupported(err, "coordsvc cannot list the groups of Kafka before 0.10")
 	}
 	keys := make([]Key, len(resp.Groups))
 	for i, g := range resp.Groups {

@@ -41,7 +41,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 		leaderless = topic.Leaderless(func(p *partitions.Partition) bool { return selects(indexes, p.Index) })
 	}
 	l.Gaps = slices.Concat(view.Gaps, gaps, leaderless, i.HiddenKeys(ctx, view, topic))
-	l.Incomplete = leaderless != nil || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
+	l.Incomplete = leaderless != nil || view.Mixed != nil || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
 	return l, nil
 }
 

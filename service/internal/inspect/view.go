@@ -19,6 +19,8 @@ type View struct {
 	Topics  []Topic
 	// ClusterID is "" before Kafka 0.10.1.
 	ClusterID string
+	// Mixed is not nil if the view may be of another cluster than the caller means.
+	Mixed *AddressProblem
 	// Gaps are the facts that the view lacks. They keep a verdict from being SAFE.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
@@ -89,7 +91,7 @@ const (
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
 	view, err := i.MetadataView(ctx, types...)
 	if err == nil {
-		i.confirmMissing(ctx, view)
+		i.confirm(ctx, view)
 	}
 	return view, err
 }

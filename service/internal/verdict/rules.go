@@ -41,6 +41,9 @@ var wholeRules = slices.Concat([]rule{
 	{"VOTERS_LAGGING", Wait, votersLagging},
 }, commonRules)
 
+// mixedRules replace all others if the facts may be those of another cluster.
+var mixedRules = []rule{{"MIXED_CLUSTERS", Unknown, mixedClusters}}
+
 var commonRules = []rule{
 	{"REDPANDA", Unknown, redpanda},
 	{"NO_CONTROLLER", Unknown, noController},
@@ -49,6 +52,7 @@ var commonRules = []rule{
 	{"TOPICS_NOT_SEEN", Unknown, topicsNotSeen},
 	{"QUORUM_NOT_SEEN", Unknown, quorumNotSeen},
 	{"FACT_NOT_SEEN", Unknown, factNotSeen},
+	{"WRONG_ADDRESS", Unknown, wrongAddress},
 	{"BROKER_SILENT", Unknown, brokerSilent},
 	{"ALREADY_FAILING", Wait, alreadyFailing},
 	{"REPLICAS_LAGGING", Wait, replicasLagging},
@@ -142,8 +146,31 @@ func factNotSeen(s *Stop) *Reason {
 	return nil
 }
 
+func mixedClusters(s *Stop) *Reason {
+	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice}
+}
+
+// problemOf returns the problem with the address of a broker, or nil.
+func (s *Stop) problemOf(node int32) *inspect.AddressProblem {
+	for n := range s.facts.AddressProblems {
+		if p := &s.facts.AddressProblems[n]; slices.Contains(p.Nodes, node) {
+			return p
+		}
+	}
+	return nil
+}
+
+func wrongAddress(s *Stop) *Reason {
+	nodes := filter(s.silent, func(node int32) bool { return s.problemOf(node) != nil })
+	if nodes == nil {
+		return nil
+	}
+	first := s.problemOf(nodes[0])
+	return &Reason{Message: first.Message, Advice: first.Advice, Brokers: nodes}
+}
+
 func brokerSilent(s *Stop) *Reason {
-	nodes := s.silent
+	nodes := filter(s.silent, func(node int32) bool { return s.problemOf(node) == nil })
 	if nodes == nil {
 		return nil
 	}

@@ -88,6 +88,11 @@ var (
 
 // Stop says whether the nodes may stop together.
 func (j *Judge) Stop(nodes []int32) *Report {
+	if j.facts.Mixed != nil {
+		r := j.newStop(nil, false).report(mixedRules)
+		r.Nodes, r.Message = distinct(nodes), fmt.Sprintf(stopHeadlines[r.Verdict], "any broker", r.Cause)
+		return r
+	}
 	r := j.newStop(nodes, false).report(stopRules)
 	subject := english.Nodes(r.Nodes, r.Controllers)
 	if name := j.clusterName(); name != "" {
@@ -105,7 +110,11 @@ func (j *Judge) Stop(nodes []int32) *Report {
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
-	r := s.report(wholeRules)
+	rules := wholeRules
+	if j.facts.Mixed != nil {
+		rules = mixedRules
+	}
+	r := s.report(rules)
 	subject := strings.TrimSpace("cluster " + j.clusterName())
 	if r.Verdict == Safe {
 		subject, r.Cause = subject+" is whole"+r.proviso(), cmp.Or(r.limits(), english.Count(len(j.facts.Brokers), "broker")+

@@ -107,6 +107,7 @@ policy:
   type: object
   additionalProperties: false
   properties:
+    hide-other-clusters: {type: boolean}
     rules:
       type: array
       items:
@@ -118,6 +119,7 @@ policy:
           clusters: {type: array, minItems: 1, items: {type: string}}
           key-types: {type: array, minItems: 1, items: {type: string, enum: [GROUP, TRANSACTION, SHARE]}}
           prefixes: {type: array, minItems: 1, items: {type: string}}
+          topic-prefixes: {type: array, items: {type: string}}
 image.repository: {type: string, pattern: "^[^@ ]+$"}
 image.tag: {type: string, pattern: "^([_a-zA-Z0-9][-._a-zA-Z0-9]*)?$", maxLength: 128}
 image.digest: {type: string, pattern: "^(sha256:[0-9a-f]{64})?$"}
