@@ -7,6 +7,7 @@ TOOL_MODULES := protoc buf lint grpcurl vuln
 OPENAPI := api/openapi/generated/coordsvc.swagger.json
 FUZZTIME ?= 20s
 PROMTOOL ?= promtool
+PLATFORMS :=
 KAFKA_VERSIONS ?= 0.8.2.2,0.9.0.1,0.10.1.1,0.10.2.2,1.1.1,2.3.1,2.4.1,2.7.2,2.8.2,3.0.2,3.7.2,3.9.2,4.4.0
 
 .DEFAULT_GOAL := help
@@ -118,20 +119,20 @@ bench-smoke: ## Run every benchmark for a moment on stub brokers; fails on a wro
 	cd bench && go test . && go run . -smoke >/dev/null
 
 .PHONY: image
-image: ## Make the container image for amd64 and arm64 in dist; no container engine is needed
-	go run -C tools/release . image
+image: ## Make the container image for amd64 and arm64 in dist, without a container engine; PLATFORMS=linux/amd64,... narrows
+	go run -C tools/release . image $(PLATFORMS)
 
 .PHONY: test-image
 test-image: ## Check the image and run it in an empty folder (as root)
 	go test -C tools/release -count=1 -v -run '^TestImage$$' .
 
 .PHONY: release
-release: ## Make all that a release has in dist: image, chart, archives, deb, rpm, SBOM, checksums
-	go run -C tools/release . all
+release: ## Make all that a release has in dist: image, chart, archives, deb, rpm, SBOM, checksums; PLATFORMS=linux/amd64,... narrows
+	go run -C tools/release . all $(PLATFORMS)
 
 .PHONY: test-release
 test-release: $(TOOLS)/helm4 ## Check the release: install, upgrade and purge the deb, run the unit's command (as root; zsh, fish, rpm, man)
-	go test -C tools/release -count=1 -v -run '^TestRelease$$' .
+	go test -C tools/release -count=1 -v -skip '^TestImage$$' .
 
 .PHONY: generate
 generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README

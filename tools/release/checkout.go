@@ -8,21 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-)
-
-// target is an operating system and a processor to build for.
-type target struct{ os, arch string }
-
-func (t target) String() string { return t.os + "/" + t.arch }
-
-var (
-	imageTargets = []target{{"linux", "amd64"}, {"linux", "arm64"}}
-	targets      = slices.Concat(imageTargets, []target{{"darwin", "amd64"}, {"darwin", "arm64"}})
 )
 
 // checkout is the source of the release.
@@ -107,7 +95,7 @@ func (c *checkout) build(t target) (*program, error) {
 	if !strings.HasPrefix(p.version(), "v") {
 		return nil, fmt.Errorf("the program has the version %q; release from a clone with its own .git directory, because Go finds no version in a linked worktree or a copy", p.version())
 	}
-	if t.os == runtime.GOOS && t.arch == runtime.GOARCH {
+	if t == thisMachine {
 		if err := c.help.read(path); err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,24 +54,28 @@ func authorities() []byte {
 }
 
 // writeImage writes the image in two forms: an OCI layout with all architectures, for
-// registries, and one archive per architecture, for `docker load` and `podman load`.
+// registries, and one archive per architecture, for `docker load` and `podman load`. Without a
+// program for Linux, it writes nothing.
 func writeImage(dist string, src *checkout, programs []*program) error {
+	programs = slices.DeleteFunc(slices.Clone(programs), func(p *program) bool { return p.os != "linux" })
+	if len(programs) == 0 {
+		return nil
+	}
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
-	for _, t := range imageTargets {
-		program := find(programs, t)
+	for _, program := range programs {
 		img, err := image(src, program)
 		if err != nil {
 			return err
 		}
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{
 			Add:        img,
-			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: t.os, Architecture: t.arch}},
+			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: program.os, Architecture: program.arch}},
 		})
 		if err := writeDockerArchive(dist, program, img); err != nil {
 			return err
 		}
 	}
-	version := find(programs, imageTargets[0]).plainVersion()
+	version := programs[0].plainVersion()
 	index = mutate.Annotations(index, labels(src, version)).(v1.ImageIndex)
 	digest, err := index.Digest()
 	if err != nil {
@@ -78,15 +83,6 @@ func writeImage(dist string, src *checkout, programs []*program) error {
 	}
 	log.Println("image", digest)
 	return writeLayout(filepath.Join(dist, "coordsvc-"+version+"-image.oci.tar"), src, index, tag(version))
-}
-
-func find(programs []*program, t target) *program {
-	for _, p := range programs {
-		if p.target == t {
-			return p
-		}
-	}
-	panic("release: there is no program for " + t.String())
 }
 
 // tag returns the version as a tag, which cannot contain a plus sign.

@@ -4,6 +4,8 @@
 //	go run -C tools/release . all        also the chart, archives, deb, rpm, an SBOM, checksums
 //	go run -C tools/release . rootfs DIR the files of the image for this machine
 //
+// After image or all, platforms such as linux/amd64 limit the files to these platforms.
+//
 // The same commit and Go release create the same bytes on every machine. So the files contain
 // only the time of the commit, and no name of a user, a host or a directory. The command needs
 // no container engine.
@@ -18,6 +20,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 )
 
 func main() {
@@ -38,10 +41,10 @@ func run(args []string) error {
 	}
 	dist := filepath.Join(src.dir, "dist")
 	switch {
-	case args[0] == "image" && len(args) == 1:
-		return makeImage(src, dist)
-	case args[0] == "all" && len(args) == 1:
-		return makeAll(src, dist)
+	case args[0] == "image":
+		return makeImage(src, dist, args[1:])
+	case args[0] == "all":
+		return makeAll(src, dist, args[1:])
 	case args[0] == "rootfs" && len(args) == 2:
 		return makeRootfs(src, args[1])
 	default:
@@ -50,9 +53,13 @@ func run(args []string) error {
 }
 
 // makeImage writes only the image.
-func makeImage(src *checkout, dist string) error {
+func makeImage(src *checkout, dist string, platforms []string) error {
+	chosen, err := chooseTargets(imageTargets, platforms)
+	if err != nil {
+		return err
+	}
 	return renewed(dist, func() error {
-		programs, err := src.buildAll(imageTargets)
+		programs, err := src.buildAll(chosen)
 		if err != nil {
 			return err
 		}
@@ -61,11 +68,21 @@ func makeImage(src *checkout, dist string) error {
 }
 
 // makeAll writes all files of a release.
-func makeAll(src *checkout, dist string) error {
+func makeAll(src *checkout, dist string, platforms []string) error {
+	chosen, err := chooseTargets(targets, platforms)
+	if err != nil {
+		return err
+	}
 	return renewed(dist, func() error {
-		programs, err := src.buildAll(targets)
+		programs, err := src.buildAll(chosen)
 		if err != nil {
 			return err
+		}
+		// Only a program for this machine can print the manual page and the completion scripts.
+		if slices.Contains(targets, thisMachine) && !slices.Contains(chosen, thisMachine) {
+			if _, err := src.build(thisMachine); err != nil {
+				return err
+			}
 		}
 		return fill(dist, src, programs)
 	})

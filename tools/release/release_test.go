@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -90,7 +91,7 @@ func TestRelease(t *testing.T) {
 	})
 
 	t.Run("deb", func(t *testing.T) {
-		requireDeb(t, one(t, dist, "*_"+runtime.GOARCH+".deb"), src, find(programs, target{"linux", runtime.GOARCH}))
+		requireDeb(t, one(t, dist, "*_"+runtime.GOARCH+".deb"), src, programs[slices.Index(targets, thisMachine)])
 	})
 
 	t.Run("rpm", func(t *testing.T) {
