@@ -36,27 +36,23 @@ func writeArchives(dist string, src *checkout, programs []*program) error {
 
 // archived returns the files of an archive.
 func archived(src *checkout, p *program) ([]file, error) {
-	files := []file{
+	pages, err := src.pages("")
+	if err != nil {
+		return nil, err
+	}
+	settings, err := src.fromCheckout("coordsvc.yaml", "deploy/packages/coordsvc.yaml")
+	if err != nil {
+		return nil, err
+	}
+	return append(pages, []file{
+		settings,
 		{"coordsvc", 0o755, p.data},
 		{"THIRD_PARTY_LICENSES", 0o644, p.licenses},
 		{"man/coordsvc.1", 0o644, src.help.man},
 		{"completion/coordsvc.bash", 0o644, src.help.bash},
 		{"completion/_coordsvc", 0o644, src.help.zsh},
 		{"completion/coordsvc.fish", 0o644, src.help.fish},
-	}
-	for name, source := range map[string]string{
-		"LICENSE":       "LICENSE",
-		"README.md":     "README.md",
-		"CHANGELOG.md":  "CHANGELOG.md",
-		"coordsvc.yaml": "deploy/packages/coordsvc.yaml",
-	} {
-		f, err := src.fromCheckout(name, source)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, f)
-	}
-	return files, nil
+	}...), nil
 }
 
 // writeChecksums writes SHA256SUMS for all files in dist.

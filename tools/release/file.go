@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,16 +20,9 @@ type file struct {
 	data []byte
 }
 
-// linked matches the target of a Markdown link to a file of the repository.
-var linked = regexp.MustCompile(`\]\(([^():]+)\)`)
-
-// fromCheckout reads a file of the checkout and returns it as path. Links in a document get the
-// address of the repository, because a release does not contain the files that they name.
+// fromCheckout reads a file of the checkout and returns it as path.
 func (c *checkout) fromCheckout(path, name string) (file, error) {
 	data, err := os.ReadFile(filepath.Join(c.dir, name))
-	if strings.HasSuffix(name, ".md") {
-		data = linked.ReplaceAll(data, []byte("](https://github.com/coordsvc/coordsvc/blob/"+c.commit+"/$1)"))
-	}
 	return file{path, 0o644, data}, err
 }
 

@@ -5,12 +5,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/goreleaser/nfpm/v2"
 	"github.com/goreleaser/nfpm/v2/deb"
 	"github.com/goreleaser/nfpm/v2/files"
 	"github.com/goreleaser/nfpm/v2/rpm"
 )
+
+// docDir is the directory of the documents in a package.
+const docDir = "usr/share/doc/coordsvc"
 
 // writePackages writes a deb and an rpm for each Linux target.
 func writePackages(dist string, src *checkout, programs []*program) error {
@@ -73,7 +77,10 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 	if err := packager.Package(info, &b); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dist, packager.ConventionalFileName(info)), b.Bytes(), 0o644)
+	// The version of a prerelease has a tilde. GitHub would rename the file, and SHA256SUMS would
+	// no longer list it.
+	name := strings.ReplaceAll(packager.ConventionalFileName(info), "~", ".")
+	return os.WriteFile(filepath.Join(dist, name), b.Bytes(), 0o644)
 }
 
 func packagerName(isDeb bool) string {
@@ -91,7 +98,7 @@ func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents
 	}
 	zsh, license := "usr/share/zsh/site-functions/_coordsvc", "usr/share/licenses/coordsvc/LICENSE"
 	if isDeb {
-		zsh, license = "usr/share/zsh/vendor-completions/_coordsvc", "usr/share/doc/coordsvc/copyright"
+		zsh, license = "usr/share/zsh/vendor-completions/_coordsvc", docDir+"/copyright"
 	}
 	all := []file{
 		{"usr/bin/coordsvc", 0o755, p.data},
@@ -99,12 +106,11 @@ func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents
 		{"usr/share/bash-completion/completions/coordsvc", 0o644, src.help.bash},
 		{zsh, 0o644, src.help.zsh},
 		{"usr/share/fish/vendor_completions.d/coordsvc.fish", 0o644, src.help.fish},
-		{"usr/share/doc/coordsvc/THIRD_PARTY_LICENSES", 0o644, p.licenses},
+		{docDir + "/THIRD_PARTY_LICENSES", 0o644, p.licenses},
 	}
 	for name, source := range map[string]string{
-		license:                                   "LICENSE",
-		"usr/share/doc/coordsvc/README.md":        "README.md",
-		"etc/coordsvc/coordsvc.yaml":              "deploy/packages/coordsvc.yaml",
+		license:                      "LICENSE",
+		"etc/coordsvc/coordsvc.yaml": "deploy/packages/coordsvc.yaml",
 		"usr/lib/systemd/system/coordsvc.service": "deploy/packages/coordsvc.service",
 	} {
 		f, err := src.fromCheckout(name, source)
@@ -113,7 +119,17 @@ func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents
 		}
 		all = append(all, f)
 	}
+	pages, err := src.pages(docDir)
+	if err != nil {
+		return nil, err
+	}
+	all = append(all, pages...)
 	contents := files.Contents{{Destination: "/etc/coordsvc", Type: files.TypeDir, FileInfo: src.fileInfo(0o755)}}
+	for _, f := range withFolders(pages) { // rpm removes only the directories that a package lists
+		if strings.HasPrefix(f.path, docDir) && strings.HasSuffix(f.path, "/") {
+			contents = append(contents, &files.Content{Destination: "/" + f.path, Type: files.TypeDir, FileInfo: src.fileInfo(f.mode)})
+		}
+	}
 	for _, f := range all {
 		if err := f.write(dir); err != nil {
 			return nil, err

@@ -142,12 +142,12 @@ func one(t *testing.T, dist, pattern string) string {
 	return found[0]
 }
 
-// packageVersions returns the version as deb and rpm write it.
+// packageVersions returns the version as the file names of the deb and the rpm have it.
 func packageVersions(t *testing.T, dist string) (forDeb, forRPM string) {
 	t.Helper()
 	forDeb = strings.TrimSpace(shell(t, tool(t, "dpkg-deb", "dpkg"), "-f", one(t, dist, "*_amd64.deb"), "Version"))
 	forRPM = strings.TrimSpace(shell(t, tool(t, "rpm", "rpm"), "-qp", "--qf", "%{VERSION}", one(t, dist, "*.x86_64.rpm")))
-	return forDeb, forRPM
+	return strings.ReplaceAll(forDeb, "~", "."), strings.ReplaceAll(forRPM, "~", ".")
 }
 
 func requireArchive(t *testing.T, path string, src *checkout, p *program) {
@@ -174,15 +174,18 @@ func requireArchive(t *testing.T, path string, src *checkout, p *program) {
 			require.Equal(t, int64(0o755), header.Mode)
 			binary = data
 		}
-		if name == "README.md" {
-			require.Contains(t, string(data), "](https://github.com/coordsvc/coordsvc/blob/"+src.commit+"/docs/install.md)")
-			require.NotContains(t, string(data), "](docs/")
-		}
 	}
-	require.Equal(t, []string{
-		"", "CHANGELOG.md", "LICENSE", "README.md", "THIRD_PARTY_LICENSES", "completion/", "completion/_coordsvc",
+	pages, err := src.pages("")
+	require.NoError(t, err)
+	want := []string{
+		"", "THIRD_PARTY_LICENSES", "completion/", "completion/_coordsvc",
 		"completion/coordsvc.bash", "completion/coordsvc.fish", "coordsvc", "coordsvc.yaml", "man/", "man/coordsvc.1",
-	}, names)
+	}
+	for _, page := range withFolders(pages) {
+		want = append(want, page.path)
+	}
+	slices.Sort(want)
+	require.Equal(t, want, names)
 
 	if p.os == "darwin" {
 		program, err := macho.NewFile(bytes.NewReader(binary))

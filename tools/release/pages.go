@@ -1,0 +1,58 @@
+package main
+
+import (
+	"fmt"
+	"net/url"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+var (
+	// markdownCode matches code blocks and code spans, whose text can look like a link.
+	markdownCode = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]*`")
+	// markdownLink matches the target in [text](target) and in [label]: target.
+	markdownLink = regexp.MustCompile(`(?m)(?:\]\(|^\[[^\]^]+\]: +)([^()\s]+)`)
+)
+
+// pages returns the README, the changelog, the license, and all files that a reader reaches from
+// them by links. The files keep their paths below dir, so that the links work without a network.
+func (c *checkout) pages(dir string) ([]file, error) {
+	names := []string{"README.md", "CHANGELOG.md", "LICENSE"}
+	linkedBy := map[string]string{}
+	var pages []file
+	for i := 0; i < len(names); i++ { // names grows
+		name := names[i]
+		f, err := c.fromCheckout(path.Join(dir, name), name)
+		if page := linkedBy[name]; page != "" && (err != nil || !filepath.IsLocal(name)) {
+			return nil, fmt.Errorf("%s links to %s, which is not a file of the repository; correct the link", page, name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		pages = append(pages, f)
+		for _, target := range linkedFiles(name, f.data) {
+			if !slices.Contains(names, target) {
+				names = append(names, target)
+				linkedBy[target] = name
+			}
+		}
+	}
+	return pages, nil
+}
+
+// linkedFiles returns the paths of the files that a Markdown page links to. It omits links to
+// other sites and to the page's own headings.
+func linkedFiles(name string, text []byte) []string {
+	if path.Ext(name) != ".md" {
+		return nil
+	}
+	var names []string
+	for _, link := range markdownLink.FindAllSubmatch(markdownCode.ReplaceAll(text, nil), -1) {
+		if u, err := url.Parse(string(link[1])); err == nil && u.Scheme == "" && u.Host == "" && u.Path != "" {
+			names = append(names, path.Join(path.Dir(name), u.Path))
+		}
+	}
+	return names
+}
