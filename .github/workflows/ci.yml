@@ -1,0 +1,46 @@
+# All checks are in .ci/run, so that they run in the same way on every machine.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180 # a run without caches builds Kubernetes twice
+    container:
+      # .ci/run needs Go, root and Debian's packages.
+      image: golang:1.26-bookworm
+      # The test of the package scripts mounts a tmpfs, and Chromium needs shared memory.
+      options: --init --cap-add SYS_ADMIN --security-opt apparmor=unconfined --shm-size 1g
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # Go takes the version from the tags
+          persist-credentials: false
+      # GitHub changes $HOME, but Maven uses the home directory of root.
+      - uses: actions/cache@v5
+        with:
+          path: |
+            /root/.cache/coordsvc
+            /root/.m2
+          key: servers-${{ hashFiles('tools/kubernetes/**', 'internal/kafkatest/**', 'Makefile') }}
+          restore-keys: servers-
+      - uses: actions/cache@v5
+        with:
+          path: |
+            /root/.cache/go-build
+            /go/pkg/mod
+          key: go-${{ hashFiles('**/go.sum') }}
+          restore-keys: go-
+      - run: chown -R root:root . # git refuses a repository of another user
+      - run: HOME=/root bash .ci/run
