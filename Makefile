@@ -3,7 +3,7 @@ SHELL := /bin/bash
 TOOLS := .tools
 BUF := $(TOOLS)/buf
 LINT := $(TOOLS)/golangci-lint
-TOOL_MODULES := protoc buf lint grpcurl vuln
+TOOL_MODULES := protoc buf lint grpcurl vuln actionlint
 OPENAPI := api/openapi/generated/coordsvc.swagger.json
 FUZZTIME ?= 20s
 PROMTOOL ?= promtool
@@ -148,9 +148,10 @@ check-generated: generate ## Fail if anything generated is not as committed
 	@test -z "$$(git status --porcelain -- api docs deploy)" || { git status --short -- api docs deploy; echo "generated files are not committed"; exit 1; }
 
 .PHONY: lint
-lint: $(TOOLS)/.built ## Lint Go and the .proto, and refuse a contract that breaks callers
+lint: $(TOOLS)/.built ## Lint Go, the workflows and the .proto, and refuse a contract that breaks callers
 	for module in . bench deploy/helm/test deploy/helm/servertest test/browser tools/release; do \
 		(cd $$module && $(CURDIR)/$(LINT) run ./...) || exit 1; done
+	$(TOOLS)/actionlint -shellcheck= -pyflakes= # these two are not pinned
 	$(BUF) lint
 	$(BUF) breaking --against api/released.binpb
 
