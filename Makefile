@@ -3,10 +3,11 @@ SHELL := /bin/bash
 TOOLS := .tools
 BUF := $(TOOLS)/buf
 LINT := $(TOOLS)/golangci-lint
-TOOL_MODULES := protoc buf lint grpcurl vuln
+TOOL_MODULES := protoc buf lint grpcurl vuln actionlint
 OPENAPI := api/openapi/generated/coordsvc.swagger.json
 FUZZTIME ?= 20s
 PROMTOOL ?= promtool
+PLATFORMS :=
 KAFKA_VERSIONS ?= 0.8.2.2,0.9.0.1,0.10.1.1,0.10.2.2,1.1.1,2.3.1,2.4.1,2.7.2,2.8.2,3.0.2,3.7.2,3.9.2,4.4.0
 
 .DEFAULT_GOAL := help
@@ -122,20 +123,20 @@ bench-smoke: ## Run every benchmark for a moment on stub brokers; fails on a wro
 	cd bench && go test . && go run . -smoke >/dev/null
 
 .PHONY: image
-image: ## Make the container image for amd64 and arm64 in dist; no container engine is needed
-	go run -C tools/release . image
+image: ## Make the container image for amd64 and arm64 in dist, without a container engine; PLATFORMS=linux/amd64,... narrows
+	go run -C tools/release . image $(PLATFORMS)
 
 .PHONY: test-image
 test-image: ## Check the image and run it in an empty folder (as root)
 	go test -C tools/release -count=1 -v -run '^TestImage$$' .
 
 .PHONY: release
-release: ## Make all that a release has in dist: image, chart, archives, deb, rpm, SBOM, checksums
-	go run -C tools/release . all
+release: ## Make all that a release has in dist: image, chart, archives, deb, rpm, SBOM, checksums; PLATFORMS=linux/amd64,... narrows
+	go run -C tools/release . all $(PLATFORMS)
 
 .PHONY: test-release
 test-release: $(TOOLS)/helm4 ## Check the release: install, upgrade and purge the deb, run the unit's command (as root; zsh, fish, rpm, man)
-	go test -C tools/release -count=1 -v -run '^TestRelease$$' .
+	go test -C tools/release -count=1 -v -skip '^TestImage$$' .
 
 .PHONY: generate
 generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README
@@ -151,9 +152,10 @@ check-generated: generate ## Fail if anything generated is not as committed
 	@test -z "$$(git status --porcelain -- api docs deploy)" || { git status --short -- api docs deploy; echo "generated files are not committed"; exit 1; }
 
 .PHONY: lint
-lint: $(TOOLS)/.built ## Lint Go and the .proto, and refuse a contract that breaks callers
+lint: $(TOOLS)/.built ## Lint Go, the workflows and the .proto, and refuse a contract that breaks callers
 	for module in . bench deploy/helm/test deploy/helm/servertest test/browser tools/release; do \
 		(cd $$module && $(CURDIR)/$(LINT) run ./...) || exit 1; done
+	$(TOOLS)/actionlint -shellcheck= -pyflakes= # these two are not pinned
 	$(BUF) lint
 	$(BUF) breaking --against api/released.binpb
 
