@@ -164,6 +164,8 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 	switch s := find(r.table, path); {
 	case strings.Contains(key, "."):
 		r.dotted(path, key, line)
+	case path == "cluster" && isGroup(pair.Value):
+		r.mistake(path, line, "there is no such setting; did you mean clusters?")
 	case s != nil:
 		r.value(s, line, plainyaml.WithoutComment(pair.Value))
 	case path == clustersSection:

@@ -56,6 +56,8 @@ type Loaded struct {
 
 	lazy     bool    // Select checks this named cluster
 	mistakes []error // in its settings
+
+	terminal []located // see Terminal
 }
 
 // Redacted replaces the value of a secret.
@@ -89,12 +91,12 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 		mistakes = append(mistakes, errs...)
 	}
 	// From the weakest source to the strongest. The last value counts.
-	names := withOldNames(table)
+	names := append(withOldNames(table), terminalTable...)
 	file := fromFile(names, sources)
 	collect(file.values, file.mistakes)
 	collect(fromEnviron(names, sources.Environ))
 	flags := sources.Flags.values()
-	collect(flags, nil)
+	collect(flags, loaded.keepTerminal(given, sources.Listens))
 	propertiesMistakes := loaded.addProperties(given)
 	mistakes = append(mistakes, propertiesMistakes...)
 

@@ -1,0 +1,165 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/redact"
+)
+
+// This file has the settings that tell the commands at the terminal whom to ask. The service accepts
+// them in its file and environment, and does not use them.
+
+// A Choice is the value of one setting of the terminal. The zero Choice is not set.
+type Choice struct {
+	Value  string
+	Origin Origin
+}
+
+// Terminal has the settings of the terminal that are in force.
+type Terminal struct {
+	// Server is the URL of a service. If it is empty, the commands ask Kafka.
+	Server Choice
+	// At most one of Token and TokenFile is set.
+	Token, TokenFile          Choice
+	CAFile, CertFile, KeyFile Choice
+	Cluster                   Choice
+	// Warnings name settings that have no effect.
+	Warnings []string
+}
+
+// terminalTable has only what the readers of the file and of the environment need.
+var terminalTable = func() (rows []*Setting) {
+	for _, path := range []string{"server", "token", "token-file", "ca-file", "cert-file", "key-file", "cluster"} {
+		rows = append(rows, &Setting{Path: path, Secret: path == "token", field: func(*Settings) any { return new(string) }})
+	}
+	return rows
+}()
+
+// choices returns the fields in the order of terminalTable.
+func (t *Terminal) choices() []*Choice {
+	return []*Choice{&t.Server, &t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile, &t.Cluster}
+}
+
+// isGroup tells the section clusters without its last letter from the setting cluster.
+func isGroup(node ast.Node) bool {
+	pairs, _ := plainyaml.Pairs(plainyaml.WithoutComment(node))
+	return len(pairs) > 0
+}
+
+// serviceTwins has the settings of the service that people may mean instead.
+var serviceTwins = map[string]string{
+	"token": "auth.token-file", "token-file": "auth.token-file",
+	"ca-file": "tls.client-ca-file or kafka.tls.ca-file", "cert-file": "tls.cert-file", "key-file": "tls.key-file",
+}
+
+// keepTerminal keeps the values for Terminal. A token-file that lost its indentation must not leave
+// a service open without a word, so it warns if such a setting has no server to belong to.
+func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
+	for _, s := range terminalTable {
+		for _, v := range given[s.Path] {
+			if v.value.items != nil {
+				mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: "is one value, not a list"})
+			} else if twin := serviceTwins[s.Path]; listens && twin != "" && given["server"] == nil && (s.Path != "token" || v.origin.Source == SourceFile) {
+				l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is only for commands with --server; the service reads %s", s.Path, v.origin, twin))
+			}
+			l.terminal = append(l.terminal, v)
+		}
+	}
+	return mistakes
+}
+
+// Terminal decides whom a command asks. flags has the flags on the command line, by the paths of their settings.
+// The error is an *Error.
+func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
+	values := slices.Clone(l.terminal)
+	for path, text := range flags {
+		values = append(values, located{path, raw{text: text}, Origin{SourceFlag, "--" + path}})
+	}
+	t := strongest(values)
+	if filed := strongest(slices.DeleteFunc(slices.Clone(values), notInFile)); filed.Server.Value != "" && !sameURL(filed.Server.Value, t.Server.Value) {
+		t = strongest(slices.DeleteFunc(values, inFile)) // the token and the cluster of the file belong to its server
+	}
+	if t.TokenFile.Origin.Source > t.Token.Origin.Source {
+		t.Token = Choice{}
+	} else if t.Token.Value != "" {
+		t.TokenFile = Choice{}
+	}
+	return t, l.weighBrokers(t)
+}
+
+func inFile(v located) bool    { return v.origin.Source == SourceFile }
+func notInFile(v located) bool { return !inFile(v) }
+
+func sameURL(a, b string) bool { return strings.TrimRight(a, "/") == strings.TrimRight(b, "/") }
+
+// strongest takes the last value of each setting.
+func strongest(values []located) *Terminal {
+	t := new(Terminal)
+	for i, choice := range t.choices() {
+		for _, v := range values {
+			if v.path == terminalTable[i].Path {
+				*choice = Choice{v.value.text, v.origin}
+			}
+		}
+	}
+	return t
+}
+
+// weighBrokers drops the server and the current cluster if a stronger source names brokers.
+func (l *Loaded) weighBrokers(t *Terminal) error {
+	brokers := l.Origin(brokersSetting)
+	if file := l.Origin(propertiesFile); brokers.Source == SourceProperties || file.Source == SourceFlag && brokers.Source != SourceFlag {
+		brokers = file
+	}
+	switch server := t.Server.Origin; {
+	case server.Source == SourceFlag && brokers.Source == SourceFlag:
+		return &Error{Origin: server, Reason: "asks a service, but " + brokers.Name + " asks Kafka directly; give one of them"}
+	case server.Source == SourceFlag && t.Server.Value == "":
+		return &Error{Origin: server, Reason: "names no URL; was a variable not set?"}
+	case server.Source == SourceEnv && brokers.Source == SourceEnv:
+		t.Warnings = append(t.Warnings, fmt.Sprintf("coordsvc asks the service of %s, and ignores %s; unset one of them", server.Name, brokers.Name))
+	case brokers.Source > server.Source:
+		t.Server = Choice{}
+	}
+	if t.Server.Value != "" {
+		l.warnAboutKafkaFlags(t)
+		return nil
+	}
+	if brokers.Source > t.Cluster.Origin.Source {
+		t.Cluster = Choice{}
+	}
+	var mistakes []error
+	for _, choice := range []*Choice{&t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile} {
+		if choice.Origin.Source == SourceFlag {
+			mistakes = append(mistakes, &Error{Origin: choice.Origin, Reason: "is for a service; add --server, or see coordsvc help settings for the flags for Kafka"})
+		}
+		*choice = Choice{}
+	}
+	return errors.Join(mistakes...)
+}
+
+func (l *Loaded) warnAboutKafkaFlags(t *Terminal) {
+	for _, s := range kafkaSettings(l.table) {
+		if origin := l.Origin(s.Path); origin.Source == SourceFlag {
+			t.Warnings = append(t.Warnings, fmt.Sprintf("%s has no effect, because coordsvc asks a service (%s)", origin.Name, t.Server.Origin))
+		}
+	}
+}
+
+// Entries returns the settings for output, without the token.
+func (t *Terminal) Entries() (entries []Entry) {
+	for i, choice := range t.choices() {
+		e := Entry{Setting: terminalTable[i], Value: redact.Text(choice.Value), Origin: choice.Origin}
+		if e.Secret && e.Value != "" {
+			e.Value = Redacted
+		}
+		entries = append(entries, e)
+	}
+	return entries
+}
