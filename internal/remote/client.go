@@ -1,0 +1,163 @@
+// Package remote calls a coordsvc service over REST, for the commands at the terminal.
+//
+// A Client has the methods of the service in this process, and its errors are gRPC statuses too.
+// If the service cannot be used, the message is one sentence with the cause (failures.go).
+package remote
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+)
+
+// A Client asks one service about one of its Kafka clusters.
+type Client struct {
+	base      *url.URL
+	cluster   string
+	timeout   time.Duration
+	userAgent string
+	token     *token
+	http      *http.Client
+
+	answered atomic.Bool // the service has responded, so the URL is right
+	sawHTTP2 atomic.Bool // a server without TLS began with a frame of HTTP/2
+}
+
+// New reads the files of the settings, and does not connect yet. timeout is that of the requests.
+// An error is a mistake in the settings. The caller must call Close.
+func New(settings *config.Terminal, timeout time.Duration, userAgent string) (*Client, error) {
+	base, err := parseURL(settings.Server)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{base: base, cluster: settings.Cluster.Value, timeout: timeout, userAgent: userAgent}
+	if c.token, err = newToken(settings); err != nil {
+		return nil, err
+	}
+	secure, err := tlsConfig(settings)
+	if err != nil {
+		return nil, err
+	}
+	c.http = c.newHTTPClient(secure)
+	return c, nil
+}
+
+// Close closes the connections.
+func (c *Client) Close() { c.http.CloseIdleConnections() }
+
+// maxResponseBytes is more than 10,000 explanations of long keys need.
+const maxResponseBytes = 256 << 20
+
+// call sends req in the query of a GET or in the body of a POST, and fills resp.
+func (c *Client) call(ctx context.Context, method, path string, req, resp proto.Message) error {
+	request, err := c.newRequest(ctx, method, path, req)
+	if err != nil {
+		return err
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return c.connectionFailure(ctx, err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
+	if err != nil {
+		return c.connectionFailure(ctx, err)
+	}
+	if response.StatusCode == http.StatusOK && decode(body, resp) == nil {
+		c.answered.Store(true)
+		return nil
+	}
+	if refused := statusIn(body); refused != nil {
+		return c.refusal(ctx, path, req, refused)
+	}
+	return c.foreignResponse(response, body)
+}
+
+func (c *Client) newRequest(ctx context.Context, method, path string, req proto.Message) (*http.Request, error) {
+	if field := req.ProtoReflect().Descriptor().Fields().ByName("cluster"); field != nil {
+		req = proto.Clone(req)
+		req.ProtoReflect().Set(field, protoreflect.ValueOfString(c.cluster))
+	}
+	target, body := c.base.JoinPath(path), []byte(nil)
+	var err error
+	if method == http.MethodGet {
+		target.RawQuery = queryOf(req).Encode()
+	} else if body, err = protojson.Marshal(req); err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, method, target.String(), bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Accept", "application/json")
+	request.Header.Set("User-Agent", c.userAgent)
+	if body != nil {
+		request.Header.Set("Content-Type", "application/json")
+		request.Header["Idempotency-Key"] = nil // net/http then repeats the call if an idle connection was closed
+	}
+	if token := c.token.current(); token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	return request, nil
+}
+
+// queryOf leaves out the fields that are not set, so an older service refuses only options that the user gave.
+func queryOf(req proto.Message) url.Values {
+	query := url.Values{}
+	for field, value := range req.ProtoReflect().Range {
+		if !field.IsList() {
+			query.Set(field.JSONName(), queryValue(field, value))
+			continue
+		}
+		for i := range value.List().Len() {
+			query.Add(field.JSONName(), queryValue(field, value.List().Get(i)))
+		}
+	}
+	return query
+}
+
+func queryValue(field protoreflect.FieldDescriptor, value protoreflect.Value) string {
+	switch field.Kind() {
+	case protoreflect.EnumKind:
+		return string(field.Enum().Values().ByNumber(value.Enum()).Name())
+	case protoreflect.MessageKind: // requests have no other messages
+		return strconv.FormatFloat(value.Message().Interface().(*durationpb.Duration).AsDuration().Seconds(), 'f', 9, 64) + "s"
+	default:
+		return fmt.Sprint(value.Interface())
+	}
+}
+
+// lenient reads the responses of a newer service too.
+var lenient = protojson.UnmarshalOptions{DiscardUnknown: true}
+
+// decode refuses JSON that has only unknown fields. It would look like an empty list.
+func decode(body []byte, resp proto.Message) error {
+	if err := lenient.Unmarshal(body, resp); err != nil || proto.Size(resp) > 0 {
+		return err
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(body, &fields); err != nil || len(fields) == 0 {
+		return err
+	}
+	for name := range fields {
+		if resp.ProtoReflect().Descriptor().Fields().ByJSONName(name) != nil {
+			return nil
+		}
+	}
+	return errors.New("no field is known")
+}

@@ -1,0 +1,176 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	statuspb "google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// Reasons in the ErrorInfo of the errors that this package makes.
+const (
+	// ReasonUnreachable means that the service did not respond, or that another server responded.
+	ReasonUnreachable = "SERVICE_UNREACHABLE"
+	// ReasonUnauthenticated means that the service does not accept the credentials.
+	ReasonUnauthenticated = "UNAUTHENTICATED"
+	// ReasonTooOld means that the service lacks an RPC or a field. The message begins with such a field.
+	ReasonTooOld = "SERVICE_TOO_OLD"
+	// ReasonTooLarge means that the service or a proxy refuses the size of the request.
+	ReasonTooLarge = "REQUEST_TOO_LARGE"
+)
+
+const domain = "coordsvc"
+
+func failure(code codes.Code, reason string, retriable bool, format string, args ...any) error {
+	s := status.New(code, strings.ToValidUTF8(fmt.Sprintf(format, args...), "?"))
+	info := &errdetails.ErrorInfo{Reason: reason, Domain: domain, Metadata: map[string]string{"retriable": strconv.FormatBool(retriable)}}
+	if detailed, err := s.WithDetails(info); err == nil {
+		s = detailed
+	}
+	return s.Err()
+}
+
+// outage returns an error that a restart of the service can cause.
+func outage(format string, args ...any) error {
+	return failure(codes.Unavailable, ReasonUnreachable, true, format, args...)
+}
+
+// mismatch returns an error that lasts until somebody changes a setting. If the service has responded
+// before, the settings are right, and a proxy is only waiting for its return.
+func (c *Client) mismatch(format string, args ...any) error {
+	return failure(codes.Unavailable, ReasonUnreachable, c.answered.Load(), format, args...)
+}
+
+func (c *Client) notTheService(what string) error {
+	return c.mismatch("%s %s, so it is not the API of coordsvc; check the URL and its path, and whether a proxy wants its own login", c.base, what)
+}
+
+func (c *Client) grpcPort() error {
+	return c.mismatch("%s is a gRPC port; give the URL of the REST port, which is 8080 by default", c.base)
+}
+
+// connectionFailure returns the error of a call without a response.
+func (c *Client) connectionFailure(ctx context.Context, err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		err = failed.Err // without the query
+	}
+	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
+	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	network, _ := errors.AsType[net.Error](err)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case c.sawHTTP2.Load():
+		return c.grpcPort()
+	case unknownCA:
+		return c.mismatch("the certificate of %s is from a CA that this machine does not trust; give the CA with --ca-file", c.base)
+	case untrusted != nil:
+		return c.mismatch("the certificate of %s is not valid: %s", c.base, untrusted.Err)
+	case notTLS || errors.Is(err, http.ErrSchemeMismatch):
+		return c.mismatch("%s does not use TLS; write http:// instead of https://", c.base)
+	case strings.Contains(err.Error(), "remote error: tls:"): // the type of an alert is private, and HTTP/2 keeps only its text
+		_, alert, _ := strings.Cut(err.Error(), "remote error: tls: ")
+		return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give one that it trusts with --cert-file and --key-file", c.base, alert)
+	case network != nil && network.Timeout():
+		return outage("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
+	default:
+		return outage("cannot reach the service at %s: %s", c.base, err)
+	}
+}
+
+// foreignResponse returns the error for a response that coordsvc did not write. It never quotes the
+// body, in which a proxy may repeat the token.
+func (c *Client) foreignResponse(response *http.Response, body []byte) error {
+	code, contentType := response.StatusCode, response.Header.Get("Content-Type")
+	what := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", code, http.StatusText(code)))
+	if strings.Contains(contentType, "html") || bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) {
+		what = "an HTML page (" + what + ")"
+	}
+	switch target, err := response.Location(); {
+	case strings.HasPrefix(contentType, "application/grpc"):
+		return c.grpcPort()
+	case err == nil && code/100 == 3:
+		return c.mismatch("%s redirects to %s://%s, and coordsvc does not follow; give the URL at which the API itself responds", c.base, target.Scheme, target.Host)
+	case code == http.StatusBadRequest && c.base.Scheme == "http" && bytes.Contains(body, []byte("HTTPS")):
+		return c.mismatch("%s uses TLS; write https:// instead of http://", c.base)
+	case code == http.StatusRequestEntityTooLarge:
+		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s refuses the size of the request with %s; raise its limit", c.base, what)
+	case code >= http.StatusInternalServerError || code == http.StatusTooManyRequests:
+		return outage("a proxy at %s returns %s instead of a response of coordsvc; check that the service runs", c.base, what)
+	default:
+		return c.notTheService("returns " + what)
+	}
+}
+
+// statusIn returns the error in a body that coordsvc wrote, or nil.
+func statusIn(body []byte) *status.Status {
+	var p statuspb.Status
+	if lenient.Unmarshal(body, &p) != nil || p.GetCode() == 0 {
+		return nil
+	}
+	if s := status.FromProto(&p); detail[*errdetails.ErrorInfo](s).GetDomain() == domain {
+		return s
+	}
+	return nil
+}
+
+func detail[T proto.Message](s *status.Status) (found T) {
+	for _, d := range s.Details() {
+		if found, ok := d.(T); ok {
+			return found
+		}
+	}
+	return found
+}
+
+// refusal rewords the errors that the service writes for programmers. It returns the others unchanged.
+func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s *status.Status) error {
+	const tooOld = "the service at %s is too old for this %s; upgrade it, or ask Kafka directly"
+	info := detail[*errdetails.ErrorInfo](s)
+	switch info.GetReason() {
+	case ReasonUnauthenticated:
+		return failure(s.Code(), ReasonUnauthenticated, false, "the service at %s %s", c.base, c.whyUnauthenticated(s))
+	case "UNKNOWN_FIELD":
+		for _, violation := range detail[*errdetails.BadRequest](s).GetFieldViolations() {
+			if field := req.ProtoReflect().Descriptor().Fields().ByJSONName(violation.GetField()); field != nil {
+				return failure(codes.InvalidArgument, ReasonTooOld, false, "%s: "+tooOld, field.Name(), c.base, "option")
+			}
+		}
+	case "NOT_FOUND":
+		if path != brokersPath { // which every release has
+			if _, err := get[coordsvcv1.ListBrokersResponse](ctx, c, brokersPath, new(coordsvcv1.ListClustersRequest)); status.Code(err) != codes.Unavailable {
+				return failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command")
+			}
+		}
+		return c.mismatch("coordsvc has no API under %s; give the URL without /v1 or /console, and let a proxy remove its path prefix", c.base)
+	}
+	c.answered.Store(true)
+	return s.Err()
+}
+
+func (c *Client) whyUnauthenticated(s *status.Status) string {
+	switch {
+	case c.token.value != "":
+		return fmt.Sprintf("refuses the login with the token of %s: %s", c.token.origin, s.Message())
+	case detail[*errdetails.ErrorInfo](s).GetMetadata()["cause"] == "NO_CREDENTIALS":
+		return "needs a token; set COORDSVC_TOKEN, or give --token-file"
+	default:
+		return "refuses the login: " + s.Message()
+	}
+}

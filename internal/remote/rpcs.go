@@ -1,0 +1,98 @@
+package remote
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+const brokersPath = "/v1/brokers"
+
+// FindCoordinators returns one result for each key, or an error.
+func (c *Client) FindCoordinators(ctx context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	resp := new(coordsvcv1.FindCoordinatorsResponse)
+	if err := c.call(ctx, http.MethodPost, "/v1/coordinators:find", req, resp); err != nil {
+		return nil, err
+	}
+	if len(resp.GetResults()) != len(req.GetKeys()) {
+		return nil, c.notTheService("returns the wrong number of results")
+	}
+	return resp, nil
+}
+
+// ListPartitions calls the RPC of that name.
+func (c *Client) ListPartitions(ctx context.Context, req *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	return get[coordsvcv1.ListPartitionsResponse](ctx, c, "/v1/partitions", req)
+}
+
+// ListKeys calls the RPC of that name.
+func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
+	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
+}
+
+// OkToStop calls the RPC of that name.
+func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+	return get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
+}
+
+// IsWhole calls the RPC of that name.
+func (c *Client) IsWhole(ctx context.Context, req *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	return get[coordsvcv1.IsWholeResponse](ctx, c, "/v1/cluster:isWhole", req)
+}
+
+// ListBrokers returns the brokers after the service has tried them, or after the timeout. It leaves out
+// the bootstrap addresses that the service did not need, because nothing is known about them.
+func (c *Client) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	untried := func(b *coordsvcv1.Broker) bool { return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED }
+	named := func(b *coordsvcv1.Broker) bool { return b.GetNodeId() >= 0 }
+	return getSettled(ctx, c, brokersPath, req, func(list *coordsvcv1.ListBrokersResponse) bool {
+		if slices.ContainsFunc(list.GetBrokers(), named) {
+			list.Brokers = slices.DeleteFunc(list.GetBrokers(), func(b *coordsvcv1.Broker) bool { return untried(b) && !named(b) })
+		}
+		return !slices.ContainsFunc(list.GetBrokers(), untried)
+	})
+}
+
+// ListClusters returns the clusters after the service has tried them, or after the timeout.
+func (c *Client) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+	return getSettled(ctx, c, "/v1/clusters", req, func(list *coordsvcv1.ListClustersResponse) bool {
+		return !slices.ContainsFunc(list.GetClusters(), func(cluster *coordsvcv1.Cluster) bool {
+			return cluster.GetLastResponse() == nil && cluster.GetLastError() == nil && !cluster.GetReachable()
+		})
+	})
+}
+
+type message[T any] interface {
+	*T
+	proto.Message
+}
+
+func get[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message) (M, error) {
+	resp := M(new(T))
+	if err := c.call(ctx, http.MethodGet, path, req, resp); err != nil {
+		return nil, err
+	}
+	return resp, nil
+}
+
+// settlePoll is the pause between two calls to a service that has just started.
+const settlePoll = 100 * time.Millisecond
+
+func getSettled[T any, M message[T]](ctx context.Context, c *Client, path string, req proto.Message, settled func(M) bool) (M, error) {
+	for deadline := time.Now().Add(c.timeout); ; {
+		resp, err := get[T, M](ctx, c, path, req)
+		if err != nil || settled(resp) || time.Now().After(deadline) {
+			return resp, err
+		}
+		select {
+		case <-time.After(settlePoll):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
