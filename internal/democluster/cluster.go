@@ -15,8 +15,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A Cluster is a running cluster. Its Layout never changes.
+// A Cluster is a running cluster. Only Change changes its Layout.
 type Cluster struct {
+	mu      sync.RWMutex // for Change
+	ports   []*port
 	layout  Layout
 	running []kafkawire.MetadataBroker
 	addrs   []string
@@ -26,6 +28,7 @@ type Cluster struct {
 	groups       map[int32][]kafkawire.ListedGroup
 	transactions map[int32][]kafkawire.ListedTransaction
 
+	ctx  context.Context //nolint:containedctx // ends with Close
 	stop context.CancelFunc
 	work sync.WaitGroup
 }
@@ -36,7 +39,7 @@ func Start(layout Layout) (*Cluster, error) {
 		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	c := &Cluster{layout: layout, topics: layout.topics(), stop: stop}
+	c := &Cluster{layout: layout, topics: layout.topics(), ctx: ctx, stop: stop}
 	c.placeKeys()
 	c.byName = map[string]Topic{}
 	for _, topic := range layout.Topics {
@@ -63,8 +66,11 @@ func Start(layout Layout) (*Cluster, error) {
 		c.addrs = append(c.addrs, listener.Addr().String())
 		c.running = append(c.running, kafkawire.MetadataBroker{NodeID: node, Host: host, Port: int32(port), Rack: rackOf(node)})
 	}
-	for node, listener := range listeners {
-		c.work.Go(func() { c.accept(ctx, node, listener) })
+	for _, broker := range c.running {
+		p := &port{broker: broker}
+		if c.ports = append(c.ports, p); listeners[broker.NodeID] != nil {
+			c.open(p, listeners[broker.NodeID])
+		}
 	}
 	return c, nil
 }
@@ -113,7 +119,9 @@ func (c *Cluster) exchange(node int32, conn net.Conn) error {
 	if err != nil {
 		return err
 	}
+	c.mu.RLock()
 	resp, err := c.respond(node, key, header.Version, body)
+	c.mu.RUnlock()
 	if err != nil {
 		return err
 	}
