@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"text/tabwriter"
 	"time"
@@ -14,21 +15,21 @@ import (
 )
 
 type brokersCmd struct {
-	lookupSettings
+	Output string `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one node id per line."`
 
-	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"Output format: table, or json as in GET /v1/brokers. Default: table."`
+	lookupSettings
 }
 
 // Help returns the text that kong shows under the usage.
 func (brokersCmd) Help() string {
-	return `The command connects to each address in kafka.brokers and to each broker of the cluster. If a lookup fails, start here.
+	return `Examples:
 
-Examples:
-
-    coordsvc brokers --kafka-brokers kafka-1.example:9092
+    coordsvc brokers
     coordsvc brokers --kafka-brokers kafka-1.example:9092 -o json
 
-Exit codes: 0 every broker is up; 1 some are not; 2 wrong usage; 3 no broker can be reached.`
+If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service.
+
+Exit codes: 0 every broker is up; 1 some are not, or an address is wrong; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run prints the brokers after it has tried each one, or after the timeout.
@@ -37,8 +38,8 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	app.ShortenRequests(loaded)
-	api, err := c.connect(inv, loaded)
+	app.ShortenRequests(loaded.Loaded)
+	api, err := loaded.connect(inv)
 	if err != nil {
 		return err
 	}
@@ -47,8 +48,13 @@ func (c *brokersCmd) Run(inv *invocation) error {
 	if err != nil {
 		return inv.callFailure(err)
 	}
-	if err := printBrokers(inv.out, c.Output, brokers); err != nil {
-		return outputFailure(err)
+	names := func() []string { return nodeIDs(brokers) }
+	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) error { return printBrokers(w, brokers.GetBrokers()) }); err != nil {
+		return err
+	}
+	if c.Output != "json" {
+		printProblems(inv.err, "", brokers.GetProblems())
+		printGaps(inv.err, brokers.GetGaps())
 	}
 	up := 0
 	for _, b := range brokers.GetBrokers() {
@@ -56,22 +62,43 @@ func (c *brokersCmd) Run(inv *invocation) error {
 			up++
 		}
 	}
-	return reachableFailure(up, len(brokers.GetBrokers()))
+	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || len(brokers.GetProblems())+len(brokers.GetGaps()) == 0 {
+		return err
+	}
+	return &failure{code: exitFailed} // coordsvc cannot say that every broker is up
+}
+
+// nodeIDs returns each known node id once.
+func nodeIDs(list *coordsvcv1.ListBrokersResponse) (ids []string) {
+	for _, b := range list.GetBrokers() {
+		if b.GetNodeId() >= 0 {
+			ids = append(ids, nodeText(b))
+		}
+	}
+	return slices.Compact(ids)
 }
 
 func addressText(b *coordsvcv1.Broker) string {
+	if b.GetHost() == "" {
+		return none
+	}
 	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
 }
 
-func printBrokers(w io.Writer, format string, list *coordsvcv1.ListBrokersResponse) error {
-	if format == "json" {
-		return printJSON(w, list)
+// printBrokers has the column RACK only if the cluster uses racks.
+func printBrokers(w io.Writer, list []*coordsvcv1.Broker) error {
+	racks := slices.ContainsFunc(list, func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
+	rack := func(text string) string {
+		if !racks {
+			return ""
+		}
+		return displayText(cmp.Or(text, none)) + "\t"
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tADDRESS\tSTATE\tFINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
-	for _, b := range list.GetBrokers() {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\n",
-			nodeText(b), displayText(addressText(b)), stateTexts[b.GetState()],
+	fmt.Fprintln(table, "NODE\tADDRESS\tSTATE\t"+rack("RACK")+"FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
+	for _, b := range list {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s%s\t%s\t%s\t%s\t%d\t%s\n",
+			nodeText(b), displayText(addressText(b)), stateTexts[b.GetState()], rack(b.GetRack()),
 			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), lastErrorText(b.GetLastError()))
 	}
 	return table.Flush()

@@ -28,6 +28,7 @@ type bulkLookup struct {
 	progress *progress
 	// complete prints a result for each key even if no broker can be reached.
 	complete bool
+	warn     func(string) // may be nil
 }
 
 // lostParts is the number of failed calls in a row after which all remaining keys fail.
@@ -64,6 +65,10 @@ func (b *bulkLookup) do(ctx context.Context, keys []askedKey) (int, error) {
 			response = &coordsvcv1.FindCoordinatorsResponse{Results: allFailed(part, lookupErrorOf(err)), Failed: uint32(len(part))}
 		default:
 			lost = 0
+		}
+		if warning := response.GetWarning(); warning != "" && b.warn != nil {
+			b.warn(warning)
+			b.printer.warning(warning)
 		}
 		b.printer.results(response.GetResults())
 		if err := b.flush(); err != nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"regexp"
@@ -39,13 +38,13 @@ type cli struct {
 
 	Serve       serveCmd       `cmd:"" help:"Run the service: gRPC, REST and health checks."`
 	Demo        demoCmd        `cmd:"" help:"Run the service with a built-in Kafka cluster, and print commands to try."`
-	Lookup      lookupCmd      `cmd:"" help:"Look up the coordinators of keys in Kafka, without the service."`
+	Lookup      lookupCmd      `cmd:"" help:"Look up the coordinators of keys."`
 	Explain     explainCmd     `cmd:"" help:"Say why a key has no coordinator, and what to do."`
 	Watch       watchCmd       `cmd:"" help:"Look keys up once a second, and print each change of their coordinators."`
 	Brokers     brokersCmd     `cmd:"" help:"List the brokers of a cluster with their state, versions and last error."`
-	Clusters    clustersCmd    `cmd:"" help:"List the Kafka clusters in the settings, and whether they can be reached."`
+	Clusters    clustersCmd    `cmd:"" help:"List the Kafka clusters, and whether they can be reached."`
 	Partitions  partitionsCmd  `cmd:"" help:"List the partitions behind keys, their leaders, and who takes over."`
-	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators."`
+	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators. Alias: groups."`
 	OkToStop    okToStopCmd    `cmd:"" help:"Say whether brokers may stop, and what happens to topics, keys and the quorum."`
 	IsWhole     isWholeCmd     `cmd:"" help:"Say whether every broker is back and in sync, as after a rolling restart."`
 	Healthcheck healthcheckCmd `cmd:"" help:"Check whether a running service is live or ready."`
@@ -61,9 +60,11 @@ const generalHelp = `Examples:
 
     coordsvc demo
     coordsvc lookup --kafka-brokers kafka-1.example:9092 orders payments
+    coordsvc lookup --server https://coordsvc.example orders payments
     coordsvc serve --kafka-brokers kafka-1.example:9092,kafka-2.example:9092
+    coordsvc help settings
 
-Exit codes: 0 success; 1 a key was not found, or the command failed; 2 wrong usage or settings; 3 no broker can be reached; 130 Ctrl-C.`
+Exit codes: 0 success; 1 a key was not found, or the command failed; 2 wrong usage or settings; 3 no broker or no service can be reached; 130 Ctrl-C.`
 
 // Help returns the text that kong shows under the description.
 func (cli) Help() string { return generalHelp }
@@ -85,6 +86,7 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 		kong.Exit(func(int) { printed = true }),
 		kong.KindMapper(reflect.String, kong.MapperFunc(text)),
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(duration)),
+		kong.Help(printHelp),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 	)
 	if err != nil {
@@ -97,6 +99,10 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 		}
 	}
 	words := args[1:]
+	if slices.Equal(words, []string{"help", "settings"}) {
+		printSettingsHelp(std.out, app.Model)
+		return exitOK
+	}
 	if len(words) > 0 && words[0] == "help" {
 		words = append(slices.Clone(words[1:]), "--help")
 	}
@@ -190,6 +196,7 @@ var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)"
 
 // guesses explains flags of Kafka's tools that have no exact counterpart.
 var guesses = map[string]string{
+	"--token":            "other users can read a command line, so set COORDSVC_TOKEN or give --token-file",
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
 }
@@ -220,7 +227,7 @@ func duration(ctx *kong.DecodeContext, target reflect.Value) error {
 
 // settingsFlags has the flags of a command that reads settings.
 type settingsFlags struct {
-	File settingsFile `name:"config" placeholder:"FILE" help:"YAML file with settings. You can also set each one in the environment: --log-level is COORDSVC_LOG_LEVEL."`
+	File settingsFile `name:"config" shared:"" placeholder:"FILE" help:"YAML file with settings. You can also set each one in the environment: --log-level is COORDSVC_LOG_LEVEL."`
 
 	Flags any `embed:""` // kong fills it, and flags reads it
 
@@ -274,6 +281,6 @@ func wrongSettings(err error) error {
 // printWarnings prints the warnings of the settings, for commands without a log.
 func printWarnings(inv *invocation, loaded *config.Loaded) {
 	for _, warning := range loaded.Warnings {
-		fmt.Fprintln(inv.err, "warning: "+displayText(warning))
+		printWarning(inv.err, warning)
 	}
 }

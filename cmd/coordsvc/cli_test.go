@@ -84,7 +84,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"serve", "--log-levels=info"}, `coordsvc: unknown flag --log-levels, did you mean "--log-level"? (see coordsvc serve --help)`},
 		{[]string{"serve", "extra"}, `coordsvc: unexpected argument extra (see coordsvc serve --help)`},
 		{[]string{"serve"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092"},
-		{[]string{"lookup", "k"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092"},
+		{[]string{"lookup", "k"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092; to ask a service instead, give --server or COORDSVC_SERVER"},
 		{[]string{"lookup", brokers}, "coordsvc: no key is given; name keys, or - to read them from standard input"},
 		{[]string{"lookup", brokers, "-"}, "coordsvc: standard input has no key; give one key a line"},
 		{[]string{"lookup", brokers, "-", "-"}, `coordsvc: "-" is given twice; standard input can be read once`},

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"sync"
 	"text/tabwriter"
 
@@ -12,61 +14,115 @@ import (
 )
 
 type clustersCmd struct {
-	lookupSettings
+	Names  bool   `help:"The same as -o name."`
+	Output string `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one name per line, without a connection to Kafka."`
 
-	Names  bool   `help:"Print only the names, and do not connect. Shell completion uses it."`
-	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"Output format: table, or json as in GET /v1/clusters. Default: table."`
+	lookupSettings
 }
 
 // Help returns the text that kong shows under the usage.
 func (clustersCmd) Help() string {
-	return `Clusters have names if the settings file has the section clusters. Other commands take such a name with --cluster.
-
-Examples:
+	return `Examples:
 
     coordsvc clusters
-    coordsvc clusters --config coordsvc.yaml --names
+    coordsvc clusters --server https://coordsvc.example -o name
 
-Exit codes: 0 every cluster can be reached; 1 some cannot; 2 wrong usage; 3 none can be reached.`
+Clusters have names if the settings have the section clusters. Other commands take such a name from --cluster or COORDSVC_CLUSTER.
+
+Exit codes: 0 every cluster can be reached; 1 some cannot, or an address is wrong; 2 wrong usage; 3 none can be reached.`
 }
 
 // Run prints the clusters after it has tried the brokers of each one, or after the timeout.
 func (c *clustersCmd) Run(inv *invocation) error {
-	all, err := c.load(inv, requiredToServe...)
+	if c.Names {
+		c.Output = "name"
+	}
+	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
 	if err != nil {
 		return err
 	}
-	chosen := all.Clusters()
-	if c.Names {
-		for _, cluster := range chosen {
-			if cluster.Cluster != "" {
-				fmt.Fprintln(inv.out, cluster.Cluster)
+	find := c.ofSettings
+	if t.isService() {
+		find = c.ofService
+	}
+	list, wanted, err := find(inv, t)
+	if err != nil {
+		return err
+	}
+	err = inv.printList(c.Output, list, func() (names []string) {
+		for _, cluster := range list.GetClusters() {
+			if cluster.GetName() != "" {
+				names = append(names, displayKey(cluster.GetName()))
 			}
 		}
-		return nil
-	}
-	if c.Cluster != "" {
-		one, err := c.choose(all)
-		if err != nil {
-			return err
-		}
-		chosen = []*config.Loaded{one}
-	}
-	printWarnings(inv, all)
-	list, err := c.try(inv, chosen)
-	if err != nil {
+		return names
+	}, func(w io.Writer) error { return printClusters(w, list) })
+	if err != nil || c.Output == "name" {
 		return err
 	}
-	if err := printClusters(inv.out, c.Output, list); err != nil {
-		return outputFailure(err)
-	}
-	reachable := 0
+	reachable, problems := 0, 0
 	for _, cluster := range list.GetClusters() {
 		if cluster.GetReachable() {
 			reachable++
 		}
+		problems += len(cluster.GetProblems())
+		if c.Output != "json" {
+			printProblems(inv.err, strings.TrimPrefix(cluster.GetName()+": ", ": "), cluster.GetProblems())
+		}
 	}
-	return reachableFailure(reachable, len(chosen))
+	if err := reachableFailure(reachable, wanted); err != nil || problems == 0 {
+		return err
+	}
+	return &failure{code: exitFailed}
+}
+
+// ofService returns the clusters of a service, and their number. Only the flag --cluster shortens the
+// list, and the current cluster does not.
+func (c *clustersCmd) ofService(inv *invocation, t target) (*coordsvcv1.ListClustersResponse, int, error) {
+	if err := c.fit(t.Loaded); err != nil {
+		return nil, 0, err
+	}
+	api, err := t.connect(inv)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer api.Close()
+	list, err := api.ListClusters(inv.ctx, new(coordsvcv1.ListClustersRequest))
+	if err != nil {
+		return nil, 0, inv.callFailure(err)
+	}
+	if c.named() {
+		list.Clusters = slices.DeleteFunc(list.GetClusters(), func(other *coordsvcv1.Cluster) bool { return !strings.EqualFold(other.GetName(), *c.Cluster) })
+		if len(list.GetClusters()) == 0 {
+			return nil, 0, failf(exitUsage, "--cluster: the service has no cluster %q; without the flag, the command lists all", *c.Cluster)
+		}
+	}
+	return list, len(list.GetClusters()), nil
+}
+
+func (c *clustersCmd) named() bool { return c.Cluster != nil && *c.Cluster != "" }
+
+// ofSettings is ofService for the clusters in the settings. The list lacks those with wrong settings.
+func (c *clustersCmd) ofSettings(inv *invocation, t target) (list *coordsvcv1.ListClustersResponse, wanted int, err error) {
+	if err := t.requireSomebody(); err != nil {
+		return nil, 0, err
+	}
+	chosen := t.Clusters()
+	if c.named() && !c.Names {
+		if t, err = t.choose(); err != nil {
+			return nil, 0, err
+		}
+		chosen = []*config.Loaded{t.Loaded}
+	}
+	if c.Output != "name" {
+		list, err = c.try(inv, chosen)
+		return list, len(chosen), err
+	}
+	list = new(coordsvcv1.ListClustersResponse)
+	for _, loaded := range chosen {
+		list.Clusters = append(list.Clusters, &coordsvcv1.Cluster{Name: loaded.Cluster})
+	}
+	return list, len(chosen), nil
 }
 
 // try asks all clusters at the same time. It prints the errors of single clusters, and returns the others.
@@ -81,7 +137,7 @@ func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded) (*coordsvcv1
 	for i, loaded := range chosen {
 		var api client
 		if errs[i] = wrongSettings(loaded.Check()); errs[i] == nil {
-			api, errs[i] = c.connect(inv, loaded)
+			api, errs[i] = target{loaded, new(config.Terminal)}.connect(inv)
 		}
 		if errs[i] == nil {
 			trying.Go(func() {
@@ -104,10 +160,7 @@ func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded) (*coordsvcv1
 	return all, nil
 }
 
-func printClusters(w io.Writer, format string, list *coordsvcv1.ListClustersResponse) error {
-	if format == "json" {
-		return printJSON(w, list)
-	}
+func printClusters(w io.Writer, list *coordsvcv1.ListClustersResponse) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "CLUSTER\tSTATE\tID\tLAST ERROR")
 	for _, cluster := range list.GetClusters() {
@@ -115,7 +168,7 @@ func printClusters(w io.Writer, format string, list *coordsvcv1.ListClustersResp
 		if cluster.GetReachable() {
 			state = "up"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(cluster.GetName(), none), state, displayText(cmp.Or(cluster.GetClusterId(), none)), lastErrorText(cluster.GetLastError()))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", displayText(cmp.Or(cluster.GetName(), none)), state, displayText(cmp.Or(cluster.GetClusterId(), none)), lastErrorText(cluster.GetLastError()))
 	}
 	return table.Flush()
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,8 +16,10 @@ import (
 
 type configCmd struct {
 	settingsFlags
+	targetFlags
 
-	Output string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. The YAML is a settings file. Default: table."`
+	Terminal bool   `help:"Show what lookup and the other questions use, instead of serve: the personal settings file, the service and the current cluster."`
+	Output   string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. The YAML is a settings file. Default: table."`
 }
 
 // Help returns the text that kong shows under the usage.
@@ -25,12 +29,16 @@ func (configCmd) Help() string {
 Examples:
 
     coordsvc config --config coordsvc.yaml
+    coordsvc config --terminal
     coordsvc config --kafka-brokers kafka-1.example:9092 -o yaml > coordsvc.yaml
     COORDSVC_KAFKA_BROKERS=kafka-1.example:9092 coordsvc config`
 }
 
 // Run prints the settings even if some are invalid, because they help to find the cause.
 func (c *configCmd) Run(inv *invocation) error {
+	if c.Terminal || len(c.given()) > 0 {
+		return c.showTerminal(inv)
+	}
 	loaded, mistakes := c.load(inv, requiredToServe...)
 	if mistakes == nil { // load has printed them otherwise
 		printWarnings(inv, loaded)
@@ -39,6 +47,9 @@ func (c *configCmd) Run(inv *invocation) error {
 		return err
 	}
 	if mistakes != nil {
+		if terminal, _ := loaded.Terminal(nil); terminal.Server.Value != "" {
+			fmt.Fprintln(inv.err, "hint: these are the settings of serve; coordsvc config --terminal shows those of the questions")
+		}
 		return mistakes
 	}
 	warnings, err := app.Check(loaded, thisBuild().Build)
@@ -49,6 +60,39 @@ func (c *configCmd) Run(inv *invocation) error {
 		fmt.Fprintln(inv.err, "warning: "+displayText(warning))
 	}
 	warnListen(inv, loaded)
+	return nil
+}
+
+// showTerminal prints the settings of the terminal, and the other settings of the questions unless they
+// have their defaults.
+func (c *configCmd) showTerminal(inv *invocation) error {
+	c.terminal, c.listens = true, false
+	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
+	if err != nil {
+		return err
+	}
+	t, mistakes := t.choose()
+	entries := t.terminal.Entries()
+	for _, e := range t.Entries() {
+		used := e.Section() == "lookup" || e.Section() == "kafka" && !t.isService() && e.Cluster == t.Cluster
+		if used && e.Origin.Source != config.SourceDefault {
+			if e.Section() != "kafka" {
+				e.Cluster = ""
+			}
+			entries = append(entries, e)
+		}
+	}
+	if err := cmp.Or(printSettings(inv, c.Output, entries), mistakes); err != nil {
+		return err
+	}
+	if t.isService() {
+		api, err := t.connect(inv) // which checks the URL and the files, and does not connect yet
+		if err != nil {
+			return err
+		}
+		api.Close()
+	}
+	fmt.Fprintf(inv.err, "The questions go to %s.\n", displayText(t.String()))
 	return nil
 }
 
@@ -76,7 +120,12 @@ func warnListen(inv *invocation, loaded *config.Loaded) {
 func printSettings(inv *invocation, format string, entries []config.Entry) error {
 	switch format {
 	case "json":
-		return app.WriteSettings(inv.out, entries)
+		var text bytes.Buffer
+		if err := app.WriteSettings(&text, entries); err != nil {
+			return err
+		}
+		_, err := inv.out.Write(escapeJSON(text.Bytes()))
+		return err
 	case "yaml":
 		return settingsYAML(inv.out, entries)
 	default:

@@ -22,6 +22,8 @@ import (
 )
 
 type demoCmd struct {
+	Outages bool `help:"Let broker 2 fail and return about once a minute, so that watch, explain and ok-to-stop have something to say."`
+
 	settingsFlags
 }
 
@@ -32,6 +34,7 @@ func (demoCmd) Help() string {
 Examples:
 
     coordsvc demo
+    coordsvc demo --outages
     coordsvc demo --http-address 127.0.0.1:18080 --log-level info`
 }
 
@@ -69,8 +72,14 @@ func (c *demoCmd) Run(inv *invocation) error {
 	ctx, cancel := context.WithCancel(inv.ctx)
 	defer cancel()
 	stopped := make(chan error, 1)
-	go func() { stopped <- open.Run(ctx) }()
+	go func() {
+		defer cancel()
+		stopped <- open.Run(ctx)
+	}()
 	err = c.show(ctx, inv, loaded, open, moved)
+	if err == nil && c.Outages {
+		err = playOutages(ctx, inv.out, cluster, time.After)
+	}
 	if err != nil {
 		cancel()
 	}
@@ -142,6 +151,8 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 	table.results(answer.GetResults())
 	table.end(int(answer.GetFailed()))
 
+	fmt.Fprintf(out, "\nAfter this line, the commands of the README work in another terminal:\n\n  %s\n\n", exportLine(dialable(open.HTTPAddr())))
+	fmt.Fprint(out, "  coordsvc explain billing-daily\n  coordsvc watch orders\n  coordsvc ok-to-stop 2\n")
 	fmt.Fprint(out, "\nTry, in another terminal:\n\n")
 	for _, line := range demoLines(ownCommand(inv.program), grpcurlCommand(), open, loaded) {
 		fmt.Fprintln(out, "  "+line)
@@ -154,6 +165,21 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 	}
 	fmt.Fprint(out, "\nCtrl-C ends it.\n")
 	return nil
+}
+
+// exportLine returns the command that points a terminal at the demo. If the shell would not find this
+// program, as after go run, the command also extends PATH.
+func exportLine(rest string) string {
+	line := "export COORDSVC_SERVER=" + shell.Quote("http://"+rest)
+	own, err := os.Executable()
+	if err != nil || filepath.Base(own) != "coordsvc" {
+		return line
+	}
+	found, _ := exec.LookPath("coordsvc")
+	if found, err = filepath.EvalSymlinks(found); err == nil && found == own {
+		return line
+	}
+	return line + " PATH=" + shell.Quote(filepath.Dir(own)) + `:"$PATH"`
 }
 
 // demoLines returns commands to copy. Each works in a POSIX shell as it is.

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/remote"
 	"github.com/coordsvc/coordsvc/service"
 )
 
@@ -18,7 +19,7 @@ const (
 	exitOK          = 0
 	exitFailed      = 1   // a key was not found, or the command failed
 	exitUsage       = 2   // a flag, a setting or a key is invalid; coordsvc sent nothing to Kafka
-	exitUnreachable = 3   // no broker can be reached
+	exitUnreachable = 3   // no broker can be reached, or the service cannot be used
 	exitInterrupted = 130 // Ctrl-C, as in shells
 )
 
@@ -87,35 +88,54 @@ func (inv *invocation) callFailure(err error) error {
 
 // lookupFailure returns the error and exit code for a call that failed as a whole.
 func lookupFailure(err error) error {
-	code := exitFailed
-	switch service.Reason(errorInfo(err).GetReason()) {
+	message := displayText(status.Convert(err).Message())
+	switch reason := errorInfo(err).GetReason(); service.Reason(reason) {
 	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
 		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
-		code = exitUnreachable
-	default:
-		if status.Code(err) == codes.InvalidArgument {
-			code = exitUsage
-		}
-	}
-	message := displayText(status.Convert(err).Message())
-	if code == exitUnreachable {
-		return failf(code, "%s: %s", errorInfo(err).GetReason(), message) // docs/errors.md has a section of that name
-	}
-	if field, rest, _ := strings.Cut(message, ": "); code == exitUsage {
-		if flag, ok := flagsOfFields[field]; ok {
+		return failf(exitUnreachable, "%s: %s", reason, message) // docs/errors.md has a section of that name
+	case remote.ReasonUnreachable, remote.ReasonUnauthenticated, service.ReasonShuttingDown:
+		return failf(exitUnreachable, "%s", message)
+	case remote.ReasonTooOld:
+		field, rest, _ := strings.Cut(message, ": ")
+		if flag := flagsOfFields[field]; flag != "" {
 			message = flag + rest
 		}
+		return failf(exitUsage, "%s", message)
 	}
-	return failf(code, "%s", message)
+	if status.Code(err) != codes.InvalidArgument {
+		return failf(exitFailed, "%s", message)
+	}
+	field := wrongField(err)
+	if flag, ok := flagsOfFields[field]; ok {
+		message = strings.Replace(message, field+": ", flag, 1)
+	}
+	return failf(exitUsage, "%s", message)
 }
 
-// flagsOfFields replaces the name of a field at the start of a message. An argument needs no name.
+// flagsOfFields replaces the name of a field in a message. An argument needs no name.
 var flagsOfFields = map[string]string{
 	"node_ids": "", "hosts": "", "racks": "--rack: ", "ignore_topics": "--ignore-topic: ", "ignore_brokers": "--ignore-broker: ",
+	"ignore_quorum": "--ignore-quorum: ", "strict": "--strict: ", "key_type": "--type: ", "timeout": "--timeout: ",
+	"partitions": "--partition: ", "contains": "--contains: ", "states": "--state: ", "cluster": "--cluster or the current cluster: ",
+}
+
+// wrongField returns the first field that an error names, or "".
+func wrongField(err error) string {
+	for _, detail := range status.Convert(err).Details() {
+		if bad, ok := detail.(*errdetails.BadRequest); ok && len(bad.GetFieldViolations()) > 0 {
+			return bad.GetFieldViolations()[0].GetField()
+		}
+	}
+	return ""
 }
 
 // mayPass reports whether a call that failed may succeed later.
-func mayPass(err error) bool { return errorInfo(err).GetMetadata()["retriable"] == "true" }
+func mayPass(err error) bool {
+	if retriable, stated := errorInfo(err).GetMetadata()["retriable"]; stated {
+		return retriable == "true"
+	}
+	return status.Code(err) == codes.Unavailable || status.Code(err) == codes.DeadlineExceeded // from the ports of a service
+}
 
 func errorInfo(err error) *errdetails.ErrorInfo {
 	for _, detail := range status.Convert(err).Details() {

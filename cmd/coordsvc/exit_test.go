@@ -17,21 +17,22 @@ var exitCodes = map[string]map[string]int{
 	"staging": {
 		"lookup orders": 0, "lookup -t share orders": 2,
 		"explain orders": 0, "explain -t share orders": 2,
-		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2,
+		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
 		"brokers": 0, "brokers --timeout=0s": 2,
 		"clusters": 0, "clusters --cluster=other": 2,
 		"partitions": 0, "partitions -t topic": 2,
-		"keys": 0, "keys --broker=7": 2,
+		"keys": 0, "keys --broker=7": 2, "groups": 0, "partitions -b 7": 2,
 		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s --stable-for=1ms": 0, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
 		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
 		"config": 0, "config --log-level=loud": 2,
 	},
-	"outage": {"lookup audit-trail": 1, "explain billing-daily": 1, "brokers": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
-	"empty":  {"keys": 1, "lookup --read-only orders": 1},
+	"outage":  {"lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
+	"crashed": {"brokers": 1},
+	"empty":   {"keys": 1, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
 	"gone": {
 		"lookup --timeout=500ms orders": 3, "explain --timeout=500ms orders": 3, "brokers": 3, "clusters": 3, "partitions --timeout=500ms": 3,
 		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s --stable-for=0s": 3,
-		"is-whole --timeout=500ms": 3,
+		"is-whole --timeout=500ms": 3, "watch --wait=100ms orders": 3,
 	},
 }
 
@@ -41,9 +42,14 @@ func TestExitCodes(t *testing.T) {
 		t.Run(scene, func(t *testing.T) {
 			t.Parallel()
 			s := startStage(t, scene)
+			s.serve(t)
 			for command, want := range commands {
 				got := s.run(t, wordsOf(command)...)
 				require.Equal(t, want, got.code, "%s: %v", command, got)
+				if !strings.HasPrefix(command, "config") {
+					got = s.ask(t, wordsOf(command)...)
+					require.Equal(t, want, got.code, "%s with --server: %v", command, got)
+				}
 			}
 		})
 	}

@@ -1,35 +1,39 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"text/tabwriter"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 )
 
 type explainCmd struct {
+	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
+	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
+
+	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
+
 	lookupSettings
-
-	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"What the keys name: group, transaction or share. Default: group."`
-	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as REST returns it. Default: table."`
-
-	Keys []string `arg:"" name:"key" help:"The keys. - reads more from standard input, one a line."`
 }
 
 // Help is shown by kong under the usage.
 func (explainCmd) Help() string {
-	return `The command checks the key's partition and asks the coordinator whether it serves the key. It never creates an internal topic.
+	return `Examples:
 
-Examples:
+    coordsvc explain orders
+    coordsvc explain -t transaction -o json billing-1
+    coordsvc keys -b 2 -o name | coordsvc explain -
 
-    coordsvc explain --kafka-brokers kafka-1.example:9092 orders
-    coordsvc explain --kafka-brokers kafka-1.example:9092 -t transaction -o json billing-tx-1
+The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It never creates an internal topic.
 
-Exit codes: 0 a coordinator serves every key; 1 something is wrong with a key; 2 wrong usage; 3 the cluster cannot be reached.`
+Exit codes: 0 a coordinator serves every key; 1 something is wrong with a key; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run explains the keys.
@@ -47,13 +51,9 @@ func (c *explainCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	if c.Output == "json" {
-		err = printJSON(inv.out, resp)
-	} else {
-		err = printExplanations(inv.out, resp.GetResults())
-	}
-	if err != nil {
-		return outputFailure(err)
+	printWarning(inv.err, resp.GetWarning())
+	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
+		return err
 	}
 	for _, result := range resp.GetResults() {
 		if result.GetExplanation().GetFinding() != "SERVING" {
@@ -68,25 +68,55 @@ func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) err
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
-		e := result.GetExplanation()
-		fmt.Fprintln(w, displayText(e.GetMessage()))
-		if e.GetAdvice() != "" {
-			fmt.Fprintln(w, displayText(e.GetAdvice()))
-		}
-		if e.GetCommand() != "" {
-			fmt.Fprintln(w, "\n    "+displayText(e.GetCommand()))
-		}
-		p := e.GetPartition()
-		if p == nil {
-			continue
-		}
-		table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN")
-		fmt.Fprintf(table, "%s-%d\t%s\t%s\t%s\t%s\n", p.GetTopic(), p.GetPartition(), leaderText(p),
-			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()))
-		if err := table.Flush(); err != nil {
+		if err := printExplanation(w, result.GetExplanation()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
+	fmt.Fprintln(w, displayText(e.GetMessage()))
+	if e.GetAdvice() != "" {
+		fmt.Fprintln(w, displayText(e.GetAdvice()))
+	}
+	printCommand(w, e.GetCommand())
+	if err := printDescription(w, e.GetDescription()); err != nil {
+		return err
+	}
+	if len(e.GetGaps()) > 0 {
+		fmt.Fprintln(w)
+		printGaps(w, e.GetGaps())
+	}
+	p := e.GetPartition()
+	if p == nil {
+		return nil
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN")
+	fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()))
+	return table.Flush()
+}
+
+// printDescription prints nothing for a key that does not exist, because the message says that.
+func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
+	if !d.GetExists() {
+		return nil
+	}
+	fmt.Fprintln(w, "\nState: "+displayText(cmp.Or(d.GetSummary(), d.GetState(), "not known")))
+	if since := d.GetOpenSince(); since != nil {
+		fmt.Fprintf(w, "Open since: %s (%s ago)\n", since.AsTime().Local().Format(time.DateTime), max(0, time.Since(since.AsTime())).Round(time.Second))
+	}
+	if len(d.GetMembers()) == 0 {
+		return nil
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nCLIENT ID\tHOST\tMEMBER")
+	for _, m := range d.GetMembers() {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", displayKey(m.GetClientId()), displayText(cmp.Or(m.GetHost(), none)), displayText(cmp.Or(m.GetInstanceId(), m.GetMemberId(), none)))
+	}
+	if more := int(d.GetMemberCount()) - len(d.GetMembers()); more > 0 {
+		fmt.Fprintf(table, "and %s more\n", english.Number(more))
+	}
+	return table.Flush()
 }

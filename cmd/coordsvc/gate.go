@@ -34,6 +34,7 @@ const (
 // gate checks the flags.
 func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
 	g := &gate{limit: f.Wait, stableFor: defaultStableFor, progress: progress}
+	printBrokerHints(progress, f.IgnoreBroker)
 	if f.StableFor != nil {
 		g.stableFor = *f.StableFor
 	}
@@ -60,6 +61,7 @@ type gateAnswer interface {
 	GetIgnored() *coordsvcv1.Ignored
 	GetWarnings() []string
 	GetNotSeen() []string
+	GetGaps() []*coordsvcv1.Gap
 }
 
 func isGood(a gateAnswer) bool {
@@ -134,7 +136,7 @@ func finishGate(inv *invocation, format string, answer gateAnswer, tables func(i
 		if _, err = io.WriteString(inv.out, sentencesOf(answer)); err == nil && tables != nil {
 			err = tables(inv.out)
 		}
-		printNotSeen(inv.err, answer.GetNotSeen())
+		printNotSeen(inv.err, answer.GetNotSeen(), answer.GetGaps())
 	}
 	switch {
 	case err != nil:

@@ -64,3 +64,12 @@ func coordinatorIDs(keys []askedKey) []int {
 }
 
 func coordinatorIDHint(id int) string { return keytext.CoordinatorIDHint(id) + ", not a key" }
+
+// printBrokerHints explains node ids that come from the log of a client.
+func printBrokerHints(w io.Writer, nodes []int32) {
+	for _, node := range nodes {
+		if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {
+			fmt.Fprintln(w, "hint: "+hint)
+		}
+	}
+}

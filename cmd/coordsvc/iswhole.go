@@ -9,24 +9,24 @@ import (
 )
 
 type isWholeCmd struct {
-	lookupSettings
-	gateFlags
-
-	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as GET /v1/cluster:isWhole returns it. Default: table."`
+	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
 	Nodes []string `arg:"" optional:"" name:"broker" help:"Node ids or hosts that must run, even if they have no replica."`
+
+	gateFlags
+	lookupSettings
 }
 
 // Help is shown by kong under the usage.
 func (isWholeCmd) Help() string {
-	return `A cluster is whole if every broker with a replica runs, every replica is in sync, and every KRaft voter has caught up. With --wait, the command ends a rolling restart: it checks that the last broker has returned.
+	return `Examples:
 
-Examples:
-
-    coordsvc is-whole --kafka-brokers kafka-1.example:9092
+    coordsvc is-whole
     coordsvc is-whole 1 2 3 --strict --wait 10m
 
-Exit codes: 0 whole; 1 not whole, or coordsvc cannot tell; 2 wrong usage; 3 the cluster cannot be reached.`
+A cluster is whole if every broker with a replica runs, every replica is in sync, and every KRaft voter has caught up. With --wait, the command ends a rolling restart: it checks that the last broker has returned.
+
+Exit codes: 0 whole; 1 not whole, or coordsvc cannot tell; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run asks once, or until the cluster is whole.
@@ -39,6 +39,7 @@ func (c *isWholeCmd) Run(inv *invocation) error {
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err
 	}
+	printBrokerHints(inv.err, req.GetNodeIds())
 	var answer gateAnswer
 	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		req.Timeout = timeout

@@ -7,59 +7,86 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 )
 
 type keysCmd struct {
-	lookupSettings
+	Type      keyType  `short:"t" default:"group" choices:"group,transaction" placeholder:"TYPE" help:"What to list: group or transaction. Default: group."`
+	Broker    []int32  `short:"b" placeholder:"NODE" help:"List only keys that this broker coordinates. Repeat the flag for more brokers."`
+	Partition []int32  `short:"p" placeholder:"NUMBER" help:"List only keys in this partition of the internal topic. Repeat the flag for more partitions."`
+	Contains  string   `placeholder:"TEXT" help:"List only keys whose name contains this text, in any letter case."`
+	State     []string `placeholder:"STATE" help:"List only keys in this state, such as Stable, Empty or Ongoing. Repeat the flag for more states."`
+	Output    string   `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one key per line."`
 
-	Type      keyType `short:"t" default:"group" choices:"group,transaction" placeholder:"TYPE" help:"What to list: group or transaction. Default: group."`
-	Broker    []int32 `short:"b" placeholder:"NODE" help:"List only keys that this broker coordinates. Repeat the flag for more brokers."`
-	Partition []int32 `short:"p" placeholder:"NUMBER" help:"List only keys in this partition of the internal topic. Repeat the flag for more partitions."`
-	Output    string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as GET /v1/keys returns it. Default: table."`
+	lookupSettings
 }
 
 // Help is shown by kong under the usage.
 func (keysCmd) Help() string {
 	return `Examples:
 
-    coordsvc keys --kafka-brokers kafka-1.example:9092
-    coordsvc keys --kafka-brokers kafka-1.example:9092 --broker 2
-    coordsvc keys --kafka-brokers kafka-1.example:9092 -t transaction -o json
+    coordsvc keys --broker 2
+    coordsvc keys --contains billing --state Empty
+    coordsvc keys -t transaction -o json
+    coordsvc keys -b 2 -o name | coordsvc explain -
 
-Exit codes: 0 listed; 1 the cluster has no key of this type yet; 2 wrong usage, such as a broker that does not run; 3 the cluster cannot be reached.`
+Exit codes: 0 listed; 1 the list is incomplete, or the cluster has no key of this type yet; 2 wrong usage, such as a broker that does not run; 3 the cluster or the service cannot be reached.`
 }
 
 // Run lists all keys.
 func (c *keysCmd) Run(inv *invocation) error {
+	printBrokerHints(inv.err, c.Broker)
 	var all *coordsvcv1.ListKeysResponse
 	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
 		all, err = allKeys(ctx, api.ListKeys, &coordsvcv1.ListKeysRequest{
-			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Timeout: timeout, PageSize: keysPerPage,
+			KeyType: c.Type.api, NodeIds: c.Broker, Partitions: c.Partition, Contains: c.Contains, States: c.State, Timeout: timeout, PageSize: keysPerPage,
 		})
+		if wrongField(err) == "node_ids" { // an argument of other commands
+			return failf(exitUsage, "--broker: %s", lookupFailure(err))
+		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if c.Output == "json" {
-		err = printJSON(inv.out, all)
-	} else {
-		err = printKeys(inv.out, all.GetKeys())
-		printNotSeen(inv.err, all.GetNotSeen())
+	var names []string
+	if c.Output == "name" {
+		names = keyNames(all.GetKeys())
 	}
-	if err != nil {
-		return outputFailure(err)
+	if err := inv.printList(c.Output, all, func() []string { return names }, func(w io.Writer) error { return printKeys(w, all.GetKeys()) }); err != nil {
+		return err
 	}
-	return nil
+	if c.Output != "json" {
+		printNotSeen(inv.err, all.GetNotSeen(), all.GetGaps())
+	}
+	switch left := len(all.GetKeys()) - len(names); {
+	case all.GetIncomplete():
+		return failf(exitFailed, "the list is incomplete; if a broker was too slow, raise --timeout")
+	case c.Output == "name" && left > 0:
+		return failf(exitFailed, "the list lacks %s that a line cannot hold; use -o json", english.Count(left, "key"))
+	default:
+		return nil
+	}
 }
 
-// keysPerPage is the largest page, because the service asks Kafka again for each page.
+// keyNames leaves out the keys that standard input would read as other keys.
+func keyNames(keys []*coordsvcv1.CoordinatedKey) (names []string) {
+	for _, key := range keys {
+		if name := key.GetKey(); name != "" && !strings.Contains(name, "\n") && !strings.HasSuffix(name, "\r") && !strings.HasPrefix(name, "\ufeff") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// keysPerPage is the largest page, so that a long list needs few calls.
 const keysPerPage = 10_000
 
 // allKeys joins the pages.
@@ -71,6 +98,7 @@ func allKeys(ctx context.Context, list func(context.Context, *coordsvcv1.ListKey
 			return nil, err
 		}
 		all.Keys = append(all.Keys, page.GetKeys()...)
+		all.Incomplete = all.GetIncomplete() || page.GetIncomplete()
 		for _, what := range page.GetNotSeen() {
 			if !slices.Contains(all.NotSeen, what) {
 				all.NotSeen = append(all.NotSeen, what)

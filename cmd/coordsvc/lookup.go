@@ -11,33 +11,31 @@ import (
 )
 
 type lookupCmd struct {
-	lookupSettings
-
-	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group, transaction or share. Default: group."`
-	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"Output format: table, or json as in REST responses. Default: table."`
+	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
+	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
 	ReadOnly bool `help:"Never create an internal topic of Kafka. If it does not exist yet, every key fails with INTERNAL_TOPIC_MISSING."`
 
 	Keys []string `arg:"" optional:"" name:"key" help:"Keys to look up. - reads keys from standard input, one per line."`
+
+	lookupSettings
 }
 
 // Help returns the text that kong shows under the usage.
 func (lookupCmd) Help() string {
-	return `Consumer, share and streams groups have the type group. A key of the type share is a share partition: groupId:topicId:partition.
+	return `Examples:
 
-With -, the command reads keys from standard input. Each line is one key, with its blanks. Empty lines have no effect. As an argument, put a key that begins with a dash after --.
+    coordsvc lookup orders payments
+    coordsvc lookup --server https://coordsvc.example orders
+    coordsvc lookup --kafka-brokers kafka-1.example:9092 -t transaction billing-1
+    coordsvc lookup -o json - < groups.txt
+    coordsvc lookup -- -odd-group
 
-The command retries temporary errors until --timeout. It splits more than lookup.max-keys keys into several calls, and each has this timeout. Without --timeout, a call with 100 keys or more continues while brokers answer some of them.
+Consumer, share and streams groups have the type group. A key of the type share is a share partition: groupId:topicId:partition. On standard input, each line that is not empty is one key, with its blanks.
 
-Examples:
+The command retries temporary errors until --timeout. Without that flag, a call with 100 keys or more continues while brokers answer some of them.
 
-    coordsvc lookup --kafka-brokers kafka-1.example:9092 orders payments
-    coordsvc lookup --kafka-brokers kafka-1.example:9092 -t transaction -o json billing-tx-1
-    coordsvc lookup --kafka-brokers kafka-1.example:9092 --command-config client.properties orders
-    coordsvc lookup --kafka-brokers kafka-1.example:9092 - < groups.txt
-    coordsvc lookup --kafka-brokers kafka-1.example:9092 -- -odd-group
-
-Exit codes: 0 every key was found; 1 a key failed; 2 wrong usage; 3 no broker can be reached.`
+Exit codes: 0 every key was found; 1 a key failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // keyType is the value of the flag --type.
@@ -71,7 +69,7 @@ func (c *lookupCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	api, err := c.connect(inv, loaded)
+	api, err := loaded.connect(inv)
 	if err != nil {
 		return err
 	}
@@ -89,6 +87,7 @@ func (c *lookupCmd) Run(inv *invocation) error {
 		flush:    out.Flush,
 		progress: newProgress(inv.err, isTerminal(inv.err), len(keys)),
 		complete: c.Output == "json",
+		warn:     warnOnce(inv.err),
 	}
 	failed, err := run.do(inv.ctx, keys)
 	if err != nil {

@@ -16,31 +16,26 @@ import (
 )
 
 type okToStopCmd struct {
-	lookupSettings
-	gateFlags
-
 	Rack   []string `placeholder:"NAME" help:"Ask about all brokers of a rack."`
-	Output string   `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as GET /v1/brokers:okToStop returns it. Default: table."`
+	Output string   `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
 	Nodes []string `arg:"" optional:"" name:"broker" help:"Brokers or controllers that stop at the same time: node ids such as 1,2, or hosts."`
+
+	gateFlags
+	lookupSettings
 }
 
 // Help is shown by kong under the usage.
 func (okToStopCmd) Help() string {
-	return `The verdict covers every partition and the KRaft quorum. With --wait, the command is the gate of a rolling restart. Your restart command must not return before the broker has stopped.
+	return `Examples:
 
-Examples:
-
-    coordsvc ok-to-stop --kafka-brokers kafka-1.example:9092 2
+    coordsvc ok-to-stop 2
     coordsvc ok-to-stop --rack eu-west-1a --ignore-topic 'scratch-*'
-    (
-      for b in 1 2 3; do
-        coordsvc ok-to-stop $b --strict --wait 10m && restart $b || exit
-      done
-      coordsvc is-whole 1 2 3 --strict --wait 10m
-    )
+    coordsvc ok-to-stop 2 --strict --wait 10m && restart 2
 
-Exit codes: 0 safe; 1 not safe, or not safe before the end of --wait; 2 wrong usage, such as a broker that is already down; 3 the cluster cannot be reached.`
+The verdict covers every partition and the KRaft quorum. Your restart command must not return before the broker has stopped.
+
+Exit codes: 0 safe; 1 not safe, or not before the end of --wait; 2 wrong usage, such as a broker that is already down; 3 the cluster or the service cannot be reached.`
 }
 
 // Run asks once, or until the brokers may stop.
@@ -135,12 +130,5 @@ func outcomeTexts(o *coordsvcv1.StopOutcome) (what, names string) {
 
 // keysText returns the number of keys of a type, and marks it if it may be too low.
 func keysText(o *coordsvcv1.StopOutcome, t coordsvcv1.KeyType, n uint32) string {
-	switch {
-	case !slices.Contains(o.GetNotCounted(), t):
-		return fmt.Sprint(n)
-	case n == 0:
-		return none
-	default:
-		return fmt.Sprintf("%d+", n)
-	}
+	return countText(n, slices.Contains(o.GetNotCounted(), t))
 }

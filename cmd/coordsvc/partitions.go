@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -14,63 +15,119 @@ import (
 )
 
 type partitionsCmd struct {
-	lookupSettings
+	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
+	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
+	Problems bool    `help:"List only partitions that have no leader, cannot commit, or have a replica that is not in sync."`
+	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
-	Type   keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
-	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table, or json as GET /v1/partitions returns it. Default: table."`
+	lookupSettings
 }
 
 // Help returns the text that kong shows under the usage.
 func (partitionsCmd) Help() string {
-	return `Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. The command never creates an internal topic.
+	return `Examples:
 
-Examples:
+    coordsvc partitions
+    coordsvc partitions --problems
+    coordsvc partitions -t group -b 2 -o json
 
-    coordsvc partitions --kafka-brokers kafka-1.example:9092
-    coordsvc partitions --kafka-brokers kafka-1.example:9092 -t group -o json
+Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - is not known, and 15+ may be too low. The command never creates an internal topic.
 
-Exit codes: 0 every partition has a leader; 1 some have none; 2 wrong usage; 3 the cluster cannot be reached.`
+Exit codes: 0 every listed partition has a leader; 1 some have none, or a broker did not return its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run lists the partitions.
 func (c *partitionsCmd) Run(inv *invocation) error {
+	printBrokerHints(inv.err, c.Broker)
 	var resp *coordsvcv1.ListPartitionsResponse
 	err := c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
-		resp, err = api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{KeyType: c.Type.api, Timeout: timeout})
-		return err
+		if resp, err = api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{KeyType: c.Type.api, Timeout: timeout}); err != nil {
+			return err
+		}
+		return c.checkBrokers(ctx, api, resp.GetPartitions())
 	})
 	if err != nil {
 		return err
 	}
-	if c.Output == "json" {
-		err = printJSON(inv.out, resp)
-	} else {
-		err = printPartitions(inv.out, resp.GetPartitions())
-		printNotSeen(inv.err, resp.GetNotSeen())
+	if err := c.print(inv, resp); err != nil {
+		return err
 	}
-	if err != nil {
-		return outputFailure(err)
+	switch {
+	case resp.GetIncomplete():
+		return failf(exitFailed, "the numbers of keys are incomplete; if a broker was too slow, raise --timeout")
+	case slices.ContainsFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.Leader == nil }):
+		return &failure{code: exitFailed} // the output shows which
+	default:
+		return nil
 	}
-	for _, p := range resp.GetPartitions() {
-		if p.Leader == nil {
-			return &failure{code: exitFailed} // the table shows which
+}
+
+// checkBrokers refuses a --broker that the cluster does not have, because an empty list would look healthy.
+func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coordsvcv1.KeyPartition) error {
+	for _, node := range c.Broker {
+		if slices.ContainsFunc(all, func(p *coordsvcv1.KeyPartition) bool { return slices.Contains(p.GetReplicas(), node) }) {
+			continue
+		}
+		list, err := api.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(nodeIDs(list), fmt.Sprint(node)) {
+			return failf(exitUsage, "--broker: the cluster has no broker %d; its brokers: %s", node, strings.Join(nodeIDs(list), ", "))
 		}
 	}
 	return nil
 }
 
-func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
-	if len(list) == 0 {
-		_, err := fmt.Fprintln(w, "No internal topic is visible. Kafka creates one when a client looks up the first key of its type.")
-		return err
+// print removes the partitions that the flags do not select from resp, and prints the rest.
+func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
+	empty := "No partition matches."
+	if len(resp.GetPartitions()) == 0 {
+		empty = "No internal topic is visible. Kafka creates one when a client looks up the first key of its type."
 	}
+	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })
+	err := inv.printList(c.Output, resp, func() (names []string) {
+		for _, p := range resp.GetPartitions() {
+			names = append(names, partitionName(p))
+		}
+		return names
+	}, func(w io.Writer) error {
+		if len(resp.GetPartitions()) == 0 {
+			_, err := fmt.Fprintln(w, empty)
+			return err
+		}
+		return printPartitions(w, resp.GetPartitions())
+	})
+	if c.Output != "json" {
+		printNotSeen(inv.err, resp.GetNotSeen(), resp.GetGaps())
+	}
+	return err
+}
+
+func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
+	leads := func(node int32) bool {
+		if p.Leader == nil {
+			return slices.Contains(p.GetOffline(), node)
+		}
+		return p.GetLeader() == node
+	}
+	healthy := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
+	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
+}
+
+func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN\tKEYS\tIF THE LEADER STOPS")
 	for _, p := range list {
-		fmt.Fprintf(table, "%s-%d\t%s\t%s\t%s\t%s\t%d\t%s\n", p.GetTopic(), p.GetPartition(), leaderText(p),
-			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()), p.GetKeys(), fateText(p))
+		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
+			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()), countText(p.GetKeys(), notCounted), fateText(p))
 	}
 	return table.Flush()
+}
+
+func partitionName(p *coordsvcv1.KeyPartition) string {
+	return fmt.Sprintf("%s-%d", displayText(p.GetTopic()), p.GetPartition())
 }
 
 func leaderText(p *coordsvcv1.KeyPartition) string {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -12,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
@@ -20,6 +20,7 @@ import (
 // returns the first error on Flush.
 type printer interface {
 	results(results []*coordsvcv1.CoordinatorResult)
+	warning(text string)
 	end(failed int)
 }
 
@@ -28,25 +29,29 @@ type printer interface {
 type jsonPrinter struct {
 	w       io.Writer
 	started bool
+	warned  *string
 }
 
 func (p *jsonPrinter) results(results []*coordsvcv1.CoordinatorResult) {
 	for _, result := range results {
-		text, err := apicodec.MarshalJSON(result)
-		if err != nil {
-			panic("coordsvc: a result is not UTF-8: " + err.Error()) // keys are valid, and texts of brokers are not part of results
-		}
 		separator := ","
 		if !p.started {
 			separator = `{"results":[`
 			p.started = true
 		}
-		fmt.Fprintf(p.w, "%s%s", separator, text)
+		fmt.Fprintf(p.w, "%s%s", separator, mustJSON(result))
 	}
 }
 
+func (p *jsonPrinter) warning(text string) { p.warned = &text }
+
 func (p *jsonPrinter) end(failed int) {
-	fmt.Fprintf(p.w, `],"failed":%d}`+"\n", failed)
+	fmt.Fprintf(p.w, `],"failed":%d`, failed)
+	if p.warned != nil {
+		text, _ := json.Marshal(*p.warned) // every string has a JSON form
+		fmt.Fprintf(p.w, `,"warning":%s`, escapeJSON(text))
+	}
+	fmt.Fprintln(p.w, "}")
 }
 
 // tablePrinter writes one line per key, and then the number of keys per broker.
@@ -82,6 +87,9 @@ func (p *tablePrinter) results(results []*coordsvcv1.CoordinatorResult) {
 		fmt.Fprintf(p.w, "%s  %s\n", pad(displayKey(result.GetKey()), p.keyWidth), p.outcome(result))
 	}
 }
+
+// warning does nothing, because standard error has the text.
+func (*tablePrinter) warning(string) {}
 
 func (p *tablePrinter) outcome(result *coordsvcv1.CoordinatorResult) string {
 	if failure := result.GetError(); failure != nil {

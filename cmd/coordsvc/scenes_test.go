@@ -127,7 +127,7 @@ var scenes = map[string][]sceneRow{
 	},
 }
 
-// TestScenes asks the API, the terminal and the console the same question.
+// TestScenes asks the API, the terminal with and without --server, and the console the same question.
 func TestScenes(t *testing.T) {
 	t.Parallel()
 	for name, rows := range scenes {
@@ -158,6 +158,12 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 	terminal := s.run(t, words...)
 	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
 	shows(t, "the terminal", terminal.out+terminal.err, append(reasons, row.terminal))
+	served := s.ask(t, words...)
+	require.Equal(t, row.exit, served.code, "--server: %v", served)
+	shows(t, "--server", served.out+served.err, append(reasons, row.terminal))
+	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
+		require.Equal(t, terminal, served)
+	}
 	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
 
 	if row.exit <= exitFailed && words[0] != "watch" {

@@ -54,6 +54,12 @@ func (s *stage) run(t *testing.T, words ...string) outcome {
 	return coordsvc(t, append([]string{words[0], s.brokers}, words[1:]...)...)
 }
 
+// ask runs a command through the service.
+func (s *stage) ask(t *testing.T, words ...string) outcome {
+	t.Helper()
+	return call{args: words, env: []string{"COORDSVC_SERVER=" + s.url}}.run(t)
+}
+
 // call fills resp and returns "". If the call fails, it returns the reason and its cause.
 func (s *stage) call(t *testing.T, path string, resp proto.Message) string {
 	t.Helper()

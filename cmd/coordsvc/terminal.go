@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bufio"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -11,7 +13,7 @@ import (
 	"golang.org/x/term"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coordsvc/coordsvc/internal/apicodec"
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 func isTerminal(stream any) bool {
@@ -67,17 +69,98 @@ func displayKey(key string) string {
 
 func unsafeRune(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }
 
-func printNotSeen(w io.Writer, notSeen []string) {
-	for _, what := range notSeen {
-		fmt.Fprintln(w, "not seen: "+displayText(what))
+// printCommand prints a command to copy. The quoting of package shell leaves nothing to escape. An older
+// service sends invisible characters as they are, and escapes would change what the command does.
+func printCommand(w io.Writer, command string) {
+	if command != "" && !strings.ContainsFunc(command, unsafeRune) {
+		fmt.Fprintln(w, "\n    "+command)
 	}
 }
 
-func printJSON(w io.Writer, m proto.Message) error {
-	text, err := apicodec.MarshalJSON(m)
-	if err != nil {
-		return err
+// printNotSeen prints the facts that coordsvc could not see, and then the commands that show them.
+func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
+	for _, what := range notSeen {
+		fmt.Fprintln(w, "not seen: "+displayText(what))
 	}
-	_, err = fmt.Fprintf(w, "%s\n", text)
-	return err
+	printed := map[string]bool{}
+	for _, gap := range gaps {
+		if !printed[gap.GetCommand()] {
+			printCommand(w, gap.GetCommand())
+		}
+		printed[gap.GetCommand()] = true
+	}
+}
+
+// printGaps is printNotSeen for responses that have only the gaps.
+func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
+	var notSeen []string
+	for _, gap := range gaps {
+		notSeen = append(notSeen, gap.GetFact()+": "+gap.GetCause())
+	}
+	printNotSeen(w, notSeen, gaps)
+}
+
+func printProblems(w io.Writer, prefix string, problems []*coordsvcv1.AddressProblem) {
+	for _, problem := range problems {
+		fmt.Fprintln(w, "problem: "+displayText(strings.TrimSpace(prefix+problem.GetMessage()+" "+problem.GetAdvice())))
+	}
+}
+
+func printWarning(w io.Writer, warning string) {
+	if warning != "" {
+		fmt.Fprintln(w, "warning: "+displayText(warning))
+	}
+}
+
+// warnOnce returns a function that prints a warning unless it has just printed the same one.
+func warnOnce(w io.Writer) func(string) {
+	last := ""
+	return func(warning string) {
+		if warning != "" && warning != last {
+			printWarning(w, warning)
+			last = warning
+		}
+	}
+}
+
+// printBuffered lets write make many small writes to standard output.
+func (inv *invocation) printBuffered(write func(io.Writer) error) error {
+	out := bufio.NewWriterSize(inv.out, 64<<10)
+	if err := cmp.Or(write(out), out.Flush()); err != nil {
+		return outputFailure(err)
+	}
+	return nil
+}
+
+// printList prints the response of a list in a format. names is for -o name.
+func (inv *invocation) printList(format string, resp proto.Message, names func() []string, table func(io.Writer) error) error {
+	return inv.printBuffered(func(w io.Writer) error {
+		switch format {
+		case "json":
+			return printJSON(w, resp)
+		case "name":
+			atTerminal := isTerminal(inv.out)
+			for _, name := range names() {
+				if atTerminal { // a program needs the name itself
+					name = displayKey(name)
+				}
+				fmt.Fprintln(w, name)
+			}
+			return nil
+		default:
+			return table(w)
+		}
+	})
+}
+
+// countText returns a number, and marks it if it may be too low.
+func countText(n uint32, tooLow bool) string {
+	switch {
+	case !tooLow:
+		return fmt.Sprint(n)
+	case n == 0:
+		return none
+	default:
+		return fmt.Sprintf("%d+", n)
+	}
 }

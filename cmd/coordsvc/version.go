@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"runtime"
@@ -58,7 +59,9 @@ func (versionFlag) BeforeReset(parser *kong.Kong) error { //nolint:unparam // ko
 	return nil
 }
 
-type versionCmd struct{}
+type versionCmd struct {
+	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default) or json."`
+}
 
 // Help returns the text that kong shows under the usage.
 func (versionCmd) Help() string {
@@ -69,7 +72,10 @@ func (versionCmd) Help() string {
 }
 
 // Run prints the versions.
-func (*versionCmd) Run(inv *invocation) error {
+func (c *versionCmd) Run(inv *invocation) error {
+	if c.Output == "json" {
+		return printVersionJSON(inv.out, thisBuild())
+	}
 	fmt.Fprintln(inv.out, thisBuild())
 	return printProtocol(inv.out)
 }
@@ -79,7 +85,25 @@ func (*versionCmd) Run(inv *invocation) error {
 func printProtocol(w io.Writer) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nKAFKA API\tKEY\tVERSIONS")
-	for _, key := range []kafkawire.APIKey{
+	for _, key := range usedAPIs() {
+		fmt.Fprintf(table, "%s\t%d\t%s\n", key, int16(key), kafkawire.Supported(key))
+	}
+	return table.Flush()
+}
+
+func printVersionJSON(w io.Writer, b build) error {
+	var apis []map[string]any
+	for _, key := range usedAPIs() {
+		versions := kafkawire.Supported(key)
+		apis = append(apis, map[string]any{"name": key.String(), "key": int16(key), "min": int16(versions.Min), "max": int16(versions.Max)})
+	}
+	return json.NewEncoder(w).Encode(map[string]any{
+		"version": b.Version, "commit": b.Commit, "modified": b.modified, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH, "kafkaApis": apis,
+	})
+}
+
+func usedAPIs() []kafkawire.APIKey {
+	return []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata,
 		kafkawire.APIKeyFindCoordinator,
 		kafkawire.APIKeySaslHandshake,
@@ -95,8 +119,5 @@ func printProtocol(w io.Writer) error {
 		kafkawire.APIKeyDescribeQuorum,
 		kafkawire.APIKeyListPartitionReassignments,
 		kafkawire.APIKeyDescribeLogDirs,
-	} {
-		fmt.Fprintf(table, "%s\t%d\t%s\n", key, int16(key), kafkawire.Supported(key))
 	}
-	return table.Flush()
 }

@@ -11,33 +11,42 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 type watchCmd struct {
+	Type        keyType       `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
+	UntilStable time.Duration `placeholder:"TIME" help:"End when every key has had the same coordinator for this time."`
+	Wait        time.Duration `aliases:"for" placeholder:"TIME" help:"End after this time at the latest, even if Kafka is down. Default: no limit."`
+	Output      string        `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json: one object per line."`
+
 	lookupSettings
 
-	Type        keyType       `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"What the keys name: group, transaction or share. Default: group."`
-	UntilStable time.Duration `placeholder:"TIME" help:"End when every key has had the same coordinator for this time. Default: watch until Ctrl-C."`
-
-	Keys []string `arg:"" name:"key" help:"The keys. - reads more from standard input, one a line."`
+	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
 }
 
 // Help is shown by kong under the usage.
 func (watchCmd) Help() string {
-	return `The command never creates an internal topic.
+	return `Examples:
 
-Examples:
+    coordsvc watch orders payments
+    coordsvc watch --until-stable 30s --wait 10m orders
+    coordsvc watch --wait 1h -o json orders > changes.jsonl
 
-    coordsvc watch --kafka-brokers kafka-1.example:9092 orders payments
-    coordsvc watch --kafka-brokers kafka-1.example:9092 --until-stable 30s orders
+The command continues while Kafka or the service is down. It never creates an internal topic.
 
-Exit codes: 0 stable; 2 wrong usage; 130 Ctrl-C.`
+Exit codes: 0 stable, or without --until-stable every key has a coordinator at the end; 1 --wait ended without that; 2 wrong usage; 3 the cluster or the service cannot be reached at the end; 130 Ctrl-C.`
 }
 
-// Run watches until the keys are stable, or until Ctrl-C.
+// Run watches until the keys are stable, until the end of --wait, or until Ctrl-C.
 func (c *watchCmd) Run(inv *invocation) error {
-	if c.UntilStable < 0 {
+	switch {
+	case c.UntilStable < 0:
 		return failf(exitUsage, "--until-stable is %s; it must be greater than zero", c.UntilStable)
+	case c.Wait < 0:
+		return failf(exitUsage, "--wait is %s; it must be greater than zero", c.Wait)
+	case c.Wait > 0 && c.Wait <= c.UntilStable:
+		return failf(exitUsage, "--wait %s is not longer than --until-stable %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
 	}
 	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {
@@ -45,22 +54,38 @@ func (c *watchCmd) Run(inv *invocation) error {
 	}
 	printHints(inv.err, keys)
 	return c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) error {
-		w := watcher{out: inv.out, last: make(map[string]string, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
+		ctx, end := context.WithCancel(ctx)
+		defer end()
+		if c.Wait > 0 { // a deadline would shorten the last lookup, which would then fail
+			defer time.AfterFunc(c.Wait, end).Stop()
+		}
+		warn := warnOnce(inv.err)
+		w := watcher{out: inv.out, json: c.Output == "json", last: make(map[string]string, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 			resp, err := api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
 				KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, ReadOnly: true,
 			})
+			warn(resp.GetWarning())
 			return resp.GetResults(), err
 		}}
-		return w.run(ctx, c.UntilStable)
+		if err := w.run(ctx, c.UntilStable); err == nil || ctx.Err() == nil {
+			return err
+		}
+		return w.outOfTime(c.UntilStable)
 	})
 }
 
 // watcher prints the coordinators of keys whenever they change.
 type watcher struct {
-	lookUp      func() ([]*coordsvcv1.CoordinatorResult, error)
-	out         io.Writer
-	last        map[string]string // by key
-	lastFailure string            // of the last call, or ""
+	lookUp func() ([]*coordsvcv1.CoordinatorResult, error)
+	out    io.Writer
+	json   bool
+
+	last map[string]string // by key
+	// Of the last call:
+	lastFailure string // "" if it succeeded
+	lastErr     error
+	called      bool
+	allFound    bool
 }
 
 // watchEvery is the time between two lookups.
@@ -79,12 +104,14 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 		if err != nil && !mayPass(err) {
 			return err
 		}
-		settled := err == nil
 		w.showFailure(now, err)
+		w.called, w.lastErr, w.allFound = true, err, err == nil
+		changed := false
 		for _, result := range results {
-			changed := w.show(now, result.GetKey(), resultText(result))
-			settled = settled && !changed && result.GetCoordinator() != nil
+			changed = w.show(now, result) || changed
+			w.allFound = w.allFound && result.GetCoordinator() != nil
 		}
+		settled := w.allFound && !changed
 		if !settled || since.IsZero() {
 			since = now
 		}
@@ -99,24 +126,54 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	}
 }
 
-// show prints what is known about a key if it has changed.
-func (w *watcher) show(now time.Time, key, text string) (changed bool) {
-	if w.last[key] == text {
+// outOfTime returns the result at the end of --wait.
+func (w *watcher) outOfTime(stable time.Duration) error {
+	switch {
+	case !w.called:
+		return failf(exitUnreachable, "--wait ended before the first response")
+	case w.lastErr != nil:
+		return w.lastErr
+	case !w.allFound:
+		return failf(exitFailed, "a key had no coordinator when --wait ended")
+	case stable > 0:
+		return failf(exitFailed, "the coordinators had not been stable for %s when --wait ended", stable)
+	default:
+		return nil
+	}
+}
+
+// show prints what is known about a key if it has changed. If the time ran out before coordsvc could
+// check the key, nothing is known about a change.
+func (w *watcher) show(now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
+	key, text := result.GetKey(), resultText(result)
+	notChecked := result.GetError() != nil &&
+		(result.GetExplanation().GetFinding() == "NOT_CHECKED" || result.GetError().GetReason() == string(service.ReasonDeadlineExceeded))
+	if w.last[key] == text || notChecked && w.last[key] != "" {
 		return false
 	}
 	w.last[key] = text
-	fmt.Fprintf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), displayText(text))
+	if w.json {
+		fmt.Fprintf(w.out, `{"time":%q,%s`+"\n", now.Format(time.RFC3339), mustJSON(result)[1:])
+	} else {
+		fmt.Fprintf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), displayText(text))
+	}
 	return true
 }
 
 // showFailure prints the error of a whole call, unless the call before had the same one.
 func (w *watcher) showFailure(now time.Time, err error) {
-	if err == nil {
-		w.lastFailure = ""
-	} else if text := lookupFailure(err).Error(); text != w.lastFailure {
-		w.lastFailure = text
+	text := ""
+	if err != nil {
+		text = lookupFailure(err).Error()
+	}
+	switch {
+	case text == "" || text == w.lastFailure:
+	case w.json:
+		fmt.Fprintf(w.out, `{"time":%q,"error":%s}`+"\n", now.Format(time.RFC3339), mustJSON(lookupErrorOf(err)))
+	default:
 		fmt.Fprintf(w.out, "%s  %s\n", now.Format(time.TimeOnly), text)
 	}
+	w.lastFailure = text
 }
 
 func resultText(result *coordsvcv1.CoordinatorResult) string {

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/remote"
+)
+
+// targetFlags say whom a question goes to. The tag shared moves a flag from the help of each question
+// to coordsvc help settings.
+type targetFlags struct {
+	Server    *string `shared:"" placeholder:"URL" help:"Ask the service at this URL of its REST port, instead of Kafka. Also COORDSVC_SERVER."`
+	TokenFile *string `shared:"" placeholder:"FILE" help:"File with the bearer token for the service. Also COORDSVC_TOKEN_FILE, or the token itself in COORDSVC_TOKEN."`
+	CAFile    *string `shared:"" name:"ca-file" placeholder:"FILE" help:"CA of the certificate of the service. Also COORDSVC_CA_FILE. Default: the CAs of this machine."`
+	CertFile  *string `shared:"" placeholder:"FILE" help:"Client certificate for the service. Also COORDSVC_CERT_FILE."`
+	KeyFile   *string `shared:"" placeholder:"FILE" help:"Private key of the client certificate. Also COORDSVC_KEY_FILE. Default: the file of the certificate."`
+	Cluster   *string `shared:"" placeholder:"NAME" help:"Name of the Kafka cluster, in the service or in the settings file. Also COORDSVC_CLUSTER. Default: the cluster without a name, or the only one."`
+}
+
+// given returns the flags on the command line by their names.
+func (f *targetFlags) given() map[string]string {
+	given := map[string]string{}
+	for name, value := range map[string]*string{
+		"server": f.Server, "token-file": f.TokenFile, "ca-file": f.CAFile, "cert-file": f.CertFile, "key-file": f.KeyFile, "cluster": f.Cluster,
+	} {
+		if value != nil {
+			given[name] = *value
+		}
+	}
+	return given
+}
+
+// lookupSettings has the flags that all questions share.
+type lookupSettings struct {
+	settingsFlags
+	targetFlags
+
+	Timeout *time.Duration `placeholder:"TIME" help:"Time limit of each call. Long lists, --wait and watch make several calls. Default: lookup.default-timeout, 5s."`
+}
+
+func newLookupSettings() lookupSettings {
+	flags := newSettingsFlags("kafka", "lookup", "log")
+	flags.terminal = true
+	return lookupSettings{settingsFlags: flags}
+}
+
+// A target has the settings of a question.
+type target struct {
+	*config.Loaded
+
+	terminal *config.Terminal
+}
+
+func (t target) isService() bool { return t.terminal.Server.Value != "" }
+
+// loadTarget reads the settings of all clusters, and prints their warnings.
+func loadTarget(inv *invocation, settings *settingsFlags, flags *targetFlags) (target, error) {
+	all, err := settings.load(inv)
+	if err != nil {
+		return target{}, err
+	}
+	terminal, err := all.Terminal(flags.given())
+	if err != nil {
+		return target{}, wrongSettings(err)
+	}
+	printWarnings(inv, all)
+	for _, warning := range terminal.Warnings {
+		printWarning(inv.err, warning)
+	}
+	return target{all, terminal}, nil
+}
+
+// requireSomebody returns an error if the settings name neither a service nor brokers.
+func (t target) requireSomebody() error {
+	if t.isService() || len(t.Clusters()) > 0 {
+		return nil
+	}
+	return failf(exitUsage, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
+		"for example kafka-1.example:9092,kafka-2.example:9092; to ask a service instead, give --server or COORDSVC_SERVER")
+}
+
+// choose returns the settings for the current cluster. A service chooses among its clusters itself.
+func (t target) choose() (target, error) {
+	if err := t.requireSomebody(); err != nil || t.isService() {
+		return t, err
+	}
+	cluster := t.terminal.Cluster
+	chosen, err := t.Select(cluster.Value)
+	if chosen == nil {
+		return t, failf(exitUsage, "%s: %s", cmp.Or(cluster.Origin.Name, "--cluster"), err)
+	}
+	for _, path := range []string{"kafka.brokers", "kafka.properties-file"} {
+		if origin := t.Origin(path); chosen.Cluster != "" && origin.Source == config.SourceFlag {
+			return t, failf(exitUsage, "%s is not for the cluster %s of the settings file; give --kafka-brokers without --cluster", origin.Name, chosen.Cluster)
+		}
+	}
+	return target{chosen, t.terminal}, wrongSettings(err)
+}
+
+// loadFitted reads the settings for the current cluster.
+func (c *lookupSettings) loadFitted(inv *invocation) (target, error) {
+	t, err := loadTarget(inv, &c.settingsFlags, &c.targetFlags)
+	if err != nil {
+		return t, err
+	}
+	if t, err = t.choose(); err != nil {
+		return t, err
+	}
+	return t, c.fit(t.Loaded)
+}
+
+// fit adapts the timeouts to --timeout.
+func (c *lookupSettings) fit(loaded *config.Loaded) error {
+	if c.Timeout != nil {
+		if *c.Timeout <= 0 {
+			return failf(exitUsage, "--timeout is %s; it must be greater than zero", *c.Timeout)
+		}
+		loaded.Lookup.DefaultTimeout = *c.Timeout
+	}
+	app.FitTimeouts(loaded)
+	return nil
+}
+
+// connect returns the client for one cluster. The caller must close it.
+func (t target) connect(inv *invocation) (client, error) {
+	if t.isService() {
+		service, err := remote.New(t.terminal, t.Lookup.DefaultTimeout, "coordsvc/"+thisBuild().Version)
+		if err != nil {
+			return nil, wrongSettings(err)
+		}
+		return &splitter{client: service, maxKeys: t.Lookup.MaxKeys, maxBytes: proxyBytes}, nil
+	}
+	logger, err := t.logger(inv)
+	if err != nil {
+		return nil, err
+	}
+	direct, err := app.Connect(t.Loaded, thisBuild().Build, logger)
+	if err != nil {
+		return nil, err
+	}
+	return &splitter{client: direct, maxKeys: t.Lookup.MaxKeys}, nil
+}
+
+// logger returns a logger that is silent without the flag --log-level. The output shows every
+// error, and the level in a settings file is for the service.
+func (t target) logger(inv *invocation) (*slog.Logger, error) {
+	if t.Origin("log.level").Source != config.SourceFlag {
+		return slog.New(slog.DiscardHandler), nil
+	}
+	return app.NewLogger(inv.err, t.Log)
+}
+
+// String says whom the questions go to.
+func (t target) String() string {
+	switch {
+	case t.isService():
+		return fmt.Sprintf("the service (%s)", t.terminal.Server.Origin)
+	case t.Cluster != "":
+		return "the brokers of the cluster " + t.Cluster
+	default:
+		return fmt.Sprintf("the brokers (%s)", t.Origin("kafka.brokers"))
+	}
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// An outageStep is a state of the demo's cluster, and how long it lasts.
+type outageStep struct {
+	says  string
+	lasts time.Duration
+	state democluster.State
+}
+
+// lastInSync leaves broker 2 as the only in-sync replica for billing-daily.
+var lastInSync = map[int32][]int32{43: {1, 3}}
+
+// outageSteps are healthy for longer than the default of --stable-for, so that --wait can succeed.
+var outageSteps = []outageStep{
+	{"Broker 2 has crashed. The others have not noticed yet.", 4 * time.Second, democluster.State{Crashed: []int32{2}, Lagging: lastInSync}},
+	{"Broker 2 is down. The group orders has moved, and billing-daily has no coordinator.", 12 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
+	{"Broker 2 is back. Replicas are catching up.", 6 * time.Second, democluster.State{Lagging: lastInSync}},
+	{"The cluster is healthy.", 40 * time.Second, democluster.State{}},
+}
+
+// firstOutage is the time until the first step.
+const firstOutage = 5 * time.Second
+
+// playOutages repeats the steps until ctx ends. after is time.After.
+func playOutages(ctx context.Context, out io.Writer, cluster *democluster.Cluster, after func(time.Duration) <-chan time.Time) error {
+	for i, pause := 0, firstOutage; ; i++ {
+		select {
+		case <-after(pause):
+		case <-ctx.Done():
+			return nil
+		}
+		step := outageSteps[i%len(outageSteps)]
+		if err := cluster.Change(step.state); err != nil {
+			return failf(exitFailed, "a broker of the built-in cluster cannot return: %s", err)
+		}
+		fmt.Fprintf(out, "%s  %s\n", time.Now().Format(time.TimeOnly), step.says)
+		pause = step.lasts
+	}
+}

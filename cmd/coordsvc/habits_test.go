@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/shell"
+)
+
+func TestHelpOfAQuestionFitsAScreen(t *testing.T) {
+	for _, command := range strings.Fields("lookup explain watch brokers clusters partitions keys groups ok-to-stop is-whole") {
+		help := coordsvc(t, command, "--help").out
+		require.LessOrEqual(t, strings.Count(help, "\n"), 50, help)
+		require.Regexp(t, `^Usage: .*\n\n(.+\n)+\nExamples:`, help)
+		require.Contains(t, help, waysToConnect)
+	}
+	shared := coordsvc(t, "help", "settings").out
+	for _, flag := range []string{"--server=", "--token-file=", "--config=", "--kafka-sasl-mechanism=", "--log-level="} {
+		require.Contains(t, shared, flag)
+	}
+}
+
+func TestListsAndFilters(t *testing.T) {
+	t.Parallel()
+	s := startStage(t, "healing")
+	for command, want := range map[string]string{
+		"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
+		"brokers -o name":                  `^1\n2\n3\n$`,
+		"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
+		"partitions --problems -b 2":       `^No partition matches`,
+		"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
+		"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,
+		"keys --broker 2147483645":         `means broker 2`,
+		"partitions -b 2147483645":         `means broker 2`,
+		"is-whole 2147483645":              `means broker 2`,
+		"ok-to-stop 2147483645":            `means broker 2`,
+		"watch --wait=1500ms -o json a b":  `^({"time":"[^"]+","key":"[ab]","coordinator":.*}\n){2}$`,
+	} {
+		got := s.run(t, wordsOf(command)...)
+		require.Regexp(t, want, got.out+got.err, command)
+	}
+	s = startStage(t, "staging")
+	names := s.run(t, "keys", "-b", "2", "-o", "name").out
+	got := call{args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
+	require.Equal(t, exitOK, got.code, got.err)
+	require.Equal(t, 9, strings.Count(got.out, "Broker 2 coordinates"))
+	require.True(t, json.Valid([]byte(coordsvc(t, "version", "-o", "json").out)))
+}
+
+func TestKeysSendsItsFilters(t *testing.T) {
+	server := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"keys":[{"key":"%s %s"}]}`, r.URL.Query()["contains"], r.URL.Query()["states"])
+	})
+	require.Equal(t, outcome{0, "[a&b] [Empty Dead]\n", ""}, coordsvc(t, "keys", "--contains=a&b", "--state=Empty,Dead", "-o", "name", "--server", server))
+}
+
+func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
+	const (
+		gap      = `"gaps":[{"fact":"members","cause":"denied","command":"kafka-acls.sh --add"}]`
+		problems = `"problems":[{"message":"Two share one.","advice":"Fix it."}]`
+		up       = `{"nodeId":1,"host":"a","port":1,"reachable":true,"state":"BROKER_STATE_UP"}`
+		group    = `{"results":[{"key":"k","explanation":{"finding":"SERVING","message":"Served.",` + gap + `,"description":{"exists":true,"summary":"Stable, 3 members",` +
+			`"memberCount":3,"members":[{"clientId":"c\u001b","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}}}],"warning":"mixed"}`
+	)
+	for _, c := range []struct {
+		command, body string
+		code          int
+		want          string
+	}{
+		{"explain k", group, 0, `(?s)^Served.\n\nState: Stable, 3 members\nOpen since: 2026-01-0.*"c\\x1b" +10.0.3.7.*and 2 more.*members: denied\n\n    kafka-acls.sh --add\nwarning: mixed\n$`},
+		{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
+		{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
+		{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},
+		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `not seen: members: denied`},
+		{"brokers", `{"brokers":[` + up + `,{"nodeId":2,"state":"BROKER_STATE_DOWN"}]}`, 1, `\n2 +- +down`},
+		{"clusters", `{"clusters":[{"name":"eu","reachable":true,` + problems + `}]}`, 1, `problem: eu: Two share one.`},
+		{"keys -o json", `{"incomplete":true}`, 1, `"incomplete":true(?s:.*)the list is incomplete`},
+		{"keys -o json", `{"keys":[{"key":"\u202e\u009b\udb40\udc01ö"}]}`, 0, `"key":"\\u202e\\u009b\\udb40\\udc01ö"`},
+		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list lacks 1 key`},
+		{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
+	} {
+		got := coordsvc(t, append(wordsOf(c.command), "--server", responding(t, http.StatusOK, c.body))...)
+		require.Equal(t, c.code, got.code, "%s: %v", c.command, got)
+		require.Regexp(t, c.want, got.out+got.err)
+	}
+}
+
+func TestWatchIgnoresKeysThatWereNotChecked(t *testing.T) {
+	w := watcher{out: io.Discard, last: map[string]string{}}
+	require.True(t, w.show(time.Now(), found("k", 1, "a")))
+	require.False(t, w.show(time.Now(), failed("k", "DEADLINE_EXCEEDED", "")))
+	require.False(t, w.show(time.Now(), found("k", 1, "a")))
+}
+
+// Package shell tests that shells read its words as they were.
+func TestCommandsArePrintedUndamaged(t *testing.T) {
+	for r := range rune(0x10000) {
+		var out strings.Builder
+		command := "kafka-acls.sh --group " + shell.Quote(`'\`+string(r))
+		printCommand(&out, command)
+		require.Equal(t, "\n    "+command+"\n", out.String())
+	}
+	var out strings.Builder
+	printCommand(&out, "kafka-acls.sh --group 'a\t'\\''; id'")
+	require.Empty(t, out.String())
+}
+
+func TestOutagesOfTheDemo(t *testing.T) {
+	t.Parallel()
+	cluster, err := democluster.Start(democluster.Scene("staging"))
+	require.NoError(t, err)
+	defer cluster.Close()
+	s := stage{brokers: "--kafka-brokers=" + strings.Join(cluster.Addrs(), ",")}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	findings := []string{"SERVING", "UNREACHABLE", "NO_LEADER", "COMMITS_FAIL", "SERVING", "UNREACHABLE"}
+	require.NoError(t, playOutages(ctx, io.Discard, cluster, func(time.Duration) <-chan time.Time {
+		require.Contains(t, s.run(t, "explain", "-o", "json", "billing-daily").out, `"finding":"`+findings[0]+`"`)
+		if findings = findings[1:]; len(findings) == 0 {
+			cancel()
+			return nil
+		}
+		return time.After(0)
+	}))
+}

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/alecthomas/kong"
+)
+
+// The help of a question fits a screen, because the flags that all questions share have a page of their own.
+
+const helpWidth = 80
+
+const waysToConnect = `Connect in one of four ways (more in "coordsvc help settings"):
+  --server=URL             Ask a coordsvc service, with COORDSVC_TOKEN.
+  --kafka-brokers=LIST     Ask Kafka directly, at host:port,host:port.
+  --command-config=FILE    The same, with the settings file of a Kafka client.
+  --cluster=NAME           Ask a cluster of your settings file or the service.
+`
+
+const settingsHelp = `These flags work with every question. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the settings in force.`
+
+// printHelp is kong's help printer.
+func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
+	command := ctx.Selected()
+	if command == nil || !isQuestion(command) {
+		return kong.DefaultHelpPrinter(options, ctx)
+	}
+	var page strings.Builder
+	fmt.Fprintf(&page, "Usage: coordsvc %s %s\n\n%s\n", command.Name, synopsis(command), wrap(command.Help, helpWidth))
+	detail, exitCodes, _ := strings.Cut(command.Detail, "\n\nExit codes")
+	for paragraph := range strings.SplitSeq(detail, "\n\n") {
+		if !strings.HasPrefix(paragraph, "    ") { // examples keep their lines
+			paragraph = wrap(paragraph, helpWidth)
+		}
+		page.WriteString("\n" + paragraph + "\n")
+	}
+	var rows [][2]string
+	for _, argument := range command.Positional {
+		rows = append(rows, [2]string{argument.Summary(), argument.Help})
+	}
+	for _, flag := range command.Flags {
+		if !flag.Hidden && !isShared(flag) {
+			rows = append(rows, [2]string{flagUsage(flag), flag.Help})
+		}
+	}
+	page.WriteString("\n" + helpTable(rows) + "\n" + waysToConnect + "\n" + wrap("Exit codes"+exitCodes, helpWidth) + "\n")
+	_, err := io.WriteString(ctx.Stdout, page.String())
+	return err
+}
+
+func isQuestion(command *kong.Node) bool {
+	_, ok := command.Target.Addr().Interface().(interface {
+		loadFitted(*invocation) (target, error)
+	})
+	return ok
+}
+
+func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("shared") }
+
+// printSettingsHelp prints coordsvc help settings.
+func printSettingsHelp(w io.Writer, app *kong.Application) {
+	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
+	titles, rows := []string{"Whom to ask:"}, map[string][][2]string{}
+	for _, flag := range app.Children[slices.IndexFunc(app.Children, isQuestion)].Flags {
+		if flag.Hidden || !isShared(flag) {
+			continue
+		}
+		title := titles[0]
+		if flag.Group != nil {
+			title = flag.Group.Title
+		}
+		if !slices.Contains(titles, title) {
+			titles = append(titles, title)
+		}
+		rows[title] = append(rows[title], [2]string{flagUsage(flag), flag.Help})
+	}
+	for _, title := range titles {
+		fmt.Fprintf(w, "\n%s\n", title)
+		for _, row := range rows[title] {
+			fmt.Fprintf(w, "  %s\n      %s\n", row[0], strings.ReplaceAll(wrap(row[1], helpWidth-6), "\n", "\n      "))
+		}
+	}
+}
+
+// helpTable returns names, and their texts in a second column.
+func helpTable(rows [][2]string) string {
+	const indent, gap = "  ", 2
+	width := 0
+	for _, row := range rows {
+		width = max(width, len(indent+row[0])+gap)
+	}
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, gap, ' ', 0)
+	for _, row := range rows {
+		fmt.Fprintf(table, "%s%s\t%s\n", indent, row[0], strings.ReplaceAll(wrap(row[1], helpWidth-width), "\n", "\n\t"))
+	}
+	_ = table.Flush() // a strings.Builder does not fail
+	return text.String()
+}
+
+// wrap breaks a paragraph at blanks.
+func wrap(paragraph string, width int) string {
+	var lines []string
+	for word := range strings.FieldsSeq(paragraph) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, "\n")
+}

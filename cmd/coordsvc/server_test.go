@@ -1,0 +1,203 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+)
+
+func fakeServer(t *testing.T, handle http.HandlerFunc) string {
+	t.Helper()
+	server := httptest.NewServer(handle)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func responding(t *testing.T, code int, body string) string {
+	t.Helper()
+	return fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(code)
+		fmt.Fprint(w, body)
+	})
+}
+
+func proxyTo(t *testing.T, address string) http.Handler {
+	t.Helper()
+	target, err := url.Parse(address)
+	require.NoError(t, err)
+	proxy, transport := httputil.NewSingleHostReverseProxy(target), new(http.Transport)
+	proxy.Transport = transport
+	t.Cleanup(transport.CloseIdleConnections)
+	return proxy
+}
+
+// startService returns the host:port of REST and gRPC.
+func startService(t *testing.T, flags ...string) (rest, grpc string) {
+	t.Helper()
+	b := start(t, append([]string{"serve", startStage(t, "staging").brokers,
+		"--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s"}, flags...)...)
+	t.Cleanup(func() { b.end(t) })
+	return b.waitFor(t, `protocol=REST address=(\S+)`)[1], b.waitFor(t, `protocol=gRPC address=(\S+)`)[1]
+}
+
+func refusalBody(reason, field string) string {
+	const detail = `{"@type":"type.googleapis.com/google.rpc.`
+	return `{"code":3,"message":"no","details":[` + detail + `ErrorInfo","domain":"coordsvc","reason":"` + reason + `"},` +
+		detail + `BadRequest","fieldViolations":[{"field":"` + field + `"}]}]}`
+}
+
+func TestBadInputForAService(t *testing.T) {
+	t.Parallel()
+	ca := kafkatest.NewAuthority(t, "platform")
+	own, client := ca.Issue("coordsvc", "127.0.0.1"), ca.Issue("operator")
+	caFile := consoletest.File(t, string(ca.PEM))
+	withTLS := []string{"--tls-enabled", "--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM))}
+	secure, secureGRPC := startService(t, append(withTLS, "--auth-token-file", consoletest.File(t, "billing:"+consoletest.Billing),
+		"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
+	mutual, _ := startService(t, append(withTLS, "--tls-client-auth=require", "--tls-client-ca-file", caFile)...)
+	plain, plainGRPC := startService(t)
+	elsewhere := fakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
+	old := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/v1/brokers":
+			fmt.Fprint(w, "{}")
+		case "/v1/brokers:okToStop":
+			http.Error(w, refusalBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
+		default:
+			http.Error(w, refusalBody("NOT_FOUND", ""), http.StatusNotFound)
+		}
+	})
+	trusted := " --ca-file=" + caFile + " --server=https://"
+	for _, c := range []struct {
+		args, token string
+		code        int
+		says        string
+	}{
+		{"lookup billing-1" + trusted + secure, consoletest.Billing, 0, ""},
+		{"lookup billing-1 --token-file=" + consoletest.File(t, consoletest.Billing+"\n") + trusted + secure, "wrong", 0, ""},
+		{"brokers --cert-file=" + consoletest.File(t, string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
+		{"brokers" + trusted + mutual, "", 3, "--cert-file"},
+		{"watch k" + trusted + secure, "", 3, "needs a token; set COORDSVC_TOKEN"},
+		{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid here"},
+		{"keys" + trusted + secure, "billing:" + consoletest.Billing, 2, "give only the token"},
+		{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the file with the token"},
+		{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
+		{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
+		{"keys --server=http://" + secure, "", 3, "write https://"},
+		{"keys --server=https://" + plain, "", 3, "write http://"},
+		{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},
+		{"keys" + trusted + secureGRPC, "", 3, "is a gRPC port"},
+		{"keys --server=http://" + plain + "/v1", "", 3, "without /v1 or /console"},
+		{"keys --cluster=eu --server=http://" + plain, "", 2, `--cluster or the current cluster: there is no cluster "eu"`},
+		{"keys -b 7 --server=http://" + plain, "", 2, "coordsvc: --broker: broker 7"},
+		{"keys -p 70 --server=http://" + plain, "", 2, "coordsvc: --partition: "},
+		{"keys --server=" + plain, "", 2, "is not a URL"},
+		{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},
+		{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give one of them"},
+		{"keys --server=http://" + kafkatest.ReserveAddr(t), "", 3, "cannot reach the service"},
+		{"keys --server=" + responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
+		{"keys --server=" + responding(t, 502, "<html>"), "", 3, "check that the service runs"},
+		{"keys --server=" + responding(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
+		{"lookup k --server=" + responding(t, 200, `{}`), "", 3, "wrong number of results"},
+		{"keys --server=" + fakeServer(t, http.RedirectHandler(elsewhere, http.StatusTemporaryRedirect).ServeHTTP), consoletest.Billing, 3, "redirects to " + elsewhere},
+		{"ok-to-stop 2 --strict --server=" + old, "", 2, "--strict: the service at " + old + " is too old for this option"},
+		{"is-whole --server=" + old, "", 2, "too old for this command"},
+	} {
+		t.Run(c.says, func(t *testing.T) {
+			got := call{args: strings.Fields(c.args), env: []string{"COORDSVC_TOKEN=" + c.token}}.run(t)
+			require.Equal(t, c.code, got.code, "%s: %v", c.args, got)
+			require.Contains(t, got.err, c.says)
+			require.Equal(t, min(c.code, 1), strings.Count(got.err, "\n"), got.err)
+			require.NotContains(t, got.err, "0123456789abcdef")
+		})
+	}
+}
+
+func TestLongListsThroughAnIngress(t *testing.T) {
+	t.Parallel()
+	rest, _ := startService(t, "--lookup-max-keys=70")
+	proxy := http.StripPrefix("/kafka", proxyTo(t, "http://"+rest))
+	ingress := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength > 2000 {
+			http.Error(w, "<html>", http.StatusRequestEntityTooLarge)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	})
+	keys := democluster.Names(400)
+	for _, command := range []string{"lookup", "explain", "watch --until-stable=1ms"} {
+		got := call{args: strings.Fields(command + " -o json - --server " + ingress + "/kafka/"), stdin: strings.Join(keys, "\n")}.run(t)
+		require.Equal(t, exitOK, got.code, got.err)
+		require.Equal(t, len(keys), strings.Count(got.out, `"coordinator":`), command)
+	}
+}
+
+func TestWaitingSurvivesARestartOfTheService(t *testing.T) {
+	t.Parallel()
+	rest, _ := startService(t)
+	proxy := proxyTo(t, "http://"+rest)
+	for _, command := range []string{"watch --until-stable=1ms orders", "ok-to-stop 2 --wait=1m --stable-for=1ms"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			var calls atomic.Int32
+			flaky := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+				if calls.Add(1) == 2 {
+					http.NotFound(w, r) // as some proxies do without a backend
+					return
+				}
+				proxy.ServeHTTP(w, r)
+			})
+			got := coordsvc(t, append(strings.Fields(command), "--server", flaky)...)
+			require.Equal(t, exitOK, got.code, got.err)
+			require.Contains(t, got.out+got.err, "HTTP 404")
+		})
+	}
+}
+
+func TestWhomTheTerminalAsks(t *testing.T) {
+	const clusters = "clusters: {eu: {brokers: 'eu:1'}, us: {brokers: 'us:1'}}\n"
+	for _, c := range []struct{ file, env, flags, want string }{
+		{"server: http://file\ncluster: eu", "", "", `server +http://file (?s:.*)cluster +eu (?s:.*)the service \(file`},
+		{"server: http://file\ncluster: eu\ntoken: secret", "SERVER=http://env", "", `token +\(not set\)(?s:.*)cluster +\(not set\)(?s:.*)the service \(environment`},
+		{"", "SERVER=http://env TOKEN=secret", "--server=http://flag", `server +http://flag .*\ntoken +\S+ +environment`},
+		{"", "SERVER=http://env CLUSTER=eu", "--kafka-brokers=a:1", `the brokers \(flag`},
+		{"", "KAFKA_BROKERS=a:1", "--server=http://flag", `the service \(flag`},
+		{"", "KAFKA_BROKERS=a:1 SERVER=http://env", "", `ignores COORDSVC_KAFKA_BROKERS`},
+		{"server: http://file", "KAFKA_BROKERS=a:1", "", `the brokers \(environment`},
+		{clusters + "cluster: eu", "", "", `clusters.eu.brokers +eu:1 (?s:.*)of the cluster eu`},
+		{clusters + "cluster: eu", "CLUSTER=US", "", `of the cluster us`},
+		{clusters, "CLUSTER=us", "--cluster=eu", `of the cluster eu`},
+		{clusters, "CLUSTER=asia", "", `COORDSVC_CLUSTER: there is no cluster "asia"`},
+	} {
+		folder := t.TempDir()
+		require.NoError(t, os.Mkdir(filepath.Join(folder, "coordsvc"), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "coordsvc", "config.yaml"), []byte(c.file), 0o600))
+		env := []string{"XDG_CONFIG_HOME=" + folder}
+		for variable := range strings.FieldsSeq(c.env) {
+			env = append(env, "COORDSVC_"+variable)
+		}
+		got := call{args: strings.Fields("config --terminal " + c.flags), env: env}.run(t)
+		require.Regexp(t, c.want, got.out+got.err, c)
+		require.NotContains(t, got.out+got.err, "secret")
+	}
+}
+
+func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
+	args := []string{"config", "--kafka-brokers=a:1", "--config"}
+	with := call{args: append(args, consoletest.File(t, "server: http://a\ntoken-file: /missing")), env: []string{"COORDSVC_TOKEN=x", "COORDSVC_CLUSTER=eu"}}.run(t)
+	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)
+	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
+}
