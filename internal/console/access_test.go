@@ -58,6 +58,16 @@ func TestSignIn(t *testing.T) {
 	}
 }
 
+func TestAStaleCookieDoesNotBeatTheHeader(t *testing.T) {
+	c := onCall(t)
+	c.header.Set("Cookie", "coordsvc-token-0=stale")
+	page := c.get("keys?cluster=staging")
+	page.says(t, http.StatusOK, "token:oncall", "groups in staging")
+	require.NotContains(t, page.html, "Sign out")
+	c.header.Set("Cookie", "coordsvc-token-0="+consoletest.Billing)
+	c.get("keys?cluster=staging").says(t, http.StatusOK, "token:billing Sign out")
+}
+
 func TestJWTs(t *testing.T) {
 	issuer := oidctest.Start(t)
 	c := onCall(t, func(cfg *server.Config) {

@@ -21,22 +21,30 @@ func commonPrefix(keys []string) string {
 	return first[:strings.LastIndexAny(first[:n], "-._")+1]
 }
 
-// grantKeys returns the advice and the command that allow coordsvc to see the keys.
-func (p *page) grantKeys(kind *keyKind, keys []string) (advice, command string) {
-	advice = "Grant its principal the DESCRIBE permission:"
-	if len(keys) > maxNamedKeys {
-		if prefix := commonPrefix(keys); prefix != "" {
-			return fmt.Sprintf("Grant it DESCRIBE on all %ss that start with %s:", kind.Noun, shortName(prefix)),
-				p.grant("Describe", kind.aclOption, prefix, "--resource-pattern-type", "prefixed")
+// grantFor returns the advice and the commands for results with the finding NOT_ALLOWED. The commands of
+// the service have the real principal, so the console writes its own only for a prefix.
+func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
+	var keys, commands []string
+	for _, r := range results {
+		if command := r.GetExplanation().GetCommand(); command != "" {
+			keys, commands = append(keys, r.GetKey()), appendNew(commands, command)
 		}
-		advice = fmt.Sprintf("Grant its principal the DESCRIBE permission. This command covers the first %d:", maxNamedKeys)
-		keys = keys[:maxNamedKeys]
 	}
-	var resources []string
-	for _, key := range keys {
-		resources = append(resources, kind.aclOption, key)
+	advice = "Grant its principal the DESCRIBE permission"
+	switch {
+	case len(commands) == 0 || len(commands) == 1 && len(keys) == len(results):
+		advice = results[0].GetExplanation().GetAdvice()
+	case len(commands) > maxNamedKeys && len(keys) == len(results) && commonPrefix(keys) != "":
+		prefix := commonPrefix(keys)
+		return fmt.Sprintf("Grant it DESCRIBE on all %ss that start with %s:", kind.Noun, shortName(prefix)),
+			p.grant("Describe", kind.aclOption, prefix, "--resource-pattern-type", "prefixed")
+	case len(commands) > maxNamedKeys || len(keys) < len(results):
+		commands = commands[:min(len(commands), maxNamedKeys)]
+		advice += fmt.Sprintf(". This covers %d of them:", len(commands))
+	default:
+		advice += ":"
 	}
-	return advice, p.grant("Describe", resources...)
+	return advice, strings.Join(commands, "\n")
 }
 
 func (p *page) grant(operation string, resources ...string) string {
@@ -55,7 +63,9 @@ func (p *page) kafkaTool(tool string, args ...string) string {
 }
 
 // isGrant reports whether a command has the placeholder for the principal of coordsvc.
-func isGrant(command string) bool { return strings.HasPrefix(command, "kafka-acls.sh ") }
+func isGrant(command string) bool {
+	return strings.Contains(command, " --allow-principal User:coordsvc ")
+}
 
 // brokersManageACLs reports whether kafka-acls.sh can use the brokers. Before Kafka 0.11, it needs ZooKeeper.
 func (p *page) brokersManageACLs() bool {

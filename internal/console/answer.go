@@ -33,6 +33,7 @@ type answer struct {
 	Fix     *fix
 	SignIn  bool // show the token field
 	Notices []notice
+	Health  *health // below the form of the start page
 
 	// At most one kind of evidence is set.
 	Found     *foundKeys

@@ -103,7 +103,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices: append(table.problems(resp.GetPartitions()), p.notSeen(resp.GetGaps())...),
+		Notices: slices.Concat(addressProblems(known), table.problems(resp.GetPartitions()), p.notSeen(slices.Concat(known.GetGaps(), resp.GetGaps()))),
 	}
 	slices.SortStableFunc(table.Rows, brokerOrders[s.sort].compare)
 	return a, nil
@@ -118,6 +118,11 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	byNode := map[int32]*brokerRow{}
 	for _, node := range append(partitions(resp.GetPartitions()).collect((*partition).GetReplicas), recentlyDeparted(known)...) {
 		byNode[node] = &brokerRow{Node: node}
+	}
+	for _, b := range known.GetBrokers() { // such a broker may have only replicas of other topics
+		if b.GetNodeId() >= 0 && b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
+			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
+		}
 	}
 	for _, b := range resp.GetBrokers() {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}
@@ -200,7 +205,7 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 				l.keys += keys
 			}
 		}
-		l.Count.Text = atLeast(l.keys, slices.Contains(row.running.GetNotCounted(), kind.Type))
+		l.Count.Text = atLeast(l.keys, slices.Contains(row.running.GetNotCounted(), kind.Type) || all.ledBy(row.Node).notCounted())
 		if l.keys > 0 {
 			l.Count.URL = t.page.Link("keys", "keyType", kind.Type, "nodeIds", row.Node)
 		}
@@ -209,7 +214,8 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 }
 
 func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
-	return !slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
+	return !partitions(resp.GetPartitions()).of(kind).where(func(p *partition) bool { return !leaderless(p) }).notCounted() &&
+		!slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
 
 func (t *brokerTable) headline() string {
@@ -232,7 +238,7 @@ func (t *brokerTable) headline() string {
 func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string {
 	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.Shares[0].Keys
 	switch {
-	case total == 0 && len(resp.GetGaps()) > 0:
+	case total == 0 && (len(resp.GetGaps()) > 0 || resp.GetIncomplete()):
 		return "coordsvc cannot tell how many groups each broker coordinates."
 	case total == 0:
 		return "The cluster has no groups yet."

@@ -10,6 +10,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
+func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
+	for _, problem := range list.GetProblems() {
+		notices = append(notices, notice{Tone: bad, Lead: sentence(problem.GetMessage()), Text: problem.GetAdvice()})
+	}
+	return notices
+}
+
 // problems returns one line for each current problem of a cluster, worst first.
 func (t *brokerTable) problems(all partitions) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
@@ -41,7 +48,7 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
 	n := notice{Tone: row.State.Tone, More: "Check the process of the broker and its log."}
 	n.Lead = fmt.Sprintf("Broker %d is %s", row.Node, strings.ToLower(row.State.Text))
-	if state := row.known.GetState(); state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT {
+	if state := row.known.GetState(); row.known.GetStateSince() != nil && (state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT) {
 		n.Lead += ", since " + clock(row.known.GetStateSince().AsTime())
 	}
 	n.Lead += "."

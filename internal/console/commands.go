@@ -40,20 +40,35 @@ func (c *copies) json() template.HTML {
 	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
 }
 
-// command returns a command line of coordsvc for this cluster. It returns "" if the arguments
-// cannot be passed: "-" means standard input.
+// command returns a command line of coordsvc that asks this service about this cluster. The command takes
+// its token from COORDSVC_TOKEN. It returns "" if the arguments cannot be passed: "-" means standard input.
 func (p *page) command(name string, args []string, flags ...string) string {
 	if cluster := p.Cluster.GetName(); cluster != "" {
 		flags = append([]string{"--cluster", cluster}, flags...)
+	} else if len(p.clusters) > 1 { // the user may have another current cluster
+		flags = append([]string{"--cluster="}, flags...)
 	}
-	switch {
-	case slices.Contains(args, "-"):
+	flags = slices.Concat(flags, []string{"--server", p.serviceURL()})
+	if slices.Contains(args, "-") || shell.Line(slices.Concat(args, flags)...) == "" {
 		return ""
-	case slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") }):
-		return shell.Line(slices.Concat([]string{"coordsvc", name}, flags, []string{"--"}, args)...)
-	default:
-		return shell.Line(slices.Concat([]string{"coordsvc", name}, args, flags)...)
 	}
+	options := shell.Line(flags...)
+	if p.Certificates {
+		options += ` --cert-file "$CERT" --key-file "$KEY"`
+	}
+	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-") }) {
+		return "coordsvc " + name + " " + options + " -- " + shell.Line(args...)
+	}
+	return shell.Line(append([]string{"coordsvc", name}, args...)...) + " " + options
+}
+
+// serviceURL returns the URL of the REST port as the browser sees it.
+func (p *page) serviceURL() string {
+	scheme := "http://"
+	if p.encrypted() {
+		scheme = "https://"
+	}
+	return scheme + p.r.Host + strings.TrimSuffix(p.r.Header.Get("X-Forwarded-Prefix"), "/")
 }
 
 // flags returns the flag for this type of keys, and more.
@@ -66,18 +81,14 @@ func (k *keyKind) flags(more ...string) []string {
 
 // curl returns a REST call. It reads the credentials from variables, so that the command can be shared.
 func (p *page) curl(path string, params url.Values, options ...string) string {
-	line, scheme := "curl ", "http://"
-	if p.encrypted() {
-		scheme = "https://"
-	}
+	line := "curl "
 	if p.Certificates {
 		line += `--cert "$CERT" --key "$KEY" `
 	}
 	if p.Tokens {
 		line += `-H "Authorization: Bearer $TOKEN" `
 	}
-	prefix := strings.TrimSuffix(p.r.Header.Get("X-Forwarded-Prefix"), "/")
-	return line + shell.Line(append([]string{scheme + p.r.Host + prefix + withQuery(path, params)}, options...)...)
+	return line + shell.Line(append([]string{p.serviceURL() + withQuery(path, params)}, options...)...)
 }
 
 type commandWord struct {

@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
-
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -22,6 +19,13 @@ type explainedKey struct {
 	Partition string
 	Replicas  []replica
 	Facts     []fact
+	Members   []member
+	// MoreMembers is the number of members that the API left out.
+	MoreMembers int
+}
+
+type member struct {
+	Client, Host, ID *name
 }
 
 type replica struct {
@@ -41,15 +45,20 @@ func (s *explainScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(s.Keys) == 0 {
 		return p.invite("Why does a key have no coordinator?", "Enter one key. The answer shows its partition, the replicas, and what helps.")
 	}
-	return s.lookUp(ctx, p, func(results []*result) *answer { return s.show(ctx, p, results[0]) }), nil
+	return s.lookUp(ctx, p, func(results []*result) *answer { return s.show(p, results[0]) }), nil
 }
 
-func (s *explainScreen) show(ctx context.Context, p *page, r *result) *answer {
+func (s *explainScreen) show(p *page, r *result) *answer {
 	e := r.GetExplanation()
-	a := &answer{Tone: good, Headline: keyHeadline(r), Cause: outlook(e.GetPartition()), Explained: &explainedKey{Facts: s.facts(ctx, p, r)}}
-	if e.GetFinding() != serving {
-		a.Tone, a.Cause, a.Fix = findings[findingIndex(e.GetFinding())].state.Tone, e.GetCause(), s.fix(p, r)
+	a := &answer{Tone: good, Headline: keyHeadline(r), Cause: outlook(e.GetPartition()), Explained: &explainedKey{Facts: s.facts(p, r)}}
+	if f := findingOf(r); f.name != serving {
+		a.Tone, a.Cause = f.state.Tone, causeFor(r)
 	}
+	if e.GetAdvice() != "" {
+		a.Fix = s.fix(p, r)
+	}
+	s.describe(p, a, e.GetDescription())
+	a.Notices = p.notSeen(e.GetGaps())
 	if a.Headline.Name.Bytes > 0 {
 		a.Explained.Whole = wholeName(r.GetKey())
 		a.Explained.Whole.Bytes = len(r.GetKey())
@@ -59,14 +68,14 @@ func (s *explainScreen) show(ctx context.Context, p *page, r *result) *answer {
 		for i := range part.GetReplicas() {
 			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(p, e, i))
 		}
-	} else if r.GetAnsweredBy() != "" {
+	} else if r.GetAnsweredBy() != "" && a.Notices == nil {
 		a.Notices = []notice{{Tone: warn, Lead: "Not seen:", Text: "the partition of this key and its replicas.", Link: &link{"See why", p.Link("brokers")}}}
 	}
 	return a
 }
 
 func keyHeadline(r *result) headline {
-	f := findings[findingIndex(r.GetExplanation().GetFinding())]
+	f := findingOf(r)
 	if f.name == serving {
 		f.before = fmt.Sprintf("Broker %d coordinates ", r.GetCoordinator().GetNodeId())
 	}
@@ -92,6 +101,7 @@ func outlook(part *partition) string {
 
 func (s *explainScreen) fix(p *page, r *result) *fix {
 	box := adviceBox(r.GetExplanation().GetAdvice())
+	box.Command = r.GetExplanation().GetCommand()
 	switch r.GetExplanation().GetFinding() {
 	case notAllowed:
 		box.Title = "Allow coordsvc to see it"
@@ -156,7 +166,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	return r
 }
 
-func (s *explainScreen) facts(ctx context.Context, p *page, r *result) (facts []fact) {
+func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
 	add := func(label, text string) { facts = append(facts, fact{label, link{Text: text}}) }
 	e := r.GetExplanation()
 	part := e.GetPartition()
@@ -178,33 +188,28 @@ func (s *explainScreen) facts(ctx context.Context, p *page, r *result) (facts []
 	case e.GetFinding() == noLeader:
 		add("Other "+s.Kind.Noun+"s in this partition", "Also stopped. Kafka cannot list them now.")
 	case e.GetFinding() == serving || e.GetFinding() == commitsFail:
-		facts = append(facts, s.listedFacts(ctx, p, part.GetPartition())...)
+		facts = append(facts, fact{english.Capitalized(s.Kind.Noun) + "s in this partition",
+			link{"List them", p.Link("keys", "keyType", s.Kind.Type, "partitions", part.GetPartition())}})
 	}
 	add("Finding", e.GetFinding())
 	return facts
 }
 
-// listTimeout is short, because the finding does not depend on the list.
-const listTimeout = 500 * time.Millisecond
-
-// listedFacts returns the state of the key, which reveals a typo, and the number of keys in its partition.
-func (s *explainScreen) listedFacts(ctx context.Context, p *page, index int32) []fact {
-	list, err := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{
-		Cluster: p.Cluster.GetName(), KeyType: s.Kind.Type, Partitions: []int32{index}, PageSize: largestPage, Timeout: durationpb.New(listTimeout),
-	})
-	incomplete := err != nil || len(list.GetGaps()) > 0
-	state := "Does not exist"
-	if incomplete || list.GetNextPageToken() != "" {
-		state = "not known"
+// describe adds what the coordinator knows about the key itself.
+func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescription) {
+	if similar := d.GetSimilarKey(); similar != "" {
+		a.Links = []link{{"Explain " + shortName(similar).String(), p.Link("explain", "keyType", s.Kind.Type, "key", similar)}}
 	}
-	for _, key := range list.GetKeys() {
-		if key.GetKey() == s.Keys[0] {
-			state = cmp.Or(key.GetState(), "Exists")
-		}
+	if !d.GetExists() {
+		return
 	}
-	noun := english.Capitalized(s.Kind.Noun)
-	return []fact{
-		{noun, link{Text: state}},
-		{noun + "s in this partition", link{atLeast(int(list.GetTotalSize()), incomplete), p.Link("keys", "keyType", s.Kind.Type, "partitions", index)}},
+	facts := []fact{{english.Capitalized(s.Kind.Noun), link{Text: cmp.Or(d.GetSummary(), d.GetState(), "Exists")}}}
+	if since := d.GetOpenSince(); since != nil {
+		facts = append(facts, fact{"Open since", link{Text: clock(since.AsTime())}})
 	}
+	a.Explained.Facts = append(facts, a.Explained.Facts...)
+	for _, m := range d.GetMembers() {
+		a.Explained.Members = append(a.Explained.Members, member{shortName(m.GetClientId()), shortName(m.GetHost()), shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId()))})
+	}
+	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }

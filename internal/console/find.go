@@ -39,7 +39,11 @@ func (s *findScreen) read(p *page) error { return s.readKeys(p, "keys", min(maxR
 
 func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(s.Keys) == 0 {
-		return p.invite("Which broker coordinates a key?", "Enter group ids, transactional ids or share partitions. If a key has no coordinator, the answer says why.")
+		a, err := p.invite("Which broker coordinates a key?", "Enter group ids, transactional ids or share partitions. If a key has no coordinator, the answer says why.")
+		if err == nil {
+			a.Health = p.health(ctx)
+		}
+		return a, err
 	}
 	return s.lookUp(ctx, p, func(results []*result) *answer {
 		found := &foundKeys{Kind: s.Kind, Chart: newChart(p, results)}
@@ -55,11 +59,16 @@ func (s *findScreen) headline(results []*result) headline {
 	if len(results) == 1 {
 		return keyHeadline(results[0])
 	}
-	var failed, troubled int
+	var failed, troubled, missing, unchecked int
 	for _, r := range results {
-		if r.GetError() != nil {
+		switch name := findingOf(r).name; {
+		case r.GetError() != nil:
 			failed++
-		} else if r.GetExplanation().GetFinding() != serving {
+		case name == notChecked:
+			unchecked++
+		case name == doesNotExist:
+			missing++
+		case name != serving:
 			troubled++
 		}
 	}
@@ -69,6 +78,10 @@ func (s *findScreen) headline(results []*result) headline {
 		return say(fmt.Sprintf("%d of %s %s no known coordinator", failed, all, english.Form(failed, "has", "have")))
 	case troubled > 0:
 		return say(fmt.Sprintf("All %s have a coordinator, but %d %s a problem", all, troubled, english.Form(troubled, "has", "have")))
+	case missing > 0:
+		return say(fmt.Sprintf("All %s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
+	case unchecked > 0:
+		return say(fmt.Sprintf("All %s have a coordinator, but coordsvc had no time to check %d", all, unchecked))
 	default:
 		return say("All " + all + " have a coordinator")
 	}
@@ -78,8 +91,8 @@ func (s *findScreen) headline(results []*result) headline {
 func byCause(results []*result) (sections [][]*result) {
 	compare := func(a, b *result) int {
 		x, y := a.GetExplanation(), b.GetExplanation()
-		order := cmp.Or(cmp.Compare(findingIndex(x.GetFinding()), findingIndex(y.GetFinding())), cmp.Compare(x.GetCause(), y.GetCause()))
-		if x.GetFinding() == notAllowed { // this advice names the key
+		order := cmp.Or(cmp.Compare(findingIndex(findingOf(a).name), findingIndex(findingOf(b).name)), cmp.Compare(causeFor(a), causeFor(b)))
+		if x.GetFinding() == notAllowed || findingOf(a).name == doesNotExist { // this advice names the key
 			return order
 		}
 		return cmp.Or(order, cmp.Compare(x.GetAdvice(), y.GetAdvice()))
@@ -98,7 +111,7 @@ func byCause(results []*result) (sections [][]*result) {
 
 func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) foundSection {
 	e := same[0].GetExplanation()
-	f := findings[findingIndex(e.GetFinding())]
+	f := findingOf(same[0])
 	section := foundSection{Reason: cmp.Or(same[0].GetError().GetReason(), e.GetFinding()), State: f.state}
 	for _, r := range same {
 		row, anchor := foundRow{Key: keyLink{p, s.Kind, r.GetKey()}}, failedAnchor
@@ -118,22 +131,13 @@ func (s *findScreen) section(p *page, same []*result, anchored map[string]bool) 
 	}
 	section.Problem = &notice{
 		Tone: f.state.Tone, Lead: f.before + s.Kind.count(len(same)) + english.Form(len(same), f.one, f.many) + ".",
-		Text: e.GetCause() + " " + e.GetAdvice(),
+		Text: causeFor(same[0]) + " " + e.GetAdvice(), Command: e.GetCommand(),
+	}
+	if f.name == doesNotExist { // the advice is about one key
+		section.Reason, section.Problem.Text = "", causeFor(same[0])
 	}
 	if f.name == notAllowed {
 		section.Problem.Text, section.Problem.Command = p.grantFor(s.Kind, same)
 	}
 	return section
-}
-
-// grantFor returns the advice and the command for results with the finding NOT_ALLOWED.
-func (p *page) grantFor(kind *keyKind, results []*result) (advice, command string) {
-	if first := results[0]; kind.aclOption == "" || first.GetAnsweredBy() == "" { // the permission is for the cluster or the topic
-		return first.GetExplanation().GetAdvice(), first.GetExplanation().GetCommand()
-	}
-	var keys []string
-	for _, r := range results {
-		keys = append(keys, r.GetKey())
-	}
-	return p.grantKeys(kind, keys)
 }

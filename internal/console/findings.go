@@ -1,6 +1,9 @@
 package console
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // A finding has the console's words for one value of Explanation.finding.
 type finding struct {
@@ -15,7 +18,12 @@ const (
 	notAllowed  = "NOT_ALLOWED"
 	unreachable = "UNREACHABLE"
 	commitsFail = "COMMITS_FAIL"
+	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
+
+	// These two are SERVING in the API, with a description that says more.
+	doesNotExist = "does not exist"
+	hasProblem   = "has a problem"
 )
 
 // findings are in the order in which Find shows them. The first one stands for all that are not listed.
@@ -32,9 +40,40 @@ var findings = []finding{
 	{"PARTITIONS_CHANGED", mark{bad, "Wrong broker"}, "Kafka names the wrong coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},
+	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but also a problem", " have a coordinator, but also a problem"},
+	{doesNotExist, mark{warn, "Does not exist"}, "", " does not exist", " do not exist"},
+	{notChecked, mark{warn, "Not checked"}, "coordsvc had no time to check ", "", ""},
 	{name: serving, state: mark{fine, "Found"}},
 }
 
 func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
+}
+
+// findingOf returns the words for a result.
+func findingOf(r *result) finding {
+	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
+	switch {
+	case name != serving || d == nil:
+	case !d.GetExists():
+		name = doesNotExist
+	case d.GetProblem() != "":
+		name = hasProblem
+	}
+	return findings[findingIndex(name)]
+}
+
+// causeFor returns what is wrong with a key, without its name.
+func causeFor(r *result) string {
+	e := r.GetExplanation()
+	switch similar := e.GetDescription().GetSimilarKey(); {
+	case findingOf(r).name == hasProblem:
+		return sentence(e.GetDescription().GetProblem())
+	case findingOf(r).name == doesNotExist && similar != "":
+		return "Did you mean " + shortName(similar).String() + "?"
+	case findingOf(r).name == doesNotExist:
+		return cmp.Or(e.GetCause(), "Kafka names a coordinator for every name, so check the spelling.")
+	default:
+		return e.GetCause()
+	}
 }

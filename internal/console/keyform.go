@@ -93,6 +93,9 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.C
 		return p.lookupFailure(err, f.Kind, f.Keys)
 	}
 	a := show(resp.GetResults())
+	if warning := resp.GetWarning(); warning != "" {
+		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results are in doubt.", Text: sentence(warning)})
+	}
 	for _, w := range keytext.ListWarnings(f.Keys) {
 		subject := english.Form(w.Count, "1 key", "Each of "+english.Count(w.Count, "key"))
 		a.Notices = append(a.Notices, notice{Tone: warn, Lead: subject + " " + w.Problem + ".", Text: sentence(w.Advice)})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 // largestPage is the limit of ListKeys.
@@ -21,6 +22,8 @@ type keysScreen struct {
 	Kinds      []*keyKind
 	Boxes      []checkbox
 	Partitions string
+	Contains   string
+	States     string
 
 	// The API sorts each response on its own. So req asks for as many keys as it may, and the screen
 	// shows them in several pages.
@@ -53,6 +56,8 @@ func (s *keysScreen) read(p *page) error {
 	err := p.fill(&s.req, "page")
 	s.req.PageSize = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
+	s.req.States = words(s.req.GetStates())
+	s.Contains, s.States = s.req.GetContains(), strings.Join(s.req.GetStates(), ", ")
 	s.Kind, s.Kinds = kindOf(s.req.GetKeyType()), listedKinds
 	s.Boxes, s.Partitions = p.checkboxes(s.req.GetNodeIds()), strings.Join(p.params["partitions"], ", ")
 	p.Form, p.Summary = s, "All "+s.Kind.Noun+"s"+s.selection()
@@ -73,6 +78,12 @@ func (s *keysScreen) selection() (text string) {
 	case n > 0:
 		text += english.Form(n, " in partition ", " in partitions ") + english.And(s.req.GetPartitions())
 	}
+	if s.Contains != "" {
+		text += " with " + shortName(s.Contains).String() + " in the name"
+	}
+	if s.States != "" {
+		text += " in the state " + shortName(english.Or(s.req.GetStates())).String()
+	}
 	return text
 }
 
@@ -86,9 +97,17 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka creates their internal topic when a client uses the first one."}, nil
 	}
 	if err != nil {
+		for _, node := range s.req.GetNodeIds() {
+			if hint := keytext.CoordinatorIDHint(int(node)); hint != "" {
+				return nil, &refusalError{"There is no broker " + decimal(node), hint}
+			}
+		}
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
 	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetGaps())}
+	if resp.GetIncomplete() {
+		a.Tone = warn
+	}
 	resp.Keys = s.turnTo(p, a, resp)
 	a.Copies = s.copies(p, resp)
 	if len(resp.GetKeys()) > 0 {
@@ -131,7 +150,7 @@ func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysRespons
 }
 
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
-	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0; {
+	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0 && !resp.GetIncomplete(); {
 	case n == 0 && complete:
 		return "No " + s.Kind.Noun + "s"
 	case n == 0:
@@ -145,6 +164,9 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 
 func (s *keysScreen) query(p *page, token string) url.Values {
 	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.req.GetPageSize())
+	if params["states"] = s.req.GetStates(); s.Contains != "" {
+		params.Set("contains", s.Contains)
+	}
 	if token != "" {
 		params.Set("pageToken", token)
 	}
@@ -158,6 +180,12 @@ func (s *keysScreen) copies(p *page, resp *coordsvcv1.ListKeysResponse) *copies 
 	}
 	for _, index := range s.req.GetPartitions() {
 		flags = append(flags, "--partition", decimal(index))
+	}
+	if s.Contains != "" {
+		flags = append(flags, "--contains="+s.Contains)
+	}
+	for _, state := range s.req.GetStates() {
+		flags = append(flags, "--state="+state)
 	}
 	return &copies{"keys", p.command("keys", nil, flags...), p.curl("/v1/keys", s.query(p, s.req.GetPageToken())), resp}
 }

@@ -14,7 +14,7 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 	byRemedy := map[string][]*coordsvcv1.Gap{}
 	for _, gap := range gaps {
 		remedy := gap.GetCause()
-		if gap.GetMissingAcl().GetResourceType() == "TOPIC" && p.brokersManageACLs() {
+		if gap.GetCommand() == "" && gap.GetMissingAcl().GetResourceType() == "TOPIC" && p.brokersManageACLs() {
 			remedy = grantTopics
 		}
 		remedies, byRemedy[remedy] = appendNew(remedies, remedy), append(byRemedy[remedy], gap)
@@ -22,12 +22,25 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 	for _, remedy := range remedies {
 		same := byRemedy[remedy]
 		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
-		if same[0].GetMissingAcl() != nil && p.brokersManageACLs() {
+		if command := commandsOf(same); command != "" {
+			n.Tone, n.Command = locked, command
+		} else if same[0].GetMissingAcl() != nil && p.brokersManageACLs() {
 			n.Tone, n.Command = locked, p.grantMissing(same)
 		}
 		notices = append(notices, n)
 	}
 	return notices
+}
+
+// commandsOf returns the commands of the service, one per line.
+func commandsOf(gaps []*coordsvcv1.Gap) string {
+	var commands []string
+	for _, gap := range gaps {
+		if gap.GetCommand() != "" {
+			commands = appendNew(commands, gap.GetCommand())
+		}
+	}
+	return strings.Join(commands, "\n")
 }
 
 // grantTopics names both permissions, because a verdict needs both.

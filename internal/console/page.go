@@ -39,6 +39,8 @@ type page struct {
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
 	brokers  *coordsvcv1.ListBrokersResponse // as the page began
+
+	staleSession bool // the header has signed the caller in
 }
 
 func newPage(h *handler, w http.ResponseWriter, r *http.Request) *page {
@@ -79,9 +81,8 @@ func (p *page) serve() {
 
 // open returns the screen with its question.
 func (p *page) open() (screen, error) {
-	ctx := p.r.Context()
-	all, err := p.api.ListClusters(ctx, &coordsvcv1.ListClustersRequest{})
-	p.Caller, p.clusters = p.api.Caller(ctx), all.GetClusters()
+	all, err := p.authenticate()
+	p.Caller, p.clusters = p.api.Caller(p.r.Context()), all.GetClusters()
 	if err != nil {
 		return nil, err
 	}

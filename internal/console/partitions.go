@@ -42,6 +42,11 @@ func (list partitions) keys() (n int) {
 	return n
 }
 
+// notCounted reports whether the result of keys may be too low.
+func (list partitions) notCounted() bool {
+	return slices.ContainsFunc(list, (*partition).GetKeysNotCounted)
+}
+
 // collect returns the numbers that of returns for any partition, sorted.
 func (list partitions) collect(of func(*partition) []int32) (numbers []int32) {
 	for _, p := range list {

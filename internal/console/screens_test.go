@@ -20,7 +20,8 @@ func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", 
 func TestScreens(t *testing.T) {
 	c := onCall(t)
 	for path, want := range map[string][]string{
-		"/console": {"token:oncall", "0 of 500", "Find in prod-eu"},
+		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "All 3 brokers are up", "52 groups cannot commit."},
+		"keys?cluster=staging&contains=a+b&states=Empty,Dead": {"with a b in the name in the state Empty or Dead", "'--contains=a b' --state=Empty --state=Dead", "contains=a+b&keyType=GROUP&pageSize=10000&states=Empty&states=Dead"},
 		"lookup?cluster=outage" + keys("orders checkout returns-export audit-trail billing-daily fraud-mailer orders"): {
 			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
 			"2 groups have no coordinator. Broker 2 has the only in-sync replica and is down. Start broker 2. COORDINATOR_NOT_AVAILABLE billing-daily none 43",
@@ -28,10 +29,10 @@ func TestScreens(t *testing.T) {
 			"1 group cannot commit. The partition has 1 in-sync replica and needs 2. Start broker 2.",
 			"checkout 1 kafka-1.outage.example:9093 18 Found orders 3"},
 		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
-		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers the first 5", "--group audit4 --group audit5 Copy"},
+		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers 5 of them", "--group audit4", "--group audit5 Copy"},
 
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
-		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only -- -a 'b;c'"},
+		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only --server " + c.site.URL + " -- -a 'b;c'"},
 		"lookup?cluster=staging&keys=a,b":                             {"1 key has several columns"},
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
@@ -39,8 +40,8 @@ func TestScreens(t *testing.T) {
 			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 cannot be started This can lose committed offsets",
 			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down In sync", "Up Out of sync: cannot lead"},
 		"explain?cluster=staging&key=billing-daily": {
-			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2 Group Stable"},
-		"explain?cluster=staging&key=":                                         {"Broker 1 coordinates (empty key)", "Group Does not exist"},
+			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2"},
+		"explain?cluster=staging&key=":                                         {"(empty key)", "Finding SERVING"},
 		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Finding SERVING"},
 		"explain?cluster=hidden&key=orders":                                    {"Not seen: the partition of this key"},
 
@@ -67,7 +68,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop",
-			"--operation Describe --operation DescribeConfigs --topic __consumer_offsets --topic __transaction_state --topic __share_group_state Copy Replace User:coordsvc"},
+			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 
 		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
 		"keys?cluster=outage&partitions=43":            {"coordsvc could not see any groups in partition 43", "Not seen:"},
@@ -92,6 +93,7 @@ func TestNoAnswer(t *testing.T) {
 		"ok-to-stop?cluster=staging&nodeIds=x":    "must be a number",
 		"ok-to-stop?cluster=outage&nodeIds=2":     "Broker 2 is already down",
 		"keys?cluster=staging&pageSize=-1":        "page_size: is -1",
+		"keys?cluster=staging&nodeIds=2147483645": "means broker 2",
 		"keys?cluster=staging&partitions=50":      "it has partitions 0 to 49",
 		"keys?cluster=staging&keyType=SHARE":      "Kafka cannot list share partitions",
 		"lookup?cluster=staging&keys=100%":        "write a percent sign as %25",

@@ -43,8 +43,24 @@ func authorization(r *http.Request) []string {
 	return r.Header.Values("Authorization")
 }
 
+// authenticate returns the clusters. If the session is stale, it tries the header, and keeps it if it works.
+func (p *page) authenticate() (*coordsvcv1.ListClustersResponse, error) {
+	all, err := p.api.ListClusters(p.r.Context(), &coordsvcv1.ListClustersRequest{})
+	header := p.r.Header.Values("Authorization")
+	if err == nil || sessionToken(p.r) == "" || header == nil {
+		return all, err
+	}
+	ctx := p.api.WithAuthorization(p.r.Context(), header)
+	all, headerErr := p.api.ListClusters(ctx, &coordsvcv1.ListClustersRequest{})
+	if headerErr != nil {
+		return nil, err
+	}
+	p.r, p.staleSession = p.r.WithContext(ctx), true
+	return all, nil
+}
+
 // SignedIn reports whether the browser has a valid session.
-func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" }
+func (p *page) SignedIn() bool { return p.Caller != "" && sessionToken(p.r) != "" && !p.staleSession }
 
 // setSession replaces the token. The cookies have no Path, so the browser takes the directory of
 // this request: /console, with the prefix of a proxy.

@@ -80,7 +80,9 @@ func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
 		down = recentlyDeparted(p.brokers)
 	}
 	for _, node := range p.nodes(slices.Concat(checked, down)...) {
-		boxes = append(boxes, checkbox{node, p.broker(node).GetHost(), slices.Contains(checked, node), slices.Contains(down, node)})
+		b := p.broker(node)
+		neverSeen := b != nil && b.GetHost() == ""
+		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || slices.Contains(down, node)})
 	}
 	return boxes
 }

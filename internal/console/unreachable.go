@@ -59,9 +59,12 @@ func (p *page) addAddresses(a *answer) *answer {
 		}
 		a.Cause += " coordsvc keeps trying to connect."
 	}
-	a.Addresses = new(addressList)
+	a.Notices, a.Addresses = append(a.Notices, addressProblems(now)...), new(addressList)
 	var addrs []string
 	for _, b := range now.GetBrokers() {
+		if b.GetHost() == "" {
+			continue
+		}
 		a.Addresses.Rows = append(a.Addresses.Rows, newAddressRow(b))
 		addrs = append(addrs, address(b))
 	}

@@ -1,0 +1,90 @@
+package console_test
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/console"
+)
+
+// A scriptedAPI reads all its responses from one JSON object. Each takes the fields that it has.
+type scriptedAPI struct {
+	console.API
+
+	json string
+}
+
+func (s scriptedAPI) fill(m proto.Message) error {
+	return protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal([]byte(s.json), m)
+}
+
+func (scriptedAPI) WithAuthorization(ctx context.Context, _ []string) context.Context { return ctx }
+func (scriptedAPI) Caller(context.Context) string                                     { return "" }
+func (scriptedAPI) ReadQuery(string, proto.Message) error                             { return nil }
+
+func (scriptedAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+	return &coordsvcv1.ListClustersResponse{Clusters: []*coordsvcv1.Cluster{{Reachable: true}}}, nil
+}
+
+func (s scriptedAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	resp := new(coordsvcv1.ListBrokersResponse)
+	return resp, s.fill(resp)
+}
+
+func (s scriptedAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	resp := new(coordsvcv1.ListPartitionsResponse)
+	err := s.fill(resp)
+	resp.Brokers = resp.GetBrokers()[:1] // the others are down
+	return resp, err
+}
+
+func (s scriptedAPI) ListKeys(context.Context, *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
+	resp := new(coordsvcv1.ListKeysResponse)
+	return resp, s.fill(resp)
+}
+
+func (s scriptedAPI) FindCoordinators(context.Context, *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	resp := new(coordsvcv1.FindCoordinatorsResponse)
+	return resp, s.fill(resp)
+}
+
+func TestPagesShowWhatTheServiceSays(t *testing.T) {
+	results := func(explanations ...string) string {
+		const head = `{"key":"k","coordinator":{"nodeId":1},"explanation":{`
+		return `"results":[` + head + strings.Join(explanations, "}},"+head) + `}}]`
+	}
+	const (
+		missing     = `"finding":"SERVING","description":{"similarKey":"orders"}`
+		rebalancing = `"finding":"SERVING","description":{"exists":true,"problem":"it is rebalancing","summary":"PreparingRebalance, 3 members",` +
+			`"memberCount":3,"members":[{"clientId":"orders-7","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}`
+		gap = `"gaps":[{"fact":"its members","cause":"denied","missingAcl":{"resourceType":"TOPIC"},"command":"kafka-acls.sh User:team"}]`
+	)
+	for _, c := range []struct {
+		path, fields string
+		want         []string
+	}{
+		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders?", "Explain orders"}},
+		{"explain?key=k", results(rebalancing), []string{"but also a problem It is rebalancing.", "Group PreparingRebalance, 3 members Open since 12:00:00", "orders-7 10.0.3.7", "and 2 more"}},
+		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc had no time to check k", "Not seen: its members. Denied. kafka-acls.sh User:team Copy"}},
+		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "in doubt. Two clusters.", "1 group does not exist. Did you mean orders?"}},
+		{"keys", `"incomplete":true,"totalSize":15`, []string{"At least 15 groups"}},
+		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"partitions":[{"keyType":"GROUP","leader":1,"keys":15,"keysNotCounted":true}]`,
+			[]string{"1 of 2 brokers is up", "could not count", "Two share one. Fix it.", "Broker 2 is down.", "≥ 15", "2 address not known"}},
+	} {
+		api := scriptedAPI{json: `{"brokers":[{"nodeId":1},{"nodeId":2,"state":"BROKER_STATE_DOWN"}],` + c.fields + `}`}
+		page := httptest.NewRecorder()
+		console.New(api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/"+c.path, nil))
+		reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, c.want...)
+		require.NotContains(t, page.Body.String(), "User:coordsvc")
+	}
+}
