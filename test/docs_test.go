@@ -54,13 +54,13 @@ func TestDocumentedCommands(t *testing.T) {
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
-		"./coordsvc serve", "./coordsvc config",
+		"coordsvc serve", "coordsvc config",
 		" --wait 10m", "",
 	).Replace("restart() { :; }\n" + inRepository.ReplaceAllString(script.String(), ""))
 
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
 	cmd.Dir = dir
-	cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders"})
+	cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders", "PATH=" + dir + ":" + os.Getenv("PATH")})
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s\n%s", commands, out)
 	got := string(out)

@@ -18,14 +18,14 @@ import (
 const standIns = `
 restart() { echo "restarted $1"; [ "$1" != "$FAILS" ]; }
 sleep() { :; }
-coordsvc() { command "$PROGRAM" "$@" --stable-for 0s --kafka-brokers "$BROKERS"; }
+coordsvc() { command "$PROGRAM" "$@" --stable-for 0s; }
 ssh() { case $2 in mkdir | rmdir) $2 lock ;; *) restart "$(echo "$1" | tr -dc 0-9)" ;; esac; }
 kubectl() {
   case "$3 $4" in
     "create configmap") mkdir lock ;;
     "delete configmap") rmdir lock ;;
     "delete pod") restart "${5#kafka-}" ;;
-    *) shift 8; coordsvc "$@" ;;
+    *) return 1 ;;
   esac
 }
 `
@@ -55,7 +55,8 @@ func TestRestartRecipes(t *testing.T) {
 			t.Cleanup(cluster.Close)
 			p := serve(t, cluster.Addrs())
 			p.ready(t)
-			shorter := strings.NewReplacer("127.0.0.1:8080", p.addresses["REST"], "seq 200", "seq 3", "= 11", "= 2")
+			shorter := strings.NewReplacer("127.0.0.1:8080", p.addresses["REST"], "seq 200", "seq 3", "= 11", "= 2", "https://coordsvc.example", "http://"+p.addresses["REST"],
+				"kafka-1.example:9092,kafka-2.example:9092,kafka-3.example:9092", strings.Join(cluster.Addrs(), ","))
 			for _, sign := range []string{"systemctl", "kubectl", "curl"} {
 				recipe, dir := blockWith(t, "../docs/rolling-restart.md", sign), t.TempDir()
 				if c.locked && sign == "curl" { // it has no lock of its own
@@ -64,7 +65,7 @@ func TestRestartRecipes(t *testing.T) {
 					require.NoError(t, os.Mkdir(filepath.Join(dir, "lock"), 0o700))
 				}
 				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))
-				cmd.Dir, cmd.Env = dir, append(command().Env, "PROGRAM="+program, "BROKERS="+strings.Join(cluster.Addrs(), ","), "FAILS="+c.fails)
+				cmd.Dir, cmd.Env = dir, append(command().Env, "PROGRAM="+program, "FAILS="+c.fails)
 				out, err := cmd.CombinedOutput()
 				about := fmt.Sprintf("%s\n%s", recipe, out)
 				require.Equal(t, name == "all return", err == nil, about)

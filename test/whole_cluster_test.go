@@ -43,6 +43,7 @@ func TestKafkaWholeCluster(t *testing.T) {
 			o.await(func() bool { return o.tryCommit("first") == nil })
 			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
 
+			t.Run("only a URL and a token", func(t *testing.T) { onlyAURLAndAToken(t, newOperator(t, cluster), cluster) })
 			t.Run("the loop of the README breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
 			t.Run("each state has its verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
 			t.Run("the loop breaks writes if it ignores topics", func(t *testing.T) { loopBreaksWrites(t, newOperator(t, cluster)) })

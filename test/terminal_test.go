@@ -1,0 +1,67 @@
+package test
+
+import (
+	"bufio"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+)
+
+// readmeQuestions returns the commands in the table of the README. watch gets an end.
+func readmeQuestions(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile("../README.md")
+	require.NoError(t, err)
+	var script string
+	for _, row := range regexp.MustCompile("(?m)\\| `(coordsvc .+)` \\|$").FindAllStringSubmatch(string(text), -1) {
+		script += strings.Replace(row[1], "watch", "watch --until-stable 1ms", 1) + "\n"
+	}
+	require.GreaterOrEqual(t, strings.Count(script, "\n"), 7)
+	return script
+}
+
+// onlyAURLAndAToken runs the commands of the README through a service with TLS, tokens and a policy.
+func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
+	o.commitOffset("orders")
+	ca := kafkatest.NewAuthority(t, "platform")
+	own := ca.Issue("coordsvc", "127.0.0.1")
+	p := serve(t, cluster.Bootstrap(), "--tls-enabled",
+		"--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM)),
+		"--auth-token-file", consoletest.File(t, "oncall:"+consoletest.OnCall),
+		"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:oncall"], prefixes: [orders]}]`))
+	script := "coordsvc is-whole --wait 2m --stable-for 0s\n" + readmeQuestions(t) + "coordsvc keys -o name | coordsvc explain -"
+	cmd := exec.CommandContext(t.Context(), "bash", "-exo", "pipefail", "-c", script)
+	cmd.Env = []string{"PATH=" + filepath.Dir(program), "COORDSVC_CA_FILE=" + consoletest.File(t, string(ca.PEM)),
+		"COORDSVC_SERVER=https://" + p.addresses["REST"], "COORDSVC_TOKEN=" + consoletest.OnCall}
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.Contains(t, string(out), "It is safe to stop broker 2")
+}
+
+func TestTheReadmeWorksWithTheDemo(t *testing.T) {
+	t.Parallel()
+	demo := command("demo", "--http-address=127.0.0.1:0", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
+	printed, err := demo.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, demo.Start())
+	defer func() {
+		require.NoError(t, demo.Process.Kill())
+		_ = demo.Wait() // it returns the signal
+	}()
+	lines := bufio.NewScanner(printed)
+	for !strings.HasPrefix(lines.Text(), "  export ") {
+		require.True(t, lines.Scan(), "the demo prints no export line")
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-ex", "-c", lines.Text()+"\n"+readmeQuestions(t))
+	cmd.Env = command().Env
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+}
