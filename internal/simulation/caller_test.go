@@ -175,7 +175,7 @@ func (w *world) judgeEarly(c *call, r *service.Result) {
 		return
 	}
 	n := w.plan.recovery()
-	if !strings.HasPrefix(r.Err.Detail, "acquire: ") { // nothing had to be dialled or found out
+	if !strings.HasPrefix(r.Err.Detail, "connecting: ") { // nothing had to be dialled or found out
 		n = 2 * time.Second
 	}
 	switch r.Err.Reason {

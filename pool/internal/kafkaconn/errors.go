@@ -68,6 +68,9 @@ func (e *Error) text() string {
 	if e.Op == "" || Advised(e.Err) {
 		return e.Err.Error()
 	}
+	if e.Op == "acquire" { // a word of the pool, which users do not know
+		return "connecting: " + e.Err.Error()
+	}
 	return e.Op + ": " + e.Err.Error()
 }
 
