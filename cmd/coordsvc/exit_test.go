@@ -46,6 +46,7 @@ func TestExitCodes(t *testing.T) {
 			for command, want := range commands {
 				got := s.run(t, wordsOf(command)...)
 				require.Equal(t, want, got.code, "%s: %v", command, got)
+				require.NotRegexp(t, `node_ids|not_seen|acquire:`, got.out+got.err, command)
 				if !strings.HasPrefix(command, "config") {
 					got = s.ask(t, wordsOf(command)...)
 					require.Equal(t, want, got.code, "%s with --server: %v", command, got)

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"unicode"
 	"unicode/utf16"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/internal/apicodec"
-	"github.com/coordsvc/coordsvc/internal/keytext"
 )
 
 func printJSON(w io.Writer, m proto.Message) error {
@@ -30,10 +30,10 @@ func mustJSON(m proto.Message) []byte {
 	return escapeJSON(text)
 }
 
-// escapeJSON writes the invisible characters that JSON allows as escapes, because they could move the
+// escapeJSON writes the control and format characters that JSON allows as escapes. They could move the
 // cursor or change the direction of writing. They occur only in strings, so the values stay the same.
 func escapeJSON(text []byte) []byte {
-	hidden := func(r rune) bool { return r > '~' && keytext.Invisible(r) }
+	hidden := func(r rune) bool { return r > '~' && unicode.In(r, unicode.Cc, unicode.Cf) }
 	if !bytes.ContainsFunc(text, hidden) {
 		return text
 	}

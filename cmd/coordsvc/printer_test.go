@@ -78,7 +78,7 @@ func TestJSONIsTheAnswerOfREST(t *testing.T) {
 	p.end(2)
 	want, err := apicodec.MarshalJSON(whole)
 	require.NoError(t, err)
-	require.Equal(t, strings.ReplaceAll(string(want), "\u202e", `\u202e`)+"\n", out.String())
+	require.Equal(t, string(want)+"\n", out.String())
 }
 
 func TestDisplayText(t *testing.T) {

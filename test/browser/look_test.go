@@ -34,6 +34,7 @@ const faults = `(() => {
     "no label": all("input, textarea").filter((e) => !e.labels.length),
     "no text": all("a, button, summary, th, h1, h2").filter((e) => !e.textContent.trim()),
     "under the wrong head": all("tbody tr:not(.why)").filter((e) => !["", columns(e)].includes(columns(e.closest("table").rows[0]))),
+    "heads above cards": all("thead").filter(() => innerWidth < 500),
     "read aloud": all("svg").filter((e) => !e.closest("[aria-hidden]")),
     "too small to touch": all("a[href], button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
   }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
@@ -58,7 +59,8 @@ func (b *tab) look(name string) {
 }
 
 var views = map[string]string{
-	"start": "lookup",
+	"start":        "lookup",
+	"start-outage": "lookup?cluster=outage",
 	"find": "lookup?cluster=outage&keys=" + strings.ReplaceAll("orders payments billing-daily billing-invoices billing-export billing-ledger "+
 		"checkout fraud-mailer invoices-archive audit-trail shipping-labels returns-export orders-projector", " ", "&keys="),
 	"find-empty":     "lookup?cluster=empty&keys=a&keys=b",
