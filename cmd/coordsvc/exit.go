@@ -89,7 +89,7 @@ func (inv *invocation) callFailure(err error) error {
 // lookupFailure returns the error and exit code for a call that failed as a whole.
 func lookupFailure(err error) error {
 	message := displayText(status.Convert(err).Message())
-	switch reason := errorInfo(err).GetReason(); service.Reason(reason) {
+	switch reason := errorInfo(err).GetReason(); service.Reason(reason) { //nolint:exhaustive // the status code decides for the others
 	case service.ReasonBrokerUnreachable, service.ReasonTLSFailed, service.ReasonSASLFailed,
 		service.ReasonNotAKafkaBroker, service.ReasonDeadlineExceeded:
 		return failf(exitUnreachable, "%s: %s", reason, message) // docs/errors.md has a section of that name

@@ -21,7 +21,7 @@ import (
 // parseURL never quotes the value, because a URL can hold a secret.
 func parseURL(server config.Choice) (*url.URL, error) {
 	u, err := url.Parse(spelling.Plain(strings.TrimSpace(server.Value)))
-	reason := ""
+	var reason string
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 		reason = "is not a URL; give the REST port of the service with http:// or https://, such as https://coordsvc.example:8080"
@@ -44,7 +44,8 @@ type token struct {
 
 func newToken(settings *config.Terminal) (*token, error) {
 	t := &token{origin: settings.Token.Origin}
-	content, err := []byte(settings.Token.Value), error(nil)
+	content := []byte(settings.Token.Value)
+	var err error
 	if file := settings.TokenFile; file.Origin.Source != config.SourceDefault {
 		t.origin = file.Origin
 		if content, err = readFile(file.Value); err != nil { // people pass the token itself, so the path is a secret

@@ -48,7 +48,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			require.Zero(t, eval[int](b, "scrollY"), "the top bar stays visible")
 			if !script {
 				b.do(click(".copies summary"))
-				require.Equal(t, "coordsvc lookup orders billing-daily --cluster outage --read-only", b.text(".copies pre"))
+				require.Equal(t, "coordsvc lookup orders billing-daily --cluster outage --read-only --server "+b.root, b.text(".copies pre"))
 			}
 
 			b.do(click(".clusters summary"))
@@ -80,7 +80,7 @@ func TestKeyboard(t *testing.T) {
 
 	eval[bool](b, `!!(navigator.clipboard.writeText = async (text) => { window.clipped = text; })`)
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Tab + kb.Enter))
-	require.Equal(t, "coordsvc lookup a b --cluster prod-eu --read-only", run(b, chromedp.Poll[string]("window.clipped")))
+	require.Equal(t, "coordsvc lookup a b --cluster prod-eu --read-only --server "+b.root, run(b, chromedp.Poll[string]("window.clipped")))
 	eval[bool](b, "delete Navigator.prototype.clipboard") // as without TLS
 	b.do(chromedp.KeyEvent(kb.Tab + kb.Enter))
 	require.Contains(t, run(b, chromedp.Poll[string]("String(getSelection())")), "Bearer $TOKEN")

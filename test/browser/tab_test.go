@@ -37,7 +37,11 @@ func newTab(t *testing.T) *tab {
 	site := consoletest.Start(t)
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
-	proxy := httptest.NewServer(http.StripPrefix("/kafka", httputil.NewSingleHostReverseProxy(target)))
+	proxy := httptest.NewServer(http.StripPrefix("/kafka", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		r.Out.Host = r.In.Host
+		r.Out.Header.Set("X-Forwarded-Prefix", "/kafka")
+	}}))
 	t.Cleanup(proxy.Close)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
