@@ -196,7 +196,6 @@ var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)"
 
 // guesses explains flags of Kafka's tools that have no exact counterpart.
 var guesses = map[string]string{
-	"--token":            "other users can read a command line, so set COORDSVC_TOKEN or give --token-file",
 	"--group":            "the keys are arguments, as in lookup orders",
 	"--transactional-id": "the keys are arguments, as in lookup --type transaction ledger-1",
 }

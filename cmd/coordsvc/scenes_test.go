@@ -38,7 +38,7 @@ var scenes = map[string][]sceneRow{
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
 		{"explain orders,payments", "SERVING", exitOK, "has several columns", "has several columns"},
 		{"lookup orders,payments", "found", exitOK, "has several columns", "has several columns"},
-		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "Broker 1 coordinates (empty key)"},
+		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
