@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,7 +66,7 @@ func TestRestartRecipes(t *testing.T) {
 					require.NoError(t, os.Mkdir(filepath.Join(dir, "lock"), 0o700))
 				}
 				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))
-				cmd.Dir, cmd.Env = dir, append(command().Env, "PROGRAM="+program, "FAILS="+c.fails)
+				cmd.Dir, cmd.Env = dir, slices.Concat(command().Env, []string{"PROGRAM=" + program, "FAILS=" + c.fails})
 				out, err := cmd.CombinedOutput()
 				about := fmt.Sprintf("%s\n%s", recipe, out)
 				require.Equal(t, name == "all return", err == nil, about)

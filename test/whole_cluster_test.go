@@ -94,7 +94,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
 	}
 	loop := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, "../README.md", "ok-to-stop"))
-	loop.Dir, loop.Env = dir, append(command().Env, "PATH="+dir+":"+os.Getenv("PATH"))
+	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
 	defer w.run()()
 	out, _ := loop.CombinedOutput()
 	t.Logf("%s", out)
