@@ -238,6 +238,9 @@ func TestPagesRevealNothingAboutHiddenNames(t *testing.T) {
 		require.Len(t, pages, len(names), "every page is full")
 		require.Len(t, otherPages, len(pages))
 		for i, page := range pages {
+			for _, gap := range slices.Concat(page.GetGaps(), otherPages[i].GetGaps()) {
+				gap.Command = "" // it has the port of the broker
+			}
 			require.True(t, proto.Equal(page, otherPages[i]), "%v\n%v", page, otherPages[i])
 			require.Contains(t, page.GetNotSeen(), "2 keys: the policy of coordsvc does not allow this caller to look them up")
 			require.False(t, page.GetIncomplete())

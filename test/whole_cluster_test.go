@@ -43,6 +43,7 @@ func TestKafkaWholeCluster(t *testing.T) {
 			o.await(func() bool { return o.tryCommit("first") == nil })
 			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
 
+			t.Run("only a URL and a token", func(t *testing.T) { onlyAURLAndAToken(t, newOperator(t, cluster), cluster) })
 			t.Run("the loop of the README breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
 			t.Run("each state has its verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
 			t.Run("the loop breaks writes if it ignores topics", func(t *testing.T) { loopBreaksWrites(t, newOperator(t, cluster)) })
@@ -93,7 +94,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
 	}
 	loop := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, "../README.md", "ok-to-stop"))
-	loop.Dir, loop.Env = dir, append(command().Env, "PATH="+dir+":"+os.Getenv("PATH"))
+	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
 	defer w.run()()
 	out, _ := loop.CombinedOutput()
 	t.Logf("%s", out)

@@ -38,7 +38,7 @@ var scenes = map[string][]sceneRow{
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
 		{"explain orders,payments", "SERVING", exitOK, "has several columns", "has several columns"},
 		{"lookup orders,payments", "found", exitOK, "has several columns", "has several columns"},
-		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "Broker 1 coordinates (empty key)"},
+		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
@@ -127,7 +127,7 @@ var scenes = map[string][]sceneRow{
 	},
 }
 
-// TestScenes asks the API, the terminal and the console the same question.
+// TestScenes asks the API, the terminal with and without --server, and the console the same question.
 func TestScenes(t *testing.T) {
 	t.Parallel()
 	for name, rows := range scenes {
@@ -158,6 +158,12 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 	terminal := s.run(t, words...)
 	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
 	shows(t, "the terminal", terminal.out+terminal.err, append(reasons, row.terminal))
+	served := s.ask(t, words...)
+	require.Equal(t, row.exit, served.code, "--server: %v", served)
+	shows(t, "--server", served.out+served.err, append(reasons, row.terminal))
+	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
+		require.Equal(t, terminal, served)
+	}
 	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
 
 	if row.exit <= exitFailed && words[0] != "watch" {

@@ -22,12 +22,26 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 	for _, remedy := range remedies {
 		same := byRemedy[remedy]
 		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
-		if same[0].GetMissingAcl() != nil && p.brokersManageACLs() {
-			n.Tone, n.Command = locked, p.grantMissing(same)
+		if n.Command = commandsOf(same); remedy == grantTopics {
+			n.Command = p.grantOnTopics(same)
+		}
+		if n.Command != "" {
+			n.Tone = locked
 		}
 		notices = append(notices, n)
 	}
 	return notices
+}
+
+// commandsOf returns the commands of the service, one per line.
+func commandsOf(gaps []*coordsvcv1.Gap) string {
+	var commands []string
+	for _, gap := range gaps {
+		if gap.GetCommand() != "" {
+			commands = appendNew(commands, gap.GetCommand())
+		}
+	}
+	return strings.Join(commands, "\n")
 }
 
 // grantTopics names both permissions, because a verdict needs both.
@@ -44,28 +58,15 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 	return facts
 }
 
-// grantMissing returns the command for gaps that lack the same ACL, or ACLs on topics.
-func (p *page) grantMissing(gaps []*coordsvcv1.Gap) string {
-	acl := gaps[0].GetMissingAcl()
-	option := "--" + strings.ReplaceAll(strings.ToLower(acl.GetResourceType()), "_", "-")
-	var operation string // DESCRIBE_CONFIGS is DescribeConfigs
-	for word := range strings.SplitSeq(strings.ToLower(acl.GetOperation()), "_") {
-		operation += english.Capitalized(word)
-	}
-	switch acl.GetResourceType() {
-	case "CLUSTER":
-		return p.grant(operation, option)
-	case "TOPIC":
-		args := []string{"--operation", "DescribeConfigs"}
-		for _, gap := range gaps {
-			if topic := gap.GetMissingAcl().GetResourceName(); !slices.Contains(args, topic) {
-				args = append(args, option, topic)
-			}
+// grantOnTopics returns one command for gaps that lack ACLs on topics.
+func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
+	args := []string{"--operation", "DescribeConfigs"}
+	for _, gap := range gaps {
+		if topic := gap.GetMissingAcl().GetResourceName(); !slices.Contains(args, topic) {
+			args = append(args, "--topic", topic)
 		}
-		return p.grant("Describe", args...)
-	default:
-		return p.grant(operation, option, acl.GetResourceName())
 	}
+	return p.grant("Describe", args...)
 }
 
 func appendNew(list []string, text string) []string {
