@@ -26,7 +26,7 @@ var exitCodes = map[string]map[string]int{
 		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
 		"config": 0, "config --log-level=loud": 2,
 	},
-	"outage":  {"lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
+	"outage":  {"brokers": 1, "lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
 	"crashed": {"brokers": 1},
 	"empty":   {"keys": 1, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
 	"gone": {

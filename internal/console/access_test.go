@@ -115,13 +115,13 @@ func TestSlowPageHoldsOnePermit(t *testing.T) {
 	c.site.Slow.Lock()
 	answer := sync.OnceFunc(c.site.Slow.Unlock)
 	defer answer()
-	slow := c.send(http.MethodGet, "lookup?cluster=staging&keys=orders&timeout=20s", "")
+	slow := c.send(http.MethodGet, "lookup?cluster=staging&keys=billing-daily&timeout=20s", "")
 	defer slow.Body.Close()
 	c.get("brokers").says(t, http.StatusTooManyRequests, "coordsvc is overloaded")
 	answer()
 	page, err := io.ReadAll(slow.Body)
 	require.NoError(t, err)
-	reply{html: string(page)}.says(t, http.StatusOK, "Waiting for staging, up to 20 seconds", "Broker 2 coordinates orders")
+	reply{html: string(page)}.says(t, http.StatusOK, "Waiting for staging, up to 20 seconds", "Broker 2 coordinates billing-daily")
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }
 

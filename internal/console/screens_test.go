@@ -27,7 +27,7 @@ func TestScreens(t *testing.T) {
 			"2 groups have no coordinator. Broker 2 has the only in-sync replica and is down. Start broker 2. COORDINATOR_NOT_AVAILABLE billing-daily none 43",
 			"not allowed to see 1 group", "--operation Describe --group audit-trail",
 			"1 group cannot commit. The partition has 1 in-sync replica and needs 2. Start broker 2.",
-			"checkout 1 kafka-1.outage.example:9093 18 Found orders 3"},
+			"2 groups do not exist.", "checkout 1 kafka-1.outage.example:9093 18 Does not exist orders 3"},
 		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
 		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers 5 of them", "--group audit4", "--group audit5 Copy"},
 
@@ -43,7 +43,7 @@ func TestScreens(t *testing.T) {
 			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2"},
 		"explain?cluster=staging&key=":                                         {"(empty key)", "Finding SERVING"},
 		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Finding SERVING"},
-		"explain?cluster=hidden&key=orders":                                    {"Not seen: the partition of this key"},
+		"explain?cluster=hidden&key=orders":                                    {"orders does not exist", "Not seen: the partitions of __consumer_offsets"},
 
 		"brokers?cluster=prod-eu&sort=Groups": {
 			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share is 795.",

@@ -34,8 +34,9 @@ type Client struct {
 	token     *token
 	http      *http.Client
 
-	answered atomic.Bool // the service has responded, so the URL is right
-	sawHTTP2 atomic.Bool // a server without TLS began with a frame of HTTP/2
+	answered         atomic.Bool // the service has responded, so the URL is right
+	wantsCertificate atomic.Bool // a server asked for a client certificate
+	sawHTTP2         atomic.Bool // a server without TLS began with a frame of HTTP/2
 }
 
 // New reads the files of the settings, and does not connect yet. timeout is that of the requests.

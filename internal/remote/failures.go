@@ -64,6 +64,10 @@ func (c *Client) grpcPort() error {
 	return c.mismatch("%s is a gRPC port; give the URL of the REST port, which is 8080 by default", c.base)
 }
 
+func (c *Client) refusesTLS(how string) error {
+	return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give one that it trusts with --cert-file and --key-file", c.base, how)
+}
+
 // connectionFailure returns the error of a call without a response.
 func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
@@ -86,9 +90,11 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 		return c.mismatch("%s does not use TLS; write http:// instead of https://", c.base)
 	case strings.Contains(err.Error(), "remote error: tls:"): // the type of an alert is private, and HTTP/2 keeps only its text
 		_, alert, _ := strings.Cut(err.Error(), "remote error: tls: ")
-		return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give one that it trusts with --cert-file and --key-file", c.base, alert)
+		return c.refusesTLS(alert)
 	case network != nil && network.Timeout():
 		return outage("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
+	case c.wantsCertificate.Load() && !c.answered.Load(): // with TLS 1.3, our first write can fail before we read the alert
+		return c.refusesTLS("it closed the connection after the handshake")
 	default:
 		return outage("cannot reach the service at %s: %s", c.base, err)
 	}

@@ -20,6 +20,13 @@ const (
 func (c *Client) newHTTPClient(secure *tls.Config) *http.Client {
 	step := max(c.timeout, responseSlack)
 	dialer := net.Dialer{Timeout: step}
+	if secure != nil {
+		own := append(secure.Certificates, tls.Certificate{})[0] // an empty one means none
+		secure.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			c.wantsCertificate.Store(true)
+			return &own, nil
+		}
+	}
 	return &http.Client{
 		Timeout: c.timeout + transferTime, CheckRedirect: c.checkRedirect,
 		Transport: &http.Transport{
