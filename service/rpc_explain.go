@@ -92,7 +92,7 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 		m.Gaps = append(m.Gaps, x.gaps[gap])
 	}
 	if e.CommitsNotSeen != nil {
-		m.Message += " coordsvc did not check whether it can store " + stored(t) + ", because it cannot see " + e.CommitsNotSeen.Fact + "."
+		m.Message += " coordsvc did not check whether it can store " + stored(t) + ", because it cannot see the replicas of its partition, or how many it needs."
 	}
 	m.Message = english.Capitalized(m.Message)
 	return m

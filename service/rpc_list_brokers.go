@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -52,7 +53,7 @@ func (s *CoordinatorService) Brokers() []pool.BrokerStatus { return s.roster.Bro
 // addressProblems returns the field problems of a response. It never waits.
 func (s *CoordinatorService) addressProblems() (list []*coordsvcv1.AddressProblem) {
 	for _, p := range s.cluster.AddressProblems() {
-		list = append(list, &coordsvcv1.AddressProblem{Kind: string(p.Kind), Message: p.Message, Advice: p.Advice, Brokers: p.Nodes})
+		list = append(list, &coordsvcv1.AddressProblem{Kind: string(p.Kind), Message: english.Capitalized(p.Message) + ".", Advice: p.Advice, Brokers: p.Nodes})
 	}
 	return list
 }

@@ -75,6 +75,7 @@ func TestListPartitions(t *testing.T) {
 	}
 	// This broker does not offer the APIs that return settings and groups.
 	require.Len(t, resp.GetNotSeen(), 4, resp.GetNotSeen())
+	require.False(t, resp.GetIncomplete(), "an old release is no failure")
 	require.Contains(t, resp.GetNotSeen(), "groups in 1 partition of __consumer_offsets without a leader: no broker lists them")
 
 	resp, err = s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_TRANSACTION})

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -44,7 +45,7 @@ func (c *brokersCmd) Run(inv *invocation) error {
 		return err
 	}
 	defer api.Close()
-	brokers, err := api.ListBrokers(inv.ctx, new(coordsvcv1.ListBrokersRequest))
+	brokers, err := listBrokers(inv.ctx, api, loaded.Lookup.DefaultTimeout)
 	if err != nil {
 		return inv.callFailure(err)
 	}
@@ -62,10 +63,31 @@ func (c *brokersCmd) Run(inv *invocation) error {
 			up++
 		}
 	}
-	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || len(brokers.GetProblems())+len(brokers.GetGaps()) == 0 {
+	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || len(brokers.GetProblems()) == 0 && !mayLackBrokers(brokers) {
 		return err
 	}
 	return &failure{code: exitFailed} // coordsvc cannot say that every broker is up
+}
+
+// listBrokers asks again while coordsvc reads which brokers are down, which takes seconds on a large cluster.
+func listBrokers(ctx context.Context, api client, timeout time.Duration) (*coordsvcv1.ListBrokersResponse, error) {
+	const pause = 250 * time.Millisecond
+	for end := time.Now().Add(timeout); ; {
+		list, err := api.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
+		if err != nil || !mayLackBrokers(list) || time.Until(end) < pause {
+			return list, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// mayLackBrokers reports whether a request failed. A fact that ACLs hide is only a note.
+func mayLackBrokers(list *coordsvcv1.ListBrokersResponse) bool {
+	return slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
 }
 
 // nodeIDs returns each known node id once.

@@ -9,7 +9,7 @@ import (
 )
 
 // An AddressProblem is an address that does not lead to the broker that it stands for.
-type AddressProblem = pool.AddressProblem
+type AddressProblem = pool.AddressProblem //nolint:errname // callers get it as data
 
 // Mixed returns the problem of a bootstrap list that mixes clusters, or nil. It never waits.
 func (i *Inspector) Mixed() *AddressProblem {

@@ -21,7 +21,7 @@ type Count struct {
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a broker did not return its whole list: the request failed or ran out of time, or
-	// the broker is still loading. Keys that ACLs hide do not count.
+	// the broker is still loading. Keys that ACLs hide, or that its release never lists, do not count.
 	Cut bool
 
 	loading []int32
@@ -65,7 +65,7 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
-		c.Cut = c.Cut || of.cut()
+		c.Cut = c.Cut || of.cut() && !of.Incomplete.tooOld
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}

@@ -41,6 +41,7 @@ type Cause struct {
 	Failed bool
 
 	loading bool // the broker is still loading its keys
+	tooOld  bool // the release of the broker does not list the keys
 }
 
 func failed(err error) Cause { return Cause{Text: reason(err), Failed: true} }

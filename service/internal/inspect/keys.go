@@ -85,7 +85,8 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
 		case err != nil:
-			keys.Incomplete = Cause{Text: reason(err)}
+			_, tooOld := errors.AsType[tooOldError](err)
+			keys.Incomplete = Cause{Text: reason(err), tooOld: tooOld}
 			return keys
 		case l.denied:
 			keys.Incomplete = missing(describeCluster)
@@ -205,7 +206,7 @@ func listTransactions(ctx context.Context, lease *pool.Lease) (*keyList, error) 
 
 func unsupported(err error, why string) error {
 	if pool.KindOf(err) == pool.Unsupported {
-		return errors.New(why)
+		return tooOldError(why)
 	}
 	return err
 }

@@ -42,7 +42,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	}
 	l.Gaps = slices.Concat(view.Gaps, gaps, leaderless, i.HiddenKeys(ctx, view, topic))
 	l.Incomplete = leaderless != nil || view.Mixed != nil || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
-	return l, nil
+	return l, nil //nolint:nilerr // a mixed list is a gap
 }
 
 // selects reports whether a sorted list is empty or has n.
