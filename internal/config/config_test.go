@@ -558,7 +558,7 @@ func TestDocumentation(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, Markdown() == string(text), "%s is not what the table says: run make generate", path)
 
-	_, yaml, _ := strings.Cut(docsExample, "```yaml\n")
+	_, yaml, _ := strings.Cut(docsHead, "```yaml\n")
 	yaml, _, _ = strings.Cut(yaml, "```")
 	loaded, err := Load(Sources{File: writeFile(t, yaml)})
 	require.NoError(t, err, "the example of the documentation")
@@ -623,11 +623,11 @@ func TestPortsOfOthersDoNotClashWithOnesOwn(t *testing.T) {
 func TestJSONSchemaDocumentation(t *testing.T) {
 	const path = "../../docs/coordsvc.schema.json"
 	if *update {
-		require.NoError(t, os.WriteFile(path, []byte(JSONSchema()), 0o644))
+		require.NoError(t, os.WriteFile(path, []byte(FileSchema()), 0o644))
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.True(t, JSONSchema() == string(text), "%s is not what the table says: run make generate", path)
+	require.True(t, FileSchema() == string(text), "%s is not what the table says: run make generate", path)
 
 	var schema struct {
 		Properties map[string]struct {
@@ -639,6 +639,10 @@ func TestJSONSchemaDocumentation(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &schema))
 	require.Equal(t, map[string]any{clusterName.String(): map[string]any{"$ref": "#/properties/kafka"}}, schema.Properties[clustersSection].PatternProperties)
 	delete(schema.Properties, clustersSection)
+	for _, s := range terminalTable {
+		require.Contains(t, schema.Properties, s.Path)
+		delete(schema.Properties, s.Path)
+	}
 	require.Len(t, schema.Properties, len(Sections))
 	for name, section := range schema.Properties {
 		require.Equal(t, false, section.AdditionalProperties, "a misspelt key of %s must be refused", name)

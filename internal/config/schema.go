@@ -10,12 +10,16 @@ import (
 	"unicode"
 )
 
-// JSONSchema returns the text of docs/coordsvc.schema.json (draft 2020-12). Editors and checks
+// JSONSchema returns the schema of the service's settings (draft 2020-12). Editors and checks
 // before a deployment use it. It accepts the usual spellings of a value, but not all that Load
 // accepts. It cannot check the limits of a number that is a text.
 func JSONSchema() string { return jsonSchema(table) }
 
-func jsonSchema(table []*Setting) string {
+// FileSchema returns the text of docs/coordsvc.schema.json: JSONSchema and the settings of the terminal.
+// The chart uses JSONSchema, so that it refuses a token-file that has lost its indentation.
+func FileSchema() string { return jsonSchema(table, terminalTable...) }
+
+func jsonSchema(table []*Setting, terminal ...*Setting) string {
 	root := object{
 		"$schema":              "https://json-schema.org/draft/2020-12/schema",
 		"title":                "Settings of coordsvc",
@@ -37,6 +41,17 @@ func jsonSchema(table []*Setting) string {
 			delete(property, "default")
 		}
 		at["properties"].(object)[path[len(path)-1]] = property
+	}
+	for _, s := range terminal {
+		property := object{
+			"description":   "Only for the commands at the terminal. See docs/cli.md.",
+			"type":          []string{"string", "null"},
+			"x-environment": s.Env(),
+		}
+		if s.Secret {
+			property["writeOnly"] = true
+		}
+		root["properties"].(object)[s.Path] = property
 	}
 	if isSection(table, "kafka") {
 		root["properties"].(object)[clustersSection] = object{
