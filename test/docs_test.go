@@ -37,7 +37,8 @@ func TestDocumentedCommands(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(program, filepath.Join(dir, "coordsvc")))
 	for name, content := range map[string]string{
-		"ca.pem": string(kafkatest.NewAuthority(t, "brokers").PEM), "password": "secret\n", "groups.txt": "orders\npayments\nshipping\n",
+		"ca.pem": string(kafkatest.NewAuthority(t, "brokers").PEM), "password": "secret\n",
+		"groups.txt": "\ufefforders\r\npayments\r\n\r\nshipping\r\n", // as an editor on Windows saves it
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
 	}
@@ -56,6 +57,7 @@ func TestDocumentedCommands(t *testing.T) {
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
 		"coordsvc serve", "coordsvc config",
 		" --wait 10m", "",
+		"pageSize=1000", "pageSize=7",
 	).Replace("restart() { :; }\n" + inRepository.ReplaceAllString(script.String(), ""))
 
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
@@ -69,9 +71,26 @@ func TestDocumentedCommands(t *testing.T) {
 	require.GreaterOrEqual(t, strings.Count(got, `"result":{"key":"orders","coordinator":`), 2, got)
 	require.Contains(t, got, `"key":"billing/eu west & co","coordinator":`)
 	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+$`, got, "the coordinator of one group")
-	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+\tshipping$`, got, "all groups of a file")
+	var ofFile []string
+	for _, line := range regexp.MustCompile(`(?m)^127\.0\.0\.1:\d+\t(.*)$`).FindAllStringSubmatch(got, -1) {
+		ofFile = append(ofFile, line[1])
+	}
+	require.ElementsMatch(t, []string{"orders", "payments", "shipping"}, ofFile, "all groups of a file")
+	require.Contains(t, got, strings.Join(slices.Sorted(slices.Values(democluster.Scene("staging").Groups)), "\n")+"\n", "all pages")
 	require.NotContains(t, got, `"details"`, "a call that failed")
 	require.NotContains(t, got, `"error"`)
+}
+
+func TestDocumentedRoutes(t *testing.T) {
+	contract, err := os.ReadFile("../api/proto/coordsvc/v1/http.yaml")
+	require.NoError(t, err)
+	routes := regexp.MustCompile(`(?:get|post): /v1(\S+)`).FindAllStringSubmatch(string(contract), -1)
+	require.NotEmpty(t, routes)
+	examples := blockWith(t, "../docs/rest.md", "api=")
+	for _, route := range routes {
+		path := regexp.MustCompile(`\{\w+\}`).ReplaceAllLiteralString(route[1], `\w+`)
+		require.Regexp(t, `curl "\$api`+path+`[?"]`, examples, "docs/rest.md needs an example of each route")
+	}
 }
 
 var (
