@@ -107,20 +107,16 @@ bench-codec: ## Time the wire layer beside kmsg
 	go test -run '^$$' -bench . -benchmem ./kafkawire
 
 .PHONY: bench
-bench: ## Measure coordsvc beside kadm, kgo and the rest, and write docs/performance.md (Java, Maven; 18 min)
-	cd bench && go run . -o ../docs/performance.md -readme ../README.md $(BENCHFLAGS)
+bench: ## Measure coordsvc beside kadm and kgo, and write the figures into the docs and the README (Java, Maven; 8 min)
+	cd bench && go run . $(BENCHFLAGS)
 
 .PHONY: bench-lists
-bench-lists: ## Measure lists and explanations of 10,000 and 100,000 groups, and write part 9 of docs/performance.md (1 min)
-	cd bench && go run . -lists ../docs/performance.md $(BENCHFLAGS)
-
-.PHONY: bench-scaling
-bench-scaling: ## Measure 1, 2 and 4 instances on real Kafka, and write the table of docs/scaling.md (2 min)
-	cd bench && go run . -scaling ../docs/scaling.md $(BENCHFLAGS)
+bench-lists: ## Measure only lists and explanations of 10,000 and 100,000 groups (1 min)
+	cd bench && go run . -measure lists $(BENCHFLAGS)
 
 .PHONY: bench-smoke
 bench-smoke: ## Run every benchmark for a moment on stub brokers; fails on a wrong answer, never for a time
-	cd bench && go test . && go run . -smoke >/dev/null
+	cd bench && go test . && go run . -smoke
 
 .PHONY: image
 image: ## Make the container image for amd64 and arm64 in dist, without a container engine; PLATFORMS=linux/amd64,... narrows

@@ -3,12 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"time"
@@ -19,7 +17,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // asker asks a question as one of the callers, and checks the answer.
@@ -179,127 +176,6 @@ func kgoAsker(bootstrap []string, callers int, overKadm bool, count *requestCoun
 		}
 		return nil
 	}, stop, nil
-}
-
-// rawChunk and rawWindow are what the raw connection does best with: more keys a
-// request, or more requests ahead, make it no faster.
-const (
-	rawChunk  = 500
-	rawWindow = 256
-)
-
-// rawAsker drives connections by hand, with nothing around the bytes: the limit. The
-// keys are dealt out over the connections, one a broker it is given. It is for one
-// caller.
-func rawAsker(brokers []string, batched bool) (asker, func(), error) {
-	version := kafkawire.Version(3)
-	if batched {
-		version = 6
-	}
-	var conns []*rawConn
-	stop := func() {
-		for _, c := range conns {
-			c.nc.Close()
-		}
-	}
-	for _, addr := range brokers {
-		nc, err := net.Dial("tcp", addr)
-		if err != nil {
-			stop()
-			return nil, nil, err
-		}
-		conns = append(conns, &rawConn{nc: nc, version: version, in: make([]byte, 256<<10)})
-	}
-	return func(ctx context.Context, _ int, q *keyset) error {
-		failed := make(chan error, len(conns))
-		for i, c := range conns {
-			from, to := i*len(q.keys)/len(conns), (i+1)*len(q.keys)/len(conns)
-			ask := func() { failed <- c.ask(ctx, &keyset{q.keys[from:to], q.want[from:to]}) }
-			if i == len(conns)-1 {
-				ask()
-			} else {
-				go ask()
-			}
-		}
-		var err error
-		for range conns {
-			err = errors.Join(err, <-failed)
-		}
-		return err
-	}, stop, nil
-}
-
-type rawConn struct {
-	nc      net.Conn
-	version kafkawire.Version
-	in      []byte
-	out     []byte
-	resp    kafkawire.FindCoordinatorResponse
-}
-
-// ask pipelines the question, and checks the answers as they come.
-func (c *rawConn) ask(ctx context.Context, q *keyset) error {
-	chunk, window := 1, rawWindow
-	if c.version >= 4 {
-		chunk, window = rawChunk, len(q.keys)/rawChunk+1 // all at once: requests are few
-	}
-	deadline, _ := ctx.Deadline()
-	if err := c.nc.SetDeadline(deadline); err != nil {
-		return err
-	}
-	req := &kafkawire.FindCoordinatorRequest{}
-	sent, read, r, w := 0, 0, 0, 0
-	for read < len(q.keys) {
-		c.out = c.out[:0]
-		for ; sent < len(q.keys) && sent-read < window*chunk && (len(c.out) > 0 || sent-read <= window*chunk/2); sent += len(req.Keys) {
-			req.Keys = q.keys[sent:min(len(q.keys), sent+chunk)]
-			var err error
-			if c.out, err = kafkawire.AppendRequest(c.out, kafkawire.RequestHeader{Version: c.version, CorrelationID: int32(sent), ClientID: "bench"}, req); err != nil {
-				return err
-			}
-		}
-		if len(c.out) > 0 {
-			if _, err := c.nc.Write(c.out); err != nil {
-				return err
-			}
-		}
-		for w-r < 4 || w-r < 4+int(binary.BigEndian.Uint32(c.in[r:])) {
-			if r > 0 {
-				r, w = 0, copy(c.in, c.in[r:w])
-			}
-			n, err := c.nc.Read(c.in[w:])
-			if err != nil {
-				return err
-			}
-			w += n
-		}
-		end := r + 4 + int(binary.BigEndian.Uint32(c.in[r:]))
-		id, body, err := kafkawire.DecodeResponseHeader(c.in[r+4:end], kafkawire.APIKeyFindCoordinator, c.version)
-		if err != nil {
-			return err
-		}
-		if err := c.resp.DecodeFor(body, c.version, len(q.keys)-read); err != nil {
-			return err
-		}
-		if int(id) != read {
-			return fmt.Errorf("wrong answer: correlation id %d, want %d", id, read)
-		}
-		for i := range c.resp.Coordinators {
-			row := &c.resp.Coordinators[i]
-			if row.ErrorCode != 0 {
-				return fmt.Errorf("%q: %s", row.Key, row.ErrorCode.Name())
-			}
-			if c.version < 4 { // which does not repeat the key
-				row.Key = q.keys[read]
-			}
-			if err := q.check(read, row.Key, coordinator{row.NodeID, row.Host, row.Port}); err != nil {
-				return err
-			}
-			read++
-		}
-		r = end
-	}
-	return nil
 }
 
 func getOK(where string) error {

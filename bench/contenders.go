@@ -24,7 +24,6 @@ import (
 const (
 	noopService = "no-op gRPC service"
 	kadmService = "kadm service"
-	kgoService  = "kgo service"
 )
 
 // noopAnswer is what the no-op service says of every key.
@@ -72,11 +71,8 @@ func newContender(kind string, bootstrap []string, count *requestCount) (coordsv
 	if err != nil {
 		return nil, err
 	}
-	switch kind {
-	case kadmService:
+	if kind == kadmService {
 		return &plainService{find: kadmFinder(kadm.NewClient(client))}, nil
-	case kgoService:
-		return &plainService{find: kgoFinder(client)}, nil
 	}
 	return nil, fmt.Errorf("there is no service %q", kind)
 }

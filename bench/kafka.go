@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/kafkatest"
@@ -16,25 +15,16 @@ const (
 
 // A setup is how Apache Kafka is run.
 type setup struct {
-	release string
-	batched bool // takes many keys a request
-	// partitions is how many __consumer_offsets has: for each key Kafka puts together what
-	// it knows of all of them.
-	partitions int
+	release    string
+	batched    bool // takes many keys a request
 	authorizer bool // checks ACLs, and allows everything
 }
 
-const usualPartitions = 50 // offsets.topic.num.partitions where nobody sets it
-
 var (
-	batchedKafka       = setup{release: "4.4.0", batched: true, partitions: usualPartitions}
-	fewPartitionsKafka = setup{release: "4.4.0", batched: true, partitions: 5}
-	aclKafka           = setup{release: "4.4.0", batched: true, partitions: usualPartitions, authorizer: true}
-	perKeyKafka        = setup{release: "2.4.1", batched: false, partitions: usualPartitions}
+	batchedKafka = setup{release: "4.4.0", batched: true}
+	aclKafka     = setup{release: "4.4.0", batched: true, authorizer: true}
+	perKeyKafka  = setup{release: "2.4.1"}
 )
-
-// fewerPartitions is what would change the figures that Kafka's work for a key limits.
-var fewerPartitions = fmt.Sprintf("fewer partitions of __consumer_offsets (offsets.topic.num.partitions; measured above, with %d)", fewPartitionsKafka.partitions)
 
 // jvmOfKafka are the JVM settings of Kafka's own start script (kafka-run-class.sh, kafka-server-start.sh), in place of
 // those of tests, where brokers are to start fast and to be small.
@@ -45,7 +35,7 @@ var jvmOfKafka = []string{
 
 // realCluster starts Apache Kafka.
 func realCluster(ctx context.Context, s setup) (*cluster, error) {
-	properties := map[string]string{"offsets.topic.num.partitions": strconv.Itoa(s.partitions)}
+	properties := map[string]string{"offsets.topic.num.partitions": "50"} // Kafka's default
 	if s.authorizer {
 		properties["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 		properties["super.users"] = "User:ANONYMOUS"
@@ -57,9 +47,6 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 	c := &cluster{
 		name: fmt.Sprintf("%d brokers of Apache Kafka %s", brokersOfRows, s.release), bootstrap: k.Bootstrap(), batched: s.batched,
 		stop: func() { k.Close() },
-	}
-	if s.partitions != usualPartitions {
-		c.name += fmt.Sprintf(", %d partitions of __consumer_offsets", s.partitions)
 	}
 	if s.authorizer {
 		c.name += " with an authorizer"
@@ -134,7 +121,7 @@ func stubCluster(brokers int, options stubOptions, keys int) (*cluster, error) {
 
 // cluster is real Kafka, or a stub in its place.
 func (b *bench) cluster(ctx context.Context, s setup) (*cluster, error) {
-	if b.stubs {
+	if b.smoke {
 		return stubCluster(brokersOfRows, stubOptions{perKey: !s.batched}, keysOfRows)
 	}
 	b.progress("starting Kafka %s", s.release)
@@ -144,17 +131,17 @@ func (b *bench) cluster(ctx context.Context, s setup) (*cluster, error) {
 // warmJVM asks until the brokers have compiled what they do: until, with each number
 // of keys a request, they get no faster.
 func (b *bench) warmJVM(c *cluster) error {
-	if b.stubs {
+	if b.smoke {
 		return nil
 	}
-	const window, most, gain = 4 * time.Second, 10, 1.03
+	const window, most, gain = 4 * time.Second, 6, 1.03
 	t := &team{b: b, c: c}
 	defer t.stop()
 	x := t.direct("warm-up", 16, false)
 	if t.err != nil {
 		return t.err
 	}
-	sizes := []int{1, 30, rawChunk}
+	sizes := []int{1, 30, 500}
 	if !c.batched {
 		sizes = sizes[:1]
 	}

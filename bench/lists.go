@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -22,36 +21,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-// lists is part 9: what lists and explanations cost in a large cluster.
-func (b *bench) lists() error {
-	sizes := []int{10_000, 100_000}
-	if b.smoke {
-		sizes = []int{2_000}
-	}
-	for _, groups := range sizes {
-		if err := b.listsOf(groups); err != nil {
-			return fmt.Errorf("%d groups: %w", groups, err)
+const (
+	bytesFromKafka figure = "kB"
+	programCPU     figure = "CPU" // ms
+	callsAnswered  figure = "answered"
+)
+
+// podHeap is the GOMEMLIMIT of a container of 256 MiB.
+const podHeap = "230MiB"
+
+// lists measures lists and explanations in large clusters.
+func (b *bench) lists(context.Context) error {
+	for _, groups := range []int{10_000, 100_000} {
+		name := number(float64(groups)) + " groups"
+		if b.smoke {
+			groups /= 50
+		}
+		if err := b.listsOf(name, groups); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
 	return nil
-}
-
-// listsMethod begins part 9, which can have a run of its own.
-const listsMethod = "`make bench-lists` measures only this part. These figures are from %s, commit %s, on %s. The brokers are scripted, and a name has 30 characters. " +
-	"kadm is a program that prints the result of its ListGroups. The service has GOMEMLIMIT=%s, as in a container of 256 MiB, and its calls have a timeout of 30 s. " +
-	"Calls that are not answered get OVERLOADED.\n\n"
-
-const podHeap = "230MiB"
-
-// withLists returns the report in document with part 9 replaced.
-func withLists(document, part string) (string, error) {
-	const next = "## Targets that were missed"
-	before, after, ok := strings.Cut(document, next)
-	if !ok {
-		return "", fmt.Errorf("the report has no heading %q", next)
-	}
-	before, _, _ = strings.Cut(before, "## 9. ")
-	return before + part + next + after, nil
 }
 
 // A largeCluster is scripted brokers that count the bytes they send.
@@ -97,7 +87,7 @@ func (c sentConn) Write(p []byte) (int, error) {
 // kilobytes returns what the brokers have sent since the last call.
 func (c *largeCluster) kilobytes() float64 { return float64(c.sent.Swap(0)) / 1000 }
 
-func (b *bench) listsOf(groups int) error {
+func (b *bench) listsOf(name string, groups int) error {
 	b.progress("lists: %d groups", groups)
 	c, err := startLargeCluster(groups)
 	if err != nil {
@@ -124,11 +114,10 @@ func (b *bench) listsOf(groups int) error {
 			return errs
 		}
 	}
-	add := b.report.section("9", number(float64(groups))+" groups (3 scripted brokers)")
-	add(compared("`coordsvc keys`: kB from Kafka", "kadm", ours.bytes, theirs.bytes).aims(atMost(1.5), "a later page asks Kafka again", "keep the list"))
-	add(compared("`coordsvc keys`: CPU, ms", "kadm", ours.cpu, theirs.cpu).aims(atMost(3), "sorting, and aligning the table", "print no table"))
-	add(compared("all default pages by REST: kB from Kafka", "kadm", pages, theirs.bytes).aims(atMost(2), "the list does not fit into the memory", "more memory"))
-	return b.peaks(c, add)
+	b.record(name, "keys", map[figure]series{bytesFromKafka: ours.bytes, programCPU: ours.cpu})
+	b.record(name, "kadm", map[figure]series{bytesFromKafka: theirs.bytes, programCPU: theirs.cpu})
+	b.record(name, "pages", map[figure]series{bytesFromKafka: pages})
+	return b.peaks(name, c)
 }
 
 // print runs a program that prints all groups, and records its cost.
@@ -196,8 +185,8 @@ func (c *largeCluster) readPages(s *server) error {
 	return nil
 }
 
-// peaks adds the rows of the memory under concurrent calls.
-func (b *bench) peaks(c *largeCluster, add func(row)) error {
+// peaks measures the memory under concurrent calls.
+func (b *bench) peaks(name string, c *largeCluster) error {
 	explain, err := json.Marshal(map[string]any{"keys": c.groups[:min(10_000, len(c.groups))], "explain": true, "timeout": "30s"})
 	if err != nil {
 		return err
@@ -208,7 +197,7 @@ func (b *bench) peaks(c *largeCluster, add func(row)) error {
 		call    func(base string) (*http.Response, error)
 	}{
 		{"lists", []int{32, 100}, func(base string) (*http.Response, error) { return http.Get(base + "/v1/keys?timeout=30s") }},
-		{"`explain` calls of 10,000 keys", []int{16, 64}, func(base string) (*http.Response, error) {
+		{"explanations", []int{16, 64}, func(base string) (*http.Response, error) {
 			return http.Post(base+"/v1/coordinators:find", "application/json", bytes.NewReader(explain))
 		}},
 	} {
@@ -224,9 +213,7 @@ func (b *bench) peaks(c *largeCluster, add func(row)) error {
 					return err
 				}
 			}
-			line := compared(fmt.Sprintf("%d concurrent %s: peak, MiB", callers, kind.name), "", peak, nil)
-			line.oursMore = ", " + number(answered.median()) + " answered"
-			add(line.aims(&target{limit: 200, most: true, absolute: true}, "the responses, and Go's garbage", "a lower limits.max-calls-memory"))
+			b.record(name, fmt.Sprintf("%d %s", callers, kind.name), map[figure]series{peakMemory: peak, callsAnswered: answered})
 		}
 	}
 	return nil

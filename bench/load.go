@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -36,18 +35,17 @@ type contender struct {
 // figures are what a round found, by figure.
 type figures map[figure]float64
 
-type figure string
+// figure names a quantity. It is an alias so that templates can pass one on.
+type figure = string
 
 const (
 	keysPerSecond figure = "keys/s"
-	p50           figure = "p50, ms"
-	p99           figure = "p99, ms"
-	serverCPU     figure = "service CPU, µs a key"
-	brokersCPU    figure = "brokers' CPU, µs a key"
-	callersCPU    figure = "callers' CPU, µs a key"
-	requestsPer   figure = "FindCoordinator requests a key"
-	idleCPU       figure = "idle CPU, µs a key" // of the machine, under the load
-	peakMemory    figure = "memory, MiB"
+	p50           figure = "p50"         // ms
+	p99           figure = "p99"         // ms
+	serverCPU     figure = "service CPU" // µs per key
+	brokersCPU    figure = "broker CPU"  // µs per key
+	requestsPer   figure = "requests"    // FindCoordinator requests per key
+	peakMemory    figure = "memory"      // MiB
 	keysAnswered  figure = "keys"
 )
 
@@ -106,11 +104,7 @@ func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond)
 
 // meter reads what only grows.
 func (c *cluster) meter(x *contender) (figures, error) {
-	cores, err := processorTime()
-	if err != nil {
-		return nil, err
-	}
-	f := figures{idleCPU: float64(cores.idle) / float64(time.Microsecond)}
+	f := figures{}
 	if x.server != nil {
 		used, err := cpuTime(x.server.cmd.Process.Pid)
 		if err != nil {
@@ -125,13 +119,6 @@ func (c *cluster) meter(x *contender) (figures, error) {
 		}
 		f[brokersCPU] += float64(used) / float64(time.Microsecond)
 	}
-	if len(c.pids) > 0 { // else this process is the brokers too
-		used, err := cpuTime(os.Getpid())
-		if err != nil {
-			return nil, err
-		}
-		f[callersCPU] = float64(used) / float64(time.Microsecond)
-	}
 	switch {
 	case x.count != nil:
 		f[requestsPer] = float64(x.count.Load())
@@ -143,18 +130,6 @@ func (c *cluster) meter(x *contender) (figures, error) {
 		f[requestsPer] = n
 	}
 	return f, nil
-}
-
-// brokersAtRest is how much CPU time the brokers take in a second in which nobody asks, in microseconds.
-func (c *cluster) brokersAtRest(span time.Duration) (float64, error) {
-	before, err := c.meter(&contender{})
-	if err != nil {
-		return 0, err
-	}
-	begin := time.Now()
-	time.Sleep(span)
-	after, err := c.meter(&contender{})
-	return (after[brokersCPU] - before[brokersCPU]) / time.Since(begin).Seconds(), err
 }
 
 // drive has the callers ask, and returns how long each call took.
@@ -190,40 +165,21 @@ func (x *contender) drive(l load, keys *keyset) ([]time.Duration, error) {
 	return slices.Concat(took...), failed
 }
 
-// results are what rounds found, by contender and figure.
-type results map[*contender]map[figure]series
-
-func (r results) of(x *contender, f figure) series { return r[x][f] }
-
-// budget is a sentence on where the CPU time of a key goes, ours and theirs; theirs may be no service.
-func (r results) budget(ours, theirs *contender) string {
-	spent := func(x *contender, service string) string {
-		parts := fmt.Sprintf("%s in the brokers and %s in the callers, while %s are idle",
-			number(r.of(x, brokersCPU).median()), number(r.of(x, callersCPU).median()), number(r.of(x, idleCPU).median()))
-		if s := r.of(x, serverCPU); len(s) > 0 {
-			parts = number(s.median()) + " in " + service + ", " + parts
-		}
-		return parts
-	}
-	return fmt.Sprintf("A key costs these µs of CPU time: %s. With %s: %s", spent(ours, "coordsvc"), theirs.name, spent(theirs, "the service"))
-}
-
-// beside is the time of the machine's cores for a key that is not the service's, idle or not.
-func (r results) beside(x *contender) series {
-	return r.of(x, brokersCPU).plus(r.of(x, callersCPU)).plus(r.of(x, idleCPU))
-}
-
-// compare lets the contenders take turns, rounds times, after a turn each to warm up.
-func (b *bench) compare(what string, c *cluster, l load, keys *keyset, contenders ...*contender) (results, error) {
-	b.progress("%s, %s", what, c.name)
+// compare records a measurement: the contenders take turns, after a turn each to warm up.
+func (b *bench) compare(name string, c *cluster, l load, contenders ...*contender) error {
+	b.progress("%s (%s)", name, c.name)
 	warm := l
 	warm.duration = b.warm
 	for _, x := range contenders {
-		if _, err := run(c, x, warm, keys); err != nil {
-			return nil, err
+		if _, err := run(c, x, warm, c.keyset); err != nil {
+			return err
 		}
 	}
-	return takeTurns(b.rounds, contenders, func(x *contender) (figures, error) { return run(c, x, l, keys) })
+	found, err := takeTurns(b.rounds, contenders, func(x *contender) (figures, error) { return run(c, x, l, c.keyset) })
+	for x, figures := range found {
+		b.record(name, x.name, figures)
+	}
+	return err
 }
 
 // takeTurns measures each of the list, rounds times; who is first changes with the round.

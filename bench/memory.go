@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// memory is row 7: what coordsvc keeps resident.
+// memory measures the resident memory of coordsvc.
 func (b *bench) memory() error {
 	keys := 64 * 10_000
 	if b.smoke {
@@ -15,15 +15,13 @@ func (b *bench) memory() error {
 		return err
 	}
 	defer c.stop()
-	add := b.report.section("7", "Resident memory of coordsvc ("+c.name+")")
 	for _, m := range []struct {
-		what  string
-		load  load
-		limit float64
+		name string
+		load load
 	}{
-		{"idle, MiB", load{}, 30},
-		{"256 callers, one key: peak, MiB", b.load(256, 1), 80},
-		{"64 calls of 10,000 keys at once: peak, MiB", b.load(keys/10_000, 10_000), 400},
+		{"idle", load{}},
+		{"256 callers on stubs", b.load(256, 1)},
+		{"64 large calls on stubs", b.load(keys/10_000, 10_000)},
 	} {
 		var found series
 		for range min(b.rounds, 3) {
@@ -33,9 +31,7 @@ func (b *bench) memory() error {
 			}
 			found = append(found, mib)
 		}
-		add(compared(m.what, "", found, nil).aims(&target{limit: m.limit, most: true, absolute: true},
-			"the request, its keys, the results and the response. Go's heap may double before a garbage collection",
-			"GOMEMLIMIT, at the cost of CPU time, a lower limits.max-calls-in-flight, or fewer keys per call (lookup.max-keys)"))
+		b.record(m.name, ourName, map[figure]series{peakMemory: found})
 	}
 	return nil
 }

@@ -32,9 +32,9 @@ func cpuTime(pid int) (time.Duration, error) {
 }
 
 // processors is what has become of the time of the machine's processors, all together:
-// they were used, had nothing to do, or were stolen, which a virtual machine calls the time
+// they were used, or were stolen, which a virtual machine calls the time
 // that its host gave to others while it had something to do.
-type processors struct{ used, idle, stolen time.Duration }
+type processors struct{ used, stolen time.Duration }
 
 func processorTime() (processors, error) {
 	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux of today
@@ -46,7 +46,7 @@ func processorTime() (processors, error) {
 	if _, err := fmt.Sscanf(string(stat), "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &waiting, &irq, &softirq, &steal); err != nil {
 		return processors{}, fmt.Errorf("first line of /proc/stat: %w", err)
 	}
-	return processors{used: (user + nice + system + irq + softirq) * tick, idle: (idle + waiting) * tick, stolen: steal * tick}, nil
+	return processors{used: (user + nice + system + irq + softirq) * tick, stolen: steal * tick}, nil
 }
 
 // memory is what a process holds resident, in MiB: now, or at its peak since forgetPeak.
@@ -72,6 +72,16 @@ const (
 // forgetPeak makes the peak begin at what is resident now.
 func forgetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
+}
+
+// build builds coordsvc as it is built for users.
+func build(program string) error {
+	cmd := exec.Command("go", "build", "-C", "..", "-trimpath", "-o", program, "./cmd/coordsvc")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("build coordsvc: %w\n%s", err, out)
+	}
+	return nil
 }
 
 // server is a process that answers callers.
@@ -139,7 +149,6 @@ func startCoordsvc(program string, bootstrap, env []string, flags ...string) (*s
 	argv := append([]string{
 		program, "serve", "--kafka-brokers", strings.Join(bootstrap, ","),
 		"--grpc-address", ports[0], "--http-address", ports[1], "--admin-address", ports[2],
-		"--admin-pprof", // costs nothing until it is asked
 	}, flags...)
 	s, err := start("coordsvc", env, argv...)
 	if err != nil {

@@ -3,8 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 )
@@ -17,7 +16,7 @@ type deployment struct {
 }
 
 func (b *bench) deploy(c *cluster, replicas int) (*deployment, error) {
-	d := &deployment{contender: &contender{name: fmt.Sprintf("%d instances", replicas)}}
+	d := &deployment{contender: &contender{name: strconv.Itoa(replicas)}}
 	var askers []asker
 	var stops []func()
 	d.stop = func() {
@@ -49,8 +48,8 @@ func (b *bench) deploy(c *cluster, replicas int) (*deployment, error) {
 }
 
 const (
-	connectionsOpen figure = "connections to brokers"
-	residentSum     figure = "memory in sum, MiB"
+	connectionsOpen figure = "connections"
+	residentSum     figure = "total memory" // MiB
 )
 
 // meter reads what the instances have used together.
@@ -106,71 +105,25 @@ func (d *deployment) measure(c *cluster, l load) (figures, error) {
 	return f, nil
 }
 
-// replicas measures 1, 2 and 4 instances beside each other, and returns the table.
-func (b *bench) replicas(ctx context.Context) (string, error) {
-	c, err := b.cluster(ctx, batchedKafka)
-	if err != nil {
-		return "", err
-	}
-	defer c.stop()
-	if err := b.warmJVM(c); err != nil {
-		return "", err
-	}
+// replicas measures the same callers over 1, 2 and 4 instances.
+func (b *bench) replicas(c *cluster) error {
+	b.progress("instances (%s)", c.name)
 	var deployments []*deployment
 	for _, n := range []int{1, 2, 4} {
 		d, err := b.deploy(c, n)
 		if err != nil {
-			return "", err
+			return err
 		}
 		defer d.stop()
 		deployments = append(deployments, d)
 	}
-	shown := []figure{keysPerSecond, p50, requestsPer, connectionsOpen, serverCPU, brokersCPU, residentSum}
-	header := []string{"callers", "instances"}
-	for _, f := range shown {
-		header = append(header, string(f))
-	}
-	lines := [][]string{header}
-	for _, callers := range []int{64, 256} {
-		b.progress("%d callers, one key", callers)
-		measure := func(d *deployment) (figures, error) { return d.measure(c, b.load(callers, 1)) }
-		if _, err := takeTurns(1, deployments, measure); err != nil { // to warm up
-			return "", err
-		}
-		found, err := takeTurns(b.rounds, deployments, measure)
-		if err != nil {
-			return "", err
-		}
-		for _, d := range deployments {
-			line := []string{number(float64(callers)), number(float64(len(d.instances)))}
-			for _, f := range shown {
-				line = append(line, found[d][f].String())
-			}
-			lines = append(lines, line)
-		}
-	}
-	var table strings.Builder
-	fmt.Fprintf(&table, "%s (%s); %s; %d rounds of %v.\n\n%s\n", c.name, java(), b.report.date.Format("2 January 2006"), b.rounds, b.duration, b.report.machine())
-	writeTable(&table, lines)
-	return table.String(), nil
-}
-
-// The part of docs/scaling.md, or of README.md, that is measured.
-const (
-	measuredBegins = "<!-- measured:begin -->\n"
-	measuredEnds   = "<!-- measured:end -->"
-)
-
-// writeMeasured puts what was measured where a document has room for it.
-func writeMeasured(file, found string) error {
-	text, err := os.ReadFile(file)
-	if err != nil {
+	measure := func(d *deployment) (figures, error) { return d.measure(c, b.load(64, 1)) }
+	if _, err := takeTurns(1, deployments, measure); err != nil { // to warm up
 		return err
 	}
-	before, rest, ok := strings.Cut(string(text), measuredBegins)
-	_, after, ok2 := strings.Cut(rest, measuredEnds)
-	if !ok || !ok2 {
-		return fmt.Errorf("%s has no %s ... %s", file, strings.TrimSpace(measuredBegins), measuredEnds)
+	found, err := takeTurns(b.rounds, deployments, measure)
+	for d, figures := range found {
+		b.record("instances", d.name, figures)
 	}
-	return os.WriteFile(file, []byte(before+measuredBegins+"\n"+strings.TrimSpace(found)+"\n\n"+measuredEnds+after), 0o644)
+	return err
 }

@@ -23,21 +23,26 @@ func (s series) median() float64 {
 	return (sorted[mid-1] + sorted[mid]) / 2
 }
 
-// over is the ratio of two series, round by round.
-func (s series) over(t series) series {
-	r := make(series, min(len(s), len(t)))
-	for i := range r {
-		r[i] = s[i] / t[i]
+// MarshalText writes the values on one line, with six digits each.
+func (s series) MarshalText() ([]byte, error) {
+	values := make([]string, len(s))
+	for i, x := range s {
+		values[i] = strconv.FormatFloat(x, 'g', 6, 64)
 	}
-	return r
+	return []byte(strings.Join(values, " ")), nil
 }
 
-func (s series) plus(t series) series {
-	r := make(series, min(len(s), len(t)))
-	for i := range r {
-		r[i] = s[i] + t[i]
+// UnmarshalText reads the line that MarshalText writes.
+func (s *series) UnmarshalText(text []byte) error {
+	*s = nil
+	for value := range strings.FieldsSeq(string(text)) {
+		x, err := strconv.ParseFloat(value, 64)
+		if err != nil {
+			return err
+		}
+		*s = append(*s, x)
 	}
-	return r
+	return nil
 }
 
 // String is the median and, behind it, the least and the greatest.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 )
 
@@ -46,21 +45,21 @@ func (t *team) add(x *contender, stop func(), err error) *contender {
 
 // coordsvc is the binary, asked over gRPC; flags are added to its own.
 func (t *team) coordsvc(name string, connections int, flags ...string) *contender {
-	return t.coordsvcWith(t.b.program, nil, name, connections, flags...)
+	return t.coordsvcWith(nil, name, connections, flags...)
 }
 
 // oneThread is coordsvc that runs Go code on one thread at a time.
 func (t *team) oneThread(connections int) *contender {
-	return t.coordsvcWith(t.b.program, []string{"GOMAXPROCS=1"}, "coordsvc, GOMAXPROCS=1", connections, logQuiet...)
+	return t.coordsvcWith([]string{"GOMAXPROCS=1"}, "GOMAXPROCS=1", connections, logQuiet...)
 }
 
-func (t *team) coordsvcWith(program string, env []string, name string, connections int, flags ...string) *contender {
+func (t *team) coordsvcWith(env []string, name string, connections int, flags ...string) *contender {
 	x := &contender{name: name}
 	if t.err != nil {
 		return nil
 	}
 	var err error
-	if x.server, err = startCoordsvc(program, t.c.bootstrap, env, flags...); err != nil {
+	if x.server, err = startCoordsvc(t.b.program, t.c.bootstrap, env, flags...); err != nil {
 		return t.add(x, nil, err)
 	}
 	t.ours = x.server
@@ -102,40 +101,12 @@ func (t *team) service(kind string, connections int) *contender {
 	return t.overGRPC(x, connections, want)
 }
 
-// inTurn is each caller asking the first, then the second: what the parts of a lookup
-// through a service cost a caller who makes them one by one.
-func (t *team) inTurn(first, second *contender) *contender {
-	if t.err != nil {
-		return nil
-	}
-	return t.add(&contender{
-		name: "no-op gRPC, then direct kgo",
-		ask: func(ctx context.Context, caller int, q *keyset) error {
-			if err := first.ask(ctx, caller, q); err != nil {
-				return err
-			}
-			return second.ask(ctx, caller, q)
-		},
-		count: second.count,
-	}, func() {}, nil)
-}
-
 func (t *team) direct(name string, callers int, overKadm bool) *contender {
 	if t.err != nil {
 		return nil
 	}
 	x := &contender{name: name, count: new(requestCount)}
 	ask, stop, err := kgoAsker(t.c.bootstrap, callers, overKadm, x.count)
-	x.ask = ask
-	return t.add(x, stop, err)
-}
-
-func (t *team) raw(name string, brokers int) *contender {
-	if t.err != nil {
-		return nil
-	}
-	x := &contender{name: name}
-	ask, stop, err := rawAsker(t.c.bootstrap[:brokers], t.c.batched)
 	x.ask = ask
 	return t.add(x, stop, err)
 }

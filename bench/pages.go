@@ -1,0 +1,94 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+)
+
+// The marks around the figures in a document that is otherwise written by hand.
+const (
+	measuredBegins = "<!-- measured:begin -->\n"
+	measuredEnds   = "<!-- measured:end -->"
+)
+
+// documents maps each file with figures to whether its template fills only the space between the marks.
+var documents = map[string]bool{"../docs/performance.md": false, "../docs/scaling.md": true, "../README.md": true}
+
+// writePages writes the saved results into the documents.
+func writePages() error {
+	r := newResults()
+	if err := r.load(); err != nil {
+		return err
+	}
+	pages, err := r.pages()
+	if err != nil {
+		return err
+	}
+	for file, text := range pages {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pages returns the text of each document with these results.
+func (r *results) pages() (map[string]string, error) {
+	templates, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{
+		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus,
+	}).ParseGlob("pages/*.tmpl")
+	if err != nil {
+		return nil, err
+	}
+	pages := map[string]string{}
+	for file, marked := range documents {
+		var text strings.Builder
+		if err := templates.ExecuteTemplate(&text, filepath.Base(file)+".tmpl", r.Parts); err != nil {
+			return nil, err
+		}
+		pages[file] = text.String()
+		if marked {
+			if pages[file], err = withMeasured(file, text.String()); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return pages, nil
+}
+
+// withMeasured returns the text of a file with found between its marks.
+func withMeasured(file, found string) (string, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return "", err
+	}
+	before, rest, ok := strings.Cut(string(text), measuredBegins)
+	_, after, ok2 := strings.Cut(rest, measuredEnds)
+	if !ok || !ok2 {
+		return "", fmt.Errorf("%s has no %s ... %s", file, strings.TrimSpace(measuredBegins), measuredEnds)
+	}
+	return before + measuredBegins + "\n" + strings.TrimSpace(found) + "\n\n" + measuredEnds + after, nil
+}
+
+func (r *results) median(measurement, contender string, f figure) (string, error) {
+	s, err := r.series(measurement, contender, f)
+	return number(s.median()), err
+}
+
+// ratio divides the median of one contender by the median of another.
+func (r *results) ratio(measurement, ours, theirs string, f figure) (string, error) {
+	x, err := r.series(measurement, ours, f)
+	y, err2 := r.series(measurement, theirs, f)
+	return number(x.median() / y.median()), errors.Join(err, err2)
+}
+
+// versus returns three cells of a table: the figures of two contenders, and their ratio.
+func (r *results) versus(measurement, ours, theirs string, f figure) (string, error) {
+	ratio, err := r.ratio(measurement, ours, theirs, f)
+	found := r.Figures[measurement]
+	return fmt.Sprintf("%s | %s | %s", found[ours][f], found[theirs][f], ratio), err
+}

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"flag"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var update = flag.Bool("update", false, "write the saved results into the documents")
+
+func TestPagesShowTheSavedResults(t *testing.T) {
+	if *update {
+		require.NoError(t, writePages())
+	}
+	r := newResults()
+	require.NoError(t, r.load())
+	pages, err := r.pages()
+	require.NoError(t, err)
+	for file, want := range pages {
+		got, err := os.ReadFile(file)
+		require.NoError(t, err)
+		require.Equal(t, want, string(got), "%s is out of date; run: go -C bench test . -run Pages -update", file)
+	}
+	require.Less(t, len(strings.Fields(pages["../docs/performance.md"])), 2500, "words in performance.md")
+}
+
+func TestRatioDividesTheMedians(t *testing.T) {
+	b := &bench{results: newResults()}
+	b.record("load", "ours", map[figure]series{p50: {30, 10, 20}})
+	b.record("load", "theirs", map[figure]series{p50: {5, 8, 40}})
+	cells, err := b.results.versus("load", "ours", "theirs", p50)
+	require.NoError(t, err)
+	require.Equal(t, "20 (10–30) | 8 (5–40) | 2.5", cells)
+	_, err = b.results.versus("load", "ours", "theirs", p99)
+	require.ErrorContains(t, err, `no "p99" of "ours" in "load"`)
+}
