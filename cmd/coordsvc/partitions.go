@@ -83,7 +83,9 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
 	empty := "No partition matches."
 	if len(resp.GetPartitions()) == 0 {
-		empty = "No internal topic is visible. Kafka creates one when a client looks up the first key of its type."
+		if empty = "No internal topic is visible."; len(resp.GetGaps()) == 0 {
+			empty += " Kafka creates one when a client looks up the first key of its type."
+		}
 	}
 	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })
 	err := inv.printList(c.Output, resp, func() (names []string) {

@@ -50,7 +50,7 @@ const smallCall = 256 << 10
 const unlimitedMemory = 1 << 30
 
 // chooseMemory gives calls half of the memory of the process. (TestMemoryOfLargeCalls:
-// the process takes about the memory of its calls and 30 MiB, garbage included.)
+// the process takes about the memory of its calls and 35 MiB, garbage included.)
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(unlimitedMemory, minMemory(largestCall))

@@ -48,7 +48,7 @@ func (b *tab) timed(script string) (times loadTimes) {
 	return times
 }
 
-// TestSpeed prints the figures of docs/console.md. The machine may be busy, so it fails only if the
+// TestSpeed prints how long the pages take to load. The machine may be busy, so it fails only if the
 // fastest load takes three times its target.
 func TestSpeed(t *testing.T) {
 	const firstTarget, wholeTarget, loads = 100.0, 300.0, 15

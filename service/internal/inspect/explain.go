@@ -18,13 +18,14 @@ type Finding string
 //
 // To add a finding:
 //
-//  1. Name it here and in Explanation.finding of coordinators.proto. Run "make generate".
+//  1. Name it here and in Explanation.finding of coordinators.proto.
 //  2. Return it from explainMissing if the topic does not exist, from compare if Metadata and the
 //     lookup show it, or from findingOf if only the coordinator does. Add it to TestFindings.
 //  3. Give it a message and advice in service/rpc_explain_words.go, and add it to
 //     TestEveryFindingHasWords. The linter reports a finding without words.
 //  4. The console says that the key "is not served". For another headline, add a row to
 //     internal/console/findings.go.
+//  5. Run "make generate", which also writes docs/findings.md.
 const (
 	BrokerStarting       Finding = "BROKER_STARTING"
 	NotAllowed           Finding = "NOT_ALLOWED"

@@ -22,7 +22,8 @@ type rule struct {
 // objects, and give it a row. Programs depend on the names, so a name never changes its meaning.
 //
 // If the rule needs a new fact from Kafka, add the fact to inspect.Facts. Give the rule a row in
-// TestRules, and a scene in cmd/coordsvc/scenes_test.go.
+// TestRules, and a scene in cmd/coordsvc/scenes_test.go. For docs/findings.md, add it to
+// service/docs_findings_test.go, and run "make generate".
 var stopRules = slices.Concat([]rule{
 	{NoBrokerRemains, NotSafe, noBrokerRemains},
 	{"RECORDS_LOST", NotSafe, recordsLost},
