@@ -40,7 +40,7 @@ test-kafka-table: ## Ask all releases of Kafka, and write what came of it into d
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 go test -count=1 -timeout 30m -run '^TestKafkaLookups$$' ./test -update-releases
 
 .PHONY: bench-rest
-bench-rest: ## Compare what a call costs by REST and by gRPC (twice at the most), and measure refusals and a large verdict
+bench-rest: ## Compare what a call costs by REST and by gRPC (at most twice), and measure refusals and a large verdict
 	COORDSVC_TEST_COST=1 go test -count=1 -v -run '^TestCost' ./test
 
 .PHONY: test-docs-page

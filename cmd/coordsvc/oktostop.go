@@ -61,6 +61,9 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 		return err
 	}
 	resp := answer.(*coordsvcv1.OkToStopResponse)
+	if resp.GetTopics() == nil {
+		resp.Warnings = append(resp.Warnings, "The service is too old to check the topics of users and the quorum. Upgrade it before you rely on this verdict.")
+	}
 	return finishGate(inv, c.Output, resp, func(w io.Writer) error {
 		out := bufio.NewWriter(w)
 		return cmp.Or(printAffectedTopics(out, resp.GetTopics()), printOutcomes(out, resp), out.Flush())

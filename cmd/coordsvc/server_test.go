@@ -201,3 +201,8 @@ func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
 	require.Equal(t, coordsvc(t, append(args, consoletest.File(t, ""))...), with)
 	require.Contains(t, coordsvc(t, append(args, consoletest.File(t, "token-file: tokens"))...).err, "the service reads auth.token-file")
 }
+
+func TestVerdictOfAnOldService(t *testing.T) {
+	got := call{args: []string{"ok-to-stop", "2", "--server=" + responding(t, 200, `{"verdict":"SAFE","message":"It is safe to stop broker 2."}`)}}.run(t)
+	require.Contains(t, got.err, "too old to check the topics of users and the quorum")
+}
