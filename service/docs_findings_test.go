@@ -18,7 +18,7 @@ import (
 
 // ruleMeanings has a row of docs/findings.md for each rule of the package verdict.
 var ruleMeanings = map[string]string{
-	"NO_BROKER_REMAINS":    "No broker would remain. `ok-to-stop` refuses this question, but `GET /v1/partitions` has the reason.",
+	"NO_BROKER_REMAINS":    "No broker would remain. Only `GET /v1/partitions` returns it, because `ok-to-stop` refuses the question.",
 	"RECORDS_LOST":         "A topic would lose acknowledged records in an unclean election.",
 	"TOPICS_OFFLINE":       "A partition of a topic would have no leader.",
 	"WRITES_FAIL":          "A topic would have too few in-sync replicas for writes with `acks=all`.",

@@ -45,7 +45,7 @@ func (v *violations) checkKeyQuery(req *coordsvcv1.ListKeysRequest) *keyQuery {
 		if i := slices.IndexFunc(valid, func(state string) bool { return strings.EqualFold(state, name) }); i >= 0 {
 			q.states = append(q.states, valid[i])
 		} else {
-			v.add("states", fmt.Sprintf("%s is no state of %s; want %s", quoteKey(name), inspect.Plural(q.keyType), english.Or(valid)))
+			v.add("states", fmt.Sprintf("%s is not a state of %s; want %s", quoteKey(name), inspect.Plural(q.keyType), english.Or(valid)))
 		}
 	}
 	slices.Sort(q.states)

@@ -219,7 +219,7 @@ func TestKeyFilters(t *testing.T) {
 		}
 	}
 	_, err := b.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{States: []string{"Ongoing"}})
-	require.ErrorContains(t, err, `states: "Ongoing" is no state of groups; want Assigning, `)
+	require.ErrorContains(t, err, `states: "Ongoing" is not a state of groups; want Assigning, `)
 
 	b.set([]string{"of-an-old-broker"})
 	_, pages := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{States: []string{"Empty"}}, b.always)

@@ -34,9 +34,18 @@ func translate(app *kong.Application, words []string) []string {
 			i++
 		} else if ours, ok := familiarFlags[words[i]]; ok {
 			words[i] = ours
+		} else if name, node, joined := strings.Cut(words[i], "="); takesNodes(command) && (name == "--broker" || name == "-b") {
+			if words[i] = node; !joined {
+				words = slices.Delete(words, i, i+1)
+			}
 		}
 	}
 	return words
+}
+
+// takesNodes reports whether brokers are the arguments of the command. Other commands name them with --broker.
+func takesNodes(command *kong.Node) bool {
+	return command.Name == "ok-to-stop" || command.Name == "is-whole"
 }
 
 // argumentsLast moves the flags of a command before its arguments, because kong expects all

@@ -64,7 +64,7 @@ const generalHelp = `Examples:
     coordsvc serve --kafka-brokers kafka-1.example:9092,kafka-2.example:9092
     coordsvc help settings
 
-Exit codes: 0 success; 1 a key was not found, or the command failed; 2 wrong usage or settings; 3 no broker or no service can be reached; 130 Ctrl-C.`
+Exit codes: 0 success; 1 the answer is bad or incomplete; 2 wrong usage or settings; 3 no broker or no service can be reached; 130 Ctrl-C.`
 
 // Help returns the text that kong shows under the description.
 func (cli) Help() string { return generalHelp }

@@ -17,7 +17,7 @@ import (
 // Exit codes. They are part of the contract with scripts.
 const (
 	exitOK          = 0
-	exitFailed      = 1   // a key was not found, or the command failed
+	exitFailed      = 1   // the answer is bad or incomplete, or the command failed
 	exitUsage       = 2   // a flag, a setting or a key is invalid; coordsvc sent nothing to Kafka
 	exitUnreachable = 3   // no broker can be reached, or the service cannot be used
 	exitInterrupted = 130 // Ctrl-C, as in shells

@@ -204,5 +204,13 @@ func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
 
 func TestVerdictOfAnOldService(t *testing.T) {
 	got := call{args: []string{"ok-to-stop", "2", "--server=" + responding(t, 200, `{"verdict":"SAFE","message":"It is safe to stop broker 2."}`)}}.run(t)
-	require.Contains(t, got.err, "too old to check the topics of users and the quorum")
+	require.Contains(t, got.out, "too old to check the topics of users and the quorum")
+}
+
+func TestBrokerFlagOfAGate(t *testing.T) {
+	server := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s"}`, r.URL.Query()["nodeIds"])
+	})
+	got := call{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)
+	require.Contains(t, got.out, "[2 3 4]", got)
 }

@@ -245,7 +245,7 @@ func TestMistakes(t *testing.T) {
 		{name: "empty list", yaml: "kafka:\n  brokers: []\n",
 			want: "kafka.brokers (file FILE:2): the list is empty"},
 		{name: "list at the top", yaml: "- a\n",
-			want: "file FILE:1: the file holds no settings; write for example kafka: and under it, indented, brokers: kafka-1.example:9092"},
+			want: "file FILE:1: the file holds no settings; write for example kafka: and under it, indented, brokers: kafka-1.example:9092; pass the settings of a Kafka client with --command-config"},
 		{name: "anchor and alias", yaml: "log:\n  level: &l info\n",
 			want: "log.level (file FILE:2): is one setting; a plain text is expected, not a group, an anchor or a tag"},
 		{name: "anchor of a section", yaml: "kafka: &k\n  client-id: a\n",

@@ -119,7 +119,7 @@ func (r *fileReader) section(path string, node ast.Node) {
 	pairs, ok := plainyaml.Pairs(node)
 	if !ok {
 		if path == "" {
-			r.mistake("", plainyaml.Line(node), "the file holds no settings; write for example kafka: and under it, indented, brokers: kafka-1.example:9092")
+			r.mistake("", plainyaml.Line(node), "the file holds no settings; write for example kafka: and under it, indented, brokers: kafka-1.example:9092; pass the settings of a Kafka client with --command-config")
 			return
 		}
 		text := "is a group of settings, not a value"

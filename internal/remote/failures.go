@@ -164,7 +164,7 @@ func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s 
 				return failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command")
 			}
 		}
-		return c.mismatch("coordsvc has no API under %s; give the URL without /v1 or /console, and let a proxy remove its path prefix", c.base)
+		return c.mismatch("coordsvc has no API under %s; give the URL of the REST port without /v1 or /console, and let a proxy remove its path prefix", c.base)
 	}
 	c.answered.Store(true)
 	return s.Err()

@@ -263,8 +263,8 @@ config.kafka.sasl.mechanism: OAUTHBEARER needs a token; set secrets.kafkaToken.n
 config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client-id
 {{- end }}
 {{- $otherLogin := "" }}
-{{- range list "client-assertion-file" "username" "refresh-token-file" }}
-{{- $otherLogin = or $otherLogin (include "coordsvc.setting" (list $ (print "kafka.sasl.oauth." .) "")) }}
+{{- range list "kafka.sasl.oauth.client-assertion-file" "kafka.sasl.oauth.username" "kafka.sasl.oauth.refresh-token-file" }}
+{{- $otherLogin = or $otherLogin (include "coordsvc.setting" (list $ . "")) }}
 {{- end }}
 {{- if and $endpoint (not $clientSecret) (not $otherLogin) }}
 config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
