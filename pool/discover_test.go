@@ -69,7 +69,7 @@ func TestWithoutDiscovery(t *testing.T) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		c := newCluster(t, network, kafkatest.Addrs(stubs[:2]...), withoutDiscovery)
 		c.Start()
-		time.Sleep(time.Minute)
+		time.Sleep(2 * c.cfg.MaxIdleTime) // the check of the bootstrap list may open a second connection
 		require.Len(t, c.Brokers(), 2)
 		require.Zero(t, stubs[2].Accepted())
 		require.Equal(t, 1, stubs[0].Open())

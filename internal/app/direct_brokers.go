@@ -59,7 +59,7 @@ const brokerPoll = 20 * time.Millisecond
 func (d *Direct) tryBrokers(ctx context.Context, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
 	for {
 		list, err := d.instance.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
-		if err != nil || !waiting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
+		if err = cmp.Or(err, ctx.Err()); err != nil || !waiting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
 			return list, err
 		}
 		select {
