@@ -40,9 +40,14 @@ func (o operator) configure(kind kmsg.ConfigResourceType, name, setting, value s
 	resource.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: setting, Value: &value}}
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = append(request.Resources, resource)
-	resp, err := request.RequestWith(o.t.Context(), o.kafka)
-	require.NoError(o.t, err)
-	require.NoError(o.t, kerr.ErrorForCode(resp.Resources[0].ErrorCode))
+	var code int16
+	o.await(func() bool { // the broker that gets the request may not know a new topic yet
+		resp, err := request.RequestWith(o.t.Context(), o.kafka)
+		require.NoError(o.t, err)
+		code = resp.Resources[0].ErrorCode
+		return code != kerr.UnknownTopicOrPartition.Code
+	})
+	require.NoError(o.t, kerr.ErrorForCode(code))
 }
 
 // throttle limits what each broker sends to replicas that catch up.
