@@ -53,7 +53,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 
 			b.do(click(".clusters summary"))
 			b.follow(`.clusters [href*=gone]`, "No broker in gone is responding")
-			b.follow(`.links [href*=staging]`, "All 2 groups have a coordinator")
+			b.follow(`.links [href*=staging]`, "All 2 groups have a coordinator, but 1 does not exist")
 			b.follow(`header .account button`, "Sign in")
 		})
 	}
@@ -97,10 +97,10 @@ func TestSlowAnswer(t *testing.T) {
 	b.site.Slow.Lock()
 	answer := sync.OnceFunc(b.site.Slow.Unlock)
 	defer answer()
-	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/explain?cluster=staging&key=orders"})
+	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/explain?cluster=staging&key=billing-daily"})
 	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
 	answer()
-	b.await(`document.title === "Broker 2 coordinates orders · staging" && !document.querySelector(".waiting").checkVisibility()`)
+	b.await(`document.title === "Broker 2 coordinates billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
 }
 
 // await waits for a condition, also while a page is loading.
