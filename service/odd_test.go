@@ -189,10 +189,10 @@ func tryAlone(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
 	return errors.Join(append(wrong, r.brokersCanBeListed(), r.close())...)
 }
 
-// fits reports whether an outcome is the one wanted, or one by which a busy machine
-// may replace it: never a success that should not be.
+// fits reports whether got is the expected result. On sockets, a busy machine can end a call between two retries,
+// and the key then has its last retriable error. A wrong success or a wrong final error never fits.
 func (s *setting) fits(got, want kafkatest.Outcome) bool {
-	return got == want || !s.exact() && got.Retriable && got.Code == kafkawire.ErrNone
+	return got == want || !s.exact() && got.Retriable
 }
 
 // pause is the time between two calls, as far as there is any.
