@@ -2,6 +2,7 @@ package kafkatest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -100,6 +101,7 @@ type Cluster struct {
 	oldest    release
 	newest    release
 	kraft     bool // else ZooKeeper
+	started   bool // every broker has answered
 	zookeeper *process
 	zkAddr    string
 	brokers   []*Broker
@@ -137,7 +139,9 @@ func Start(t testing.TB, o Options) *Cluster {
 			c.ownDir = false
 			t.Logf("logs of Kafka %s are kept in %s", o.Version, c.dir)
 		}
-		c.Close()
+		if err := c.Close(); err != nil {
+			t.Log(err)
+		}
 	})
 	return c
 }
@@ -155,6 +159,7 @@ func Launch(ctx context.Context, o Options) (*Cluster, error) {
 		c.Close()
 		return nil, err
 	}
+	c.started = true
 	return c, nil
 }
 
@@ -309,8 +314,13 @@ func (c *Cluster) Close() error {
 		for _, unreserve := range c.unreserve {
 			unreserve()
 		}
+		if c.started {
+			for _, b := range c.brokers {
+				err = errors.Join(err, b.archiveClasses(context.Background()))
+			}
+		}
 		if c.ownDir {
-			err = os.RemoveAll(c.dir)
+			err = errors.Join(err, os.RemoveAll(c.dir))
 		}
 	})
 	return err
@@ -425,7 +435,11 @@ func (b *Broker) start(ctx context.Context) error {
 			return err
 		}
 	}
-	argv, err := b.cluster.javaCommand(ctx, b.release, b.cluster.options.JVMArgs, "kafka.Kafka", config)
+	record, err := b.recordClasses(ctx)
+	if err != nil {
+		return err
+	}
+	argv, err := b.cluster.javaCommand(ctx, b.release, append(record, b.cluster.options.JVMArgs...), "kafka.Kafka", config)
 	if err != nil {
 		return err
 	}
@@ -527,6 +541,9 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 		argv = append(argv, "--add-opens", "java.base/java."+pkg+"=ALL-UNNAMED")
 	}
 	argv = append(argv, "--add-opens", "java.base/sun.nio.ch=ALL-UNNAMED")
+	if archive, exists := c.classArchive(dir); exists {
+		argv = append(argv, "-XX:SharedArchiveFile="+archive)
+	}
 	argv = append(argv, jvmArgs...)
 	argv = append(argv, "-cp", filepath.Join(dir, "*"))
 	return append(argv, args...), nil
