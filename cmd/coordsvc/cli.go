@@ -29,7 +29,7 @@ type invocation struct {
 	ctx     context.Context //nolint:containedctx // has the lifetime of the command
 	program string
 	environ []string
-	app     *kong.Application // all commands and flags
+	app     *kong.Application // the commands and their flags
 }
 
 // cli declares the command line for kong.
@@ -78,7 +78,7 @@ type command interface {
 func run(ctx context.Context, args []string, std streams, environ []string) int {
 	inv := &invocation{streams: std, ctx: ctx, program: args[0], environ: environ}
 	printed := false // by --help or --version
-	c := newCLI()
+	c := newCLI(args[1:]...)
 	app, err := kong.New(c,
 		kong.Name("coordsvc"),
 		kong.Description(description),
@@ -130,24 +130,36 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 	return exitOK
 }
 
-func newCLI() *cli {
-	demo := newSettingsFlags("pool", "lookup", "grpc", "http", "admin", "limits", "log", "shutdown")
-	demo.ignore = []string{"kafka"} // the settings of a real cluster do not fit the built-in one
-	return &cli{
-		Serve:       serveCmd{settingsFlags: newSettingsFlags()},
-		Demo:        demoCmd{settingsFlags: demo},
-		Lookup:      lookupCmd{lookupSettings: newLookupSettings()},
-		Explain:     explainCmd{lookupSettings: newLookupSettings()},
-		Watch:       watchCmd{lookupSettings: newLookupSettings()},
-		Brokers:     brokersCmd{lookupSettings: newLookupSettings()},
-		Clusters:    clustersCmd{lookupSettings: newLookupSettings()},
-		Partitions:  partitionsCmd{lookupSettings: newLookupSettings()},
-		Keys:        keysCmd{lookupSettings: newLookupSettings()},
-		OkToStop:    okToStopCmd{lookupSettings: newLookupSettings()},
-		IsWhole:     isWholeCmd{lookupSettings: newLookupSettings()},
-		Healthcheck: healthcheckCmd{settingsFlags: newSettingsFlags("admin")},
-		Config:      configCmd{settingsFlags: newSettingsFlags()},
+// newCLI returns the commands. kong reads the flags of all commands at each start, and the settings are most of that
+// work. So if the first word is a command with settings, the other commands do not get theirs.
+func newCLI(words ...string) *cli {
+	c := new(cli)
+	addSettings := map[string]func(){
+		"serve": func() { c.Serve.settingsFlags = newSettingsFlags() },
+		"demo": func() {
+			c.Demo.settingsFlags = newSettingsFlags("pool", "lookup", "grpc", "http", "admin", "limits", "log", "shutdown")
+			c.Demo.ignore = []string{"kafka"} // the settings of a real cluster do not fit the built-in one
+		},
+		"lookup":      func() { c.Lookup.lookupSettings = newLookupSettings() },
+		"explain":     func() { c.Explain.lookupSettings = newLookupSettings() },
+		"watch":       func() { c.Watch.lookupSettings = newLookupSettings() },
+		"brokers":     func() { c.Brokers.lookupSettings = newLookupSettings() },
+		"clusters":    func() { c.Clusters.lookupSettings = newLookupSettings() },
+		"partitions":  func() { c.Partitions.lookupSettings = newLookupSettings() },
+		"keys":        func() { c.Keys.lookupSettings = newLookupSettings() },
+		"ok-to-stop":  func() { c.OkToStop.lookupSettings = newLookupSettings() },
+		"is-whole":    func() { c.IsWhole.lookupSettings = newLookupSettings() },
+		"healthcheck": func() { c.Healthcheck.settingsFlags = newSettingsFlags("admin") },
+		"config":      func() { c.Config.settingsFlags = newSettingsFlags() },
 	}
+	if len(words) > 0 && addSettings[words[0]] != nil {
+		addSettings[words[0]]()
+		return c
+	}
+	for _, add := range addSettings {
+		add()
+	}
+	return c
 }
 
 // usageError translates an error of kong, and adds the command for help.
