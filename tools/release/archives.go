@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -24,7 +25,7 @@ func writeArchives(dist string, src *checkout, programs []*program) error {
 		if err != nil {
 			return err
 		}
-		if data, err = gzipped(data); err != nil {
+		if data, err = gzipped(data, gzip.DefaultCompression); err != nil {
 			return err
 		}
 		if err := os.WriteFile(filepath.Join(dist, folder+".tar.gz"), data, 0o644); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"compress/gzip"
 	"fmt"
 	"os"
 	"path"
@@ -43,7 +44,7 @@ func writeChart(dist string, src *checkout, programs []*program) error {
 	if err != nil {
 		return err
 	}
-	if data, err = gzipped(data); err != nil {
+	if data, err = gzipped(data, gzip.DefaultCompression); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dist, "coordsvc-"+version+".tgz"), data, 0o644)

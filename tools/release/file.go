@@ -72,9 +72,9 @@ func withFolders(files []file) []file {
 }
 
 // gzipped compresses data. The header has no name and no time, so that the result never changes.
-func gzipped(data []byte) ([]byte, error) {
+func gzipped(data []byte, level int) ([]byte, error) {
 	var buf bytes.Buffer
-	w, err := gzip.NewWriterLevel(&buf, gzip.BestCompression)
+	w, err := gzip.NewWriterLevel(&buf, level)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"compress/gzip"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -92,7 +93,7 @@ func packagerName(isDeb bool) string {
 
 // packaged returns the files of a package. nfpm reads files, so packaged writes them to dir.
 func packaged(src *checkout, p *program, dir string, isDeb bool) (files.Contents, error) {
-	man, err := gzipped(src.help.man)
+	man, err := gzipped(src.help.man, gzip.BestCompression) // Debian's policy asks for this level
 	if err != nil {
 		return nil, err
 	}
