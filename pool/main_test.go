@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"runtime/debug"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	goleak.VerifyTestMain(m)
+}
 
 // newCluster returns a cluster with the defaults and these addresses, and closes it at the end of the test. Without a
 // network it uses real sockets.

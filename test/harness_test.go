@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 		}
 		defer os.RemoveAll(dir)
 		program = filepath.Join(dir, "coordsvc")
-		build := exec.Command("go", append(append([]string{"build"}, buildFlags...), "-o", program, "../cmd/coordsvc")...)
+		build := exec.Command("go", append(append([]string{"build", "-ldflags=-s -w"}, buildFlags...), "-o", program, "../cmd/coordsvc")...)
 		if out, err := build.CombinedOutput(); err != nil {
 			fmt.Fprintf(os.Stderr, "cannot build coordsvc: %v\n%s", err, out)
 			return 1

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -16,7 +17,10 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	goleak.VerifyTestMain(m)
+}
 
 // outcome is what a person sees of a command.
 type outcome struct {

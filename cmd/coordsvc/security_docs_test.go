@@ -41,7 +41,7 @@ func TestSecurityDocs(t *testing.T) {
 
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "bin", "coordsvc")
-	build, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput()
+	build, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", binary, ".").CombinedOutput()
 	require.NoError(t, err, "%s", build)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()

@@ -20,7 +20,10 @@ var (
 	repeat = flag.Int("simulation.repeat", 1, "how often each seed is played")
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	goleak.VerifyTestMain(m)
+}
 
 // TestSimulation plays plan after plan. See the package's documentation for what it
 // asserts and how a seed is replayed.

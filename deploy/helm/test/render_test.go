@@ -67,6 +67,7 @@ func helm(program string, args ...string) (stdout, stderr string, err error) {
 	cmd := exec.Command(program, args...)
 	// No cluster, no plugins and no settings of this machine.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "KUBECONFIG=/nonexistent"}
+	cmd.Env = append(cmd.Env, "GOGC=off") // Helm ends in a moment, and sooner without collections
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err = cmd.Run()
