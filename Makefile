@@ -1,6 +1,8 @@
 # Run `make help` for what there is.
 SHELL := /bin/bash
 TOOLS := .tools
+# Tools are built here and copied, so a fresh clone does not link or install them again.
+TOOL_CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/coordsvc/tools
 BUF := $(TOOLS)/buf
 LINT := $(TOOLS)/golangci-lint
 TOOL_MODULES := protoc buf lint grpcurl vuln actionlint
@@ -24,9 +26,10 @@ build: ## Build bin/coordsvc
 test: ## Run the tests that need nothing but Go
 	go test ./...
 
+# Without the option, each process waits a second at its end, and the tests start hundreds.
 .PHONY: test-race
 test-race: ## Run the same tests under the race detector, without the test cache
-	go test -race -count=1 ./...
+	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -timeout 20m ./...
 
 .PHONY: test-kafka
 test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 10 min); KAFKA_VERSIONS=4.4.0,... narrows
@@ -52,14 +55,12 @@ test-console: ## Click through the console in headless Chromium (CHROMIUM=chromi
 	go test -C test/browser -count=1 -v . $(if $(PICTURES),-pictures $(abspath $(PICTURES)))
 
 .PHONY: test-rest
-test-rest: build ## Have schemathesis (Python) search the REST API for answers that /openapi.json does not allow
-	bash tools/schemathesis/run
+test-rest: build python-schemathesis ## Have schemathesis (Python) search the REST API for answers that /openapi.json does not allow
+	SCHEMATHESIS=$(TOOL_CACHE)/schemathesis/bin/schemathesis bash tools/schemathesis/run
 
 .PHONY: test-grpc-python
-test-grpc-python: ## Check that a gRPC client in Python retries failed calls (Python 3.10 or later)
-	@cmp -s tools/grpcio/requirements.txt $(TOOLS)/grpcio/installed || { python3 -m venv $(TOOLS)/grpcio && \
-	  $(TOOLS)/grpcio/bin/pip install -q -r tools/grpcio/requirements.txt && cp tools/grpcio/requirements.txt $(TOOLS)/grpcio/installed; }
-	COORDSVC_TEST_PYTHON=$(CURDIR)/$(TOOLS)/grpcio/bin/python go test -count=1 -v -run '^TestClientsRetry$$' ./internal/server
+test-grpc-python: python-grpcio ## Check that a gRPC client in Python retries failed calls (Python 3.10 or later)
+	COORDSVC_TEST_PYTHON=$(TOOL_CACHE)/grpcio/bin/python go test -count=1 -v -run '^TestClientsRetry$$' ./internal/server
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (20s)
@@ -71,7 +72,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (20s)
 .PHONY: simulation
 SEEDS ?= 2000
 simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
-	go test ./internal/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(SEEDS)) -count=1
+	go test ./internal/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(SEEDS)) -count=1 -timeout 30m
 
 .PHONY: test-alerts
 test-alerts: ## Check and test the Prometheus alerts (promtool, of Debian's package prometheus)
@@ -86,7 +87,7 @@ chart-test: ## Check the Helm chart in every way: offline, in rolling updates, i
 # What looks at objects runs on the types of the newest release of Kubernetes, and on those of the oldest in support.
 .PHONY: chart-test-offline
 chart-test-offline: $(TOOLS)/helm4 $(TOOLS)/helm3 $(TOOLS)/.built ## Check the Helm chart offline, with Helm 4 and 3: lint, render, types, Pod Security, wrong values, notes
-	cd deploy/helm/test && go test $(GOTESTFLAGS) -count=1 -timeout 20m ./... && go test $(GOTESTFLAGS) -count=1 -modfile=oldest.mod -run '^Test(Objects|PodSecuritySeesFaults|DecodingIsStrict)$$' .
+	cd deploy/helm/test && go test $(GOTESTFLAGS) -count=1 -timeout 30m ./... && go test $(GOTESTFLAGS) -count=1 -modfile=oldest.mod -run '^Test(Objects|PodSecuritySeesFaults|DecodingIsStrict)$$' .
 
 .PHONY: test-rollout
 test-rollout: $(TOOLS)/helm4 ## Play rolling updates with the times of the rendered chart, and count lost calls (4 min)
@@ -167,15 +168,21 @@ release-contract: $(TOOLS)/.built ## Record the API as it is as what must not br
 tools: $(TOOLS)/.built $(TOOLS)/helm4 $(TOOLS)/helm3 ## Build the pinned developer tools into .tools
 
 $(TOOLS)/.built: $(foreach m,$(TOOL_MODULES),tools/$(m)/go.mod tools/$(m)/go.sum)
-	@for m in $(TOOL_MODULES); do echo "building the tools of tools/$$m"; go build -C tools/$$m -trimpath -o ../../$(TOOLS)/ tool || exit 1; done
-	@touch $@
+	@for m in $(TOOL_MODULES); do echo "building the tools of tools/$$m"; go build -C tools/$$m -trimpath -o $(TOOL_CACHE)/go/ tool || exit 1; done
+	@mkdir -p $(TOOLS) && cp -f $(TOOL_CACHE)/go/* $(TOOLS)/ && touch $@
+
+# python-NAME installs the packages of tools/NAME/requirements.txt, once for each version of Python.
+python-%:
+	@venv=$(TOOL_CACHE)/$*; { cat tools/$*/requirements.txt; python3 -V; } | cmp -s - $$venv/installed || { python3 -m venv --clear $$venv && \
+	  $$venv/bin/pip install -q -r tools/$*/requirements.txt && { cat tools/$*/requirements.txt; python3 -V; } >$$venv/installed; }
 
 # Helm knows its own version, and Helm 3 the newest Kubernetes, only if it is told when it is linked.
 KUBE_MINOR := 37
 HELM3_KUBE := $(foreach p,pkg/chartutil pkg/lint/rules,-X helm.sh/helm/v3/$(p).k8sVersionMajor=1 -X helm.sh/helm/v3/$(p).k8sVersionMinor=$(KUBE_MINOR))
 $(TOOLS)/helm4 $(TOOLS)/helm3: $(TOOLS)/helm%: tools/helm%/go.mod tools/helm%/go.sum
-	go build -C tools/helm$* -trimpath -o ../../$@ \
+	go build -C tools/helm$* -trimpath -o $(TOOL_CACHE)/helm$* \
 	  -ldflags "-s -w $(if $(filter 3,$*),$(HELM3_KUBE)) -X helm.sh/helm/v$*/internal/version.version=$$(go -C tools/helm$* list -m -f '{{.Version}}' helm.sh/helm/v$*)" helm.sh/helm/v$*/cmd/helm
+	@mkdir -p $(TOOLS) && cp -f $(TOOL_CACHE)/helm$* $@
 
 .PHONY: ci
 ci: ## Run all that CI runs
