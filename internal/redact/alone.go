@@ -1,0 +1,93 @@
+package redact
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// This file is about a secret that stands alone in the place of a name, a path or a value. Only its
+// form tells it from them.
+
+const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
+
+var words = regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
+
+// IsName reports whether a text has the form of a name, such as dial-timeout, clientId or
+// KAFKA_1_USER. One word with digits has the form of a password.
+func IsName(text string) bool {
+	const longest = 80
+	if len(text) > longest || !words.MatchString(text) || IsRandom(text) {
+		return false
+	}
+	return strings.ContainsAny(text, " ._-") || !strings.ContainsFunc(text, unicode.IsDigit)
+}
+
+var (
+	hostName  = regexp.MustCompile(`^(\w+://)?[a-z0-9-]+(\.[a-z0-9-]+)+(:\w{0,6})?$`)
+	longRun   = regexp.MustCompile(`[\w+/-]{24,}|[A-Za-z0-9]{8,}`)                         // base64, or a long word
+	rareStart = regexp.MustCompile(`[0-9][A-Za-z]|[a-z][A-Z]{2}|[a-z][A-Z][a-z]?[A-Z0-9]`) // which words seldom have
+)
+
+// IsRandom reports whether a part of the text looks like a generated password or token.
+func IsRandom(text string) bool {
+	for field := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
+		if !hostName.MatchString(field) && slices.ContainsFunc(longRun.FindAllString(field, -1), func(run string) bool {
+			return len(rareStart.FindAllString(run, 2)) == 2
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	fileWithType = regexp.MustCompile(`(?i)^[^=]*\.(pem|crt|cer|cert|der|key|crl|jks|p12|pfx|(key|trust)store|properties|conf|config|cfg|ini|env|ya?ml|json|jwt|txt)["']?$`)
+	startOfPath  = regexp.MustCompile(`^(\.{0,2}/|~/|\$\{?[A-Z_]+\}?/|[A-Za-z]:[/\\])`)
+	lowerCase    = regexp.MustCompile(`^[a-z0-9._-]*$`)
+)
+
+// Path returns the path of a file for a message. It replaces the part that does not exist, unless the
+// path ends in a type such as .pem, or has a directory and then only plain names.
+func Path(path string) string {
+	if path == "" || exists(path) {
+		return path
+	}
+	if fileWithType.MatchString(path) {
+		return Text(path)
+	}
+	known := startOfPath.FindString(path)
+	for i := len(known); i < len(path); i++ {
+		if os.IsPathSeparator(path[i]) {
+			if !exists(path[:i]) {
+				break
+			}
+			known = path[:i+1]
+		}
+	}
+	missing := strings.Split(strings.ReplaceAll(path[len(known):], `\`, "/"), "/")
+	if known != "" && !slices.ContainsFunc(missing, func(name string) bool { return !lowerCase.MatchString(name) && !IsName(name) }) {
+		return Text(path)
+	}
+	return known + Mark
+}
+
+// PathAdvice follows an error about a path that Path has changed.
+const PathAdvice = "; the value is not shown, because it may be a secret: give the path of a file, not its content"
+
+// Join returns the path of name in dir. If there is no such file and name may be a secret, it returns
+// name, because a directory before it would make it look like a path.
+func Join(dir, name string) string {
+	if path := filepath.Join(dir, name); exists(path) || Path(name) == name {
+		return path
+	}
+	return name
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

@@ -1,0 +1,61 @@
+package redact
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestIsName(t *testing.T) {
+	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "KAFKA_1_USER", "db1.password", "größe"} {
+		require.True(t, IsName(name), name)
+	}
+	for _, text := range []string{"", "hunter2", "Summer2024", "s3cr3t-pw", "pass!word", "PASSWORDhunter", "token-0123456789"} {
+		require.False(t, IsName(text), text)
+	}
+}
+
+func TestOrdinaryValuesAreNotRandom(t *testing.T) {
+	for _, value := range []string{
+		"SCRAM-SHA-1024", "scramSha512", "kafka01,kafka02", "b-1.demo.a1b2c3d4.kafka.example", "1h30m", "TLSv1.1", "com.example.MyOAuthBearerLoginCallbackHandler",
+	} {
+		require.False(t, IsRandom(value), value)
+	}
+}
+
+func TestPath(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("X7y8Z9", 0o700))
+	for _, path := range []string{
+		"", "X7y8Z9", "X7y8Z9/password", "ca.pem", "my Certs/CA.JKS", "C:kafkaca.p12", "/run/secrets/kafkaPassword", "./token", "~/k8s/token", "$HOME/token", `C:\Kafka\token`,
+	} {
+		require.Equal(t, path, Path(path))
+	}
+	for path, want := range map[string]string{
+		"changeit": Mark, "pass/word": Mark, "~hunter2": Mark, "/a7Bc+d9/e": "/" + Mark, "X7y8Z9/ca.pem hunter2!": "X7y8Z9/" + Mark, "hunter2 a=/ca.pem": Mark,
+	} {
+		require.Equal(t, want, Path(path))
+		require.Equal(t, want, Path(want))
+	}
+	require.Equal(t, "changeit", Join("/etc", "changeit"))
+	require.Equal(t, filepath.Join("/etc", "ca.pem"), Join("/etc", "ca.pem"))
+}
+
+// Secrets as openssl rand makes them.
+func TestGeneratedSecretsAreNeitherNamesNorPaths(t *testing.T) {
+	random := rand.NewChaCha8([32]byte{31})
+	for range 1000 {
+		data := make([]byte, 32)
+		_, _ = random.Read(data)
+		for _, secret := range []string{hex.EncodeToString(data), base64.StdEncoding.EncodeToString(data), base64.RawURLEncoding.EncodeToString(data)} {
+			require.False(t, IsName(secret), secret)
+			require.True(t, IsRandom(secret), secret)
+			require.Contains(t, []string{Mark, "/" + Mark}, Path(secret))
+		}
+	}
+}
