@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -59,6 +60,20 @@ bootstrap.servers=127.0.0.1:1
 security.protocol=SASL_PLAINTEXT
 sasl.mechanism=PLAIN
 sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="${env:AWS_ACCESS_KEY_ID}" password="SECRET" serviceName="${env:AWS_ACCESS_KEY_ID}";
+`, `config.providers=file
+config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+bootstrap.servers=127.0.0.1:1
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.username=alice
+sasl.password=${file:DIR/secrets.properties:password}
+`},
+	"COORDSVC_AUTH_TOKEN_FILE": {"# who: token\nci: SECRET\ndashboard:SECRET==\n"},
+	"COORDSVC_AUTH_POLICY_FILE": {`rules:
+  - callers: ["token:ci"]
+    key-types: [GROUP]
+    prefixes:
+      - orders-
 `},
 	"COORDSVC_CONFIG": {
 		`kafka:
@@ -81,6 +96,15 @@ log:
       token-endpoint-url: https://127.0.0.1:1/token?code=SECRET
       client-id: 'orders'
       client-secret: 'SECRET'
+`, `kafka:
+  brokers: 127.0.0.1:1
+  tls: {enabled: true, ca-file: DIR/ca.pem}
+  sasl:
+    mechanism: PLAIN
+    username: alice
+    password-file: DIR/secrets.properties
+auth:
+  token-file: DIR/tokens
 `},
 }
 
@@ -115,6 +139,34 @@ func damage(random *rand.Rand, text string) string {
 	}
 }
 
+var (
+	// place matches a name, a path or a value.
+	place = regexp.MustCompile(`[\w./-]+(:1\b)?`)
+	// freeText matches the text before values that can have any form, so that nobody can tell them from a secret.
+	freeText = regexp.MustCompile(`(?i)(name|client.?id|pool|arn|region|keyid|ur[il])\W*(=|: )[^\s,]*$|(servers=|list=|clusters:|extension\.)\s*$`)
+)
+
+// misplace returns the texts in which the secret stands alone: in the place of a name, a path or a
+// value, or on a line of its own.
+func misplace(text, secret string) (texts []string) {
+	for _, at := range place.FindAllStringIndex(text, -1) {
+		if !freeText.MatchString(text[:at[0]]) && !strings.HasPrefix(text[at[0]:], "https") {
+			texts = append(texts, text[:at[0]]+secret+text[at[1]:])
+		}
+	}
+	done := ""
+	for line := range strings.Lines(text) {
+		done += line
+		indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
+		for _, own := range []string{secret, indent + "  " + secret, indent + secret + ":"} {
+			if line != "  prod:\n" || !strings.HasSuffix(own, ":") { // that is a valid cluster
+				texts = append(texts, done+own+"\n"+text[len(done):])
+			}
+		}
+	}
+	return texts
+}
+
 func assertNoSecret(t *testing.T, input, output string) {
 	t.Helper()
 	for line := range strings.Lines(strings.ToLower(output)) {
@@ -126,12 +178,13 @@ func assertNoSecret(t *testing.T, input, output string) {
 
 // everythingAbout returns all texts that commands, the log and the admin port have for the settings.
 // It is twenty times as fast as the command.
-func everythingAbout(variable, path string) (string, error) {
-	loaded, err := config.Load(config.Sources{Environ: []string{variable + "=" + path}, Require: requiredToServe})
+func everythingAbout(environ ...string) (string, error) {
+	loaded, err := config.Load(config.Sources{Environ: environ, Require: requiredToServe})
+	var texts []string
 	if err == nil {
-		_, err = app.Check(loaded, app.Build{})
+		texts, err = app.Check(loaded, app.Build{})
 	}
-	texts := append([]string{fmt.Sprint(err)}, loaded.Warnings...)
+	texts = append(append(texts, fmt.Sprint(err)), loaded.Warnings...)
 	for _, e := range loaded.Entries() {
 		texts = append(texts, e.Name()+" "+e.Value)
 	}
@@ -141,10 +194,16 @@ func everythingAbout(variable, path string) (string, error) {
 func TestDamagedFilesPrintNoSecret(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), kafkatest.NewAuthority(t, "ca").PEM, 0o600))
-	path := filepath.Join(dir, "file")
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "secrets.properties"), []byte("password="+secretStart+secretEnd), 0o600))
+	tokens, path := filepath.Join(dir, "tokens"), filepath.Join(dir, "file")
+	require.NoError(t, os.WriteFile(tokens, []byte("ci:"+secretStart+secretEnd), 0o600))
 	try := func(variable, text string) error {
 		require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, "DIR", dir)), 0o600))
-		output, err := everythingAbout(variable, path)
+		environ := []string{variable + "=" + path}
+		if strings.HasPrefix(variable, "COORDSVC_AUTH_") {
+			environ = []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1", "COORDSVC_AUTH_TOKEN_FILE=" + tokens, environ[0]}
+		}
+		output, err := everythingAbout(environ...)
 		assertNoSecret(t, text, output)
 		return err
 	}
@@ -158,6 +217,9 @@ func TestDamagedFilesPrintNoSecret(t *testing.T) {
 			random := rand.New(rand.NewPCG(31, uint64(i)))
 			for range 150 {
 				_ = try(variable, damage(random, valid))
+			}
+			for _, text := range misplace(valid, secretStart+secretEnd) {
+				_ = try(variable, text)
 			}
 		}
 	}
@@ -189,4 +251,47 @@ func TestSecretsInTheWrongSetting(t *testing.T) {
 		}
 		requireNoSecret(t, value, "--kafka-brokers=127.0.0.1:1", "--auth-oidc-audience=a", "--auth-oidc-issuer="+value)
 	}
+}
+
+// People give the secret itself to a setting that wants its file.
+func TestSecretsInThePlaceOfAPath(t *testing.T) {
+	const login = "--kafka-brokers=127.0.0.1:1 --kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a "
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		return path
+	}
+	for _, secret := range []string{"changeit", "hunter2", "/" + secretStart + "/" + secretEnd + "=="} {
+		check := func(says, args string, env ...string) {
+			t.Helper()
+			got := call{args: strings.Fields(args), env: env}.run(t)
+			require.Equal(t, exitUsage, got.code, args)
+			require.Contains(t, got.err, says, args)
+			require.NotContains(t, got.out+got.err, secret, args)
+			assertNoSecret(t, args, got.out+got.err)
+		}
+		const advice = "give the path of a file, not its content"
+		check(advice, "config "+login+"--kafka-sasl-password-file="+secret)
+		check(advice, "lookup a "+login+"--kafka-sasl-password-file="+secret)
+		check(advice, "serve --kafka-brokers=127.0.0.1:1", "COORDSVC_AUTH_TOKEN_FILE="+secret)
+		check(advice, "config --command-config="+secret)
+		check(advice, "config --command-config="+write("client", "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SSL\nssl.keystore.location="+secret))
+		check("cannot read the file with the token", "config --server=https://127.0.0.1:1 --token-file="+secret)
+		check("--cert-file", "config --server=https://127.0.0.1:1 --cert-file="+secret)
+		write("coordsvc/config.yaml", "kafka: {sasl: {password-file: "+secret+"}}")
+		check("kafka.sasl.password-file", "config --terminal --kafka-brokers=127.0.0.1:1", "XDG_CONFIG_HOME="+dir)
+	}
+}
+
+func TestSecretsInTheNamesOfVariablesAndFlags(t *testing.T) {
+	for _, separator := range []string{"", ": ", " "} {
+		variable := "COORDSVC_KAFKA_SASL_PASSWORD" + separator + secretStart + secretEnd + "=="
+		output, err := everythingAbout(variable)
+		require.ErrorContains(t, err, "COORDSVC_KAFKA_SASL_PASSWORD…")
+		assertNoSecret(t, variable, output)
+	}
+	got := requireNoSecret(t, "a dash", "--kafka-sasl-password", "--"+secretStart)
+	require.Contains(t, got.err, "write --kafka-sasl-password=VALUE")
 }

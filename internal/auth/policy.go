@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
@@ -113,6 +114,15 @@ func mistakeAt(node ast.Node, format string, args ...any) error {
 	return fmt.Errorf("line %d: %s", plainyaml.Line(node), fmt.Sprintf(format, args...))
 }
 
+// withoutSecret quotes a wrong text if it has the form of a name. People write a caller's token in
+// the place of its name, and confuse this file with the token file.
+func withoutSecret(text string) string {
+	if redact.IsName(strings.NewReplacer(":", "-", "/", "-", "@", "-").Replace(strings.TrimRight(text, "*-:/"))) {
+		return clip(text)
+	}
+	return redact.Mark
+}
+
 // mapping calls the function of each key with its value.
 func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) error) error {
 	node = plainyaml.WithoutComment(node)
@@ -129,7 +139,7 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 		read, known := fields[name]
 		switch {
 		case !known:
-			return mistakeAt(pair.Key, "%s is not known here: there is %s", clip(name), oneOf(fields))
+			return mistakeAt(pair.Key, "%s is not known here: there is %s", withoutSecret(name), oneOf(fields))
 		case seen[name]:
 			return mistakeAt(pair.Key, "%s is given twice", name)
 		}
@@ -185,7 +195,7 @@ func (r *policyReader) rule(node ast.Node) error {
 		"clusters": texts("clusters", func(text string) error {
 			i := slices.IndexFunc(r.clusters, func(name string) bool { return strings.EqualFold(name, text) })
 			if i < 0 {
-				return fmt.Errorf("there is no cluster %s in the settings (clusters)", clip(text))
+				return fmt.Errorf("there is no cluster %s in the settings (clusters)", withoutSecret(text))
 			}
 			made.clusters = append(made.clusters, r.clusters[i])
 			return nil
@@ -194,7 +204,7 @@ func (r *policyReader) rule(node ast.Node) error {
 			typeNames = append(typeNames, text)
 			value, ok := coordsvcv1.KeyType_value[strings.ToUpper(text)]
 			if !ok || value == 0 {
-				return fmt.Errorf("%s is no key type: there is GROUP, TRANSACTION, SHARE", clip(text))
+				return fmt.Errorf("%s is no key type: there is GROUP, TRANSACTION, SHARE", withoutSecret(text))
 			}
 			made.keyTypes = append(made.keyTypes, coordsvcv1.KeyType(value))
 			return nil
@@ -261,7 +271,7 @@ func parseCaller(text string) (pattern, error) {
 	}
 	name, _ := strings.CutSuffix(text, "*")
 	if !slices.ContainsFunc(callerKinds, func(kind string) bool { return strings.HasPrefix(name, kind) }) {
-		return "", fmt.Errorf("%s does not begin with token:, jwt: or cert:; \"*\" is every caller", clip(text))
+		return "", fmt.Errorf("%s does not begin with token:, jwt: or cert:; \"*\" is every caller", withoutSecret(text))
 	}
 	return pattern(text), nil
 }

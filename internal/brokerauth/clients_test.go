@@ -182,6 +182,46 @@ func TestGrants(t *testing.T) {
 	}
 }
 
+func TestVariablesOfStrimzi(t *testing.T) {
+	f := newFolder(t)
+	endpoint := httptest.NewServer(http.HandlerFunc(tokenIssuer))
+	defer endpoint.Close()
+	const grant = " grant_type=client_credentials"
+	client := `oauth.token.endpoint.uri="` + endpoint.URL + `" oauth.client.id="orders" `
+	complete := client + `oauth.client.secret="s" `
+	shared := f.write("shared.yaml", []byte("clusters: {a: {brokers: 'a:1', sasl: {oauth: {client-secret: own}}}}"))
+	for _, tc := range []struct{ file, environ, token, warning string }{
+		{strimzi, "OAUTH_TOKEN_ENDPOINT_URI=" + endpoint.URL + " OAUTH_CLIENT_ID=env OAUTH_CLIENT_SECRET=hunter2", "env:hunter2" + grant, ""},
+		{strimzi, "OAUTH_ACCESS_TOKEN=ready", "ready", ""},
+		{strimzi + client, "OAUTH_CLIENT_ID=first oauth.client.id=second oauth.client.secret=hunter2", "first:hunter2" + grant, ""},
+		{strimzi + client + `oauth.scope="a"`, "OAUTH_CLIENT_SECRET=s OAUTH_SCOPE=", "orders:s" + grant, ""},
+		{strimzi + client, "OAUTH_CLIENT_SECRET=s OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=", "orders:s" + grant, "OAUTH_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM"},
+		// These logins work without the variables, and stay as they are.
+		{strimzi + complete, "OAUTH_CLIENT_SECRET=hunter2", "orders:s" + grant, "OAUTH_CLIENT_SECRET"},
+		{strimzi + complete + `oauth.sasl.extension.pool="1"`, "OAUTH_SASL_EXTENSION_POOL=2", "orders:s" + grant, "OAUTH_SASL_EXTENSION_POOL"},
+		{strimzi + client, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_SECRET=own OAUTH_ACCESS_TOKEN=hunter2", "orders:own" + grant, "OAUTH_ACCESS_TOKEN"},
+		{strimzi + client, "COORDSVC_CONFIG=" + shared + " OAUTH_CLIENT_ID=env", "orders:own" + grant, "OAUTH_CLIENT_ID"},
+		{strimzi + complete, "OAUTH_CLIENT_ID=orders OAUTH_READ_TIMEOUT_SECONDS=1 OAUTH_SSL_TRUSTSTORE_TYPE=PEM", "orders:s" + grant, ""},
+		{tokenClient + tokenModule + complete, "OAUTH_CLIENT_ID=env", "orders:s" + grant, ""}, // Kafka's handler reads no variables
+	} {
+		environ := append(strings.Fields(tc.environ), "COORDSVC_KAFKA_PROPERTIES_FILE="+f.write("client.properties", []byte(tc.file+";")))
+		loaded, err := config.Load(config.Sources{Environ: environ})
+		require.NoError(t, err, tc.environ)
+		warnings := strings.Join(loaded.Warnings, "\n")
+		name, _, _ := strings.Cut(warnings, " ")
+		require.Equal(t, tc.warning, strings.TrimSuffix(name, ":"), tc.environ)
+		require.NotContains(t, warnings, "hunter2")
+		if clusters := loaded.Clusters(); clusters != nil {
+			loaded = clusters[0]
+		}
+		sasl, err := SASL(loaded.Kafka, noLog)
+		require.NoError(t, err, tc.environ)
+		token, err := sasl.Credential(t.Context())
+		require.NoError(t, err, tc.environ)
+		require.Equal(t, tc.token, token, tc.environ)
+	}
+}
+
 func TestCAsOfTheTokenEndpoint(t *testing.T) {
 	f := newFolder(t)
 	authority := kafkatest.NewAuthority(t, "ca")

@@ -44,7 +44,7 @@ func follow[T any](kafka *config.Kafka, files []reload.File, logger *slog.Logger
 				continue
 			}
 			var mistakes []*clientfile.Error
-			if found.client, mistakes = clientfile.Read(file.Path, read[i]); mistakes != nil {
+			if found.client, mistakes = clientfile.Read(file.Path, read[i], kafka.Variables...); mistakes != nil {
 				return nil, &reload.Error{File: file, Err: mistakes[0]}
 			}
 		}

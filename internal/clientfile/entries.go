@@ -1,8 +1,10 @@
 package clientfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,8 +54,9 @@ func (t *translator) has(name string) bool { return t.entries[name].value != "" 
 
 // fail reports the first mistake of an entry. Later ones often follow from it.
 func (t *translator) fail(at entry, format string, args ...any) {
-	if len(t.mistakes) < maxMessages && !slices.ContainsFunc(t.mistakes, func(earlier *Error) bool { return earlier.Key == at.key }) {
-		t.mistakes = append(t.mistakes, &Error{Key: at.key, Line: at.line, Reason: fmt.Sprintf(format, args...)})
+	key := cmp.Or(at.variable, at.key)
+	if len(t.mistakes) < maxMessages && !slices.ContainsFunc(t.mistakes, func(earlier *Error) bool { return earlier.Key == key }) {
+		t.mistakes = append(t.mistakes, &Error{Key: key, Line: at.line, Reason: fmt.Sprintf(format, args...)})
 	}
 }
 
@@ -62,12 +65,12 @@ const maxMessages = 100
 
 func (t *translator) warn(at entry, format string, args ...any) {
 	if len(t.file.Warnings) < maxMessages {
-		t.file.Warnings = append(t.file.Warnings, &Error{Key: at.key, Line: at.line, Reason: fmt.Sprintf(format, args...)})
+		t.file.Warnings = append(t.file.Warnings, &Error{Key: cmp.Or(at.variable, at.key), Line: at.line, Reason: fmt.Sprintf(format, args...)})
 	}
 }
 
 func (t *translator) give(path, value string, from entry) {
-	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Line: from.line})
+	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Line: from.line, Variable: from.variable})
 }
 
 // The next three functions give a setting the first of the named entries, and report whether there is one.
@@ -101,8 +104,8 @@ func (t *translator) location(path string, names ...string) bool {
 
 // absolute returns the absolute path, so that errors show where the file was expected.
 func absolute(path string) string {
-	if full, err := filepath.Abs(path); err == nil {
-		return full
+	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(path) {
+		return redact.Join(dir, path)
 	}
 	return path
 }
@@ -114,9 +117,9 @@ func (t *translator) usable(e entry) ([]byte, bool) {
 	content, err := reload.Read(path)
 	switch {
 	case errors.Is(err, reload.ErrTooLarge):
-		t.fail(e, "%s %s", redact.Text(path), err)
+		t.fail(e, "%s %s", redact.Path(path), err)
 	case err != nil:
-		t.warn(e, "coordsvc ignores it: %s %s", redact.Text(path), err)
+		t.warn(e, "coordsvc ignores it: %s %s", redact.Path(path), err)
 	}
 	return content, err == nil
 }

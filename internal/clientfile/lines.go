@@ -21,6 +21,8 @@ type entry struct {
 	lostBackslash bool
 	// bare is true for an option of the login whose value has no quotes.
 	bare bool
+	// variable is the name of the environment variable that has the value, or "".
+	variable string
 }
 
 const blanks = " \t\f"

@@ -30,6 +30,7 @@ func (t *translator) token() {
 		t.fail(e, "a signed assertion is not supported; use a client secret")
 	}
 	t.jaas(tokenModule)
+	t.useVariables()
 	if unsigned := t.withPrefix(option("unsecuredLogin")); unsigned != nil {
 		t.fail(t.entries[jaasConfig], "tokens without a signature (%s) are not supported", strings.TrimPrefix(nameWithoutSecret(entry{key: unsigned[0]}), optionPrefix))
 	}
@@ -72,7 +73,7 @@ func (t *translator) tokenEndpoint() {
 
 // either returns the names of a setting, first those that the handler of the file reads.
 func (t *translator) either(strimzi string, others ...string) []string {
-	if strings.HasSuffix(t.entries[loginHandler].value, strimziHandler) {
+	if t.isStrimzi() {
 		return append([]string{option(strimzi)}, others...)
 	}
 	return append(others, option(strimzi))
@@ -111,7 +112,7 @@ func (t *translator) endpointCAs() {
 func (t *translator) extensions() {
 	var pairs []string
 	seen := make(map[string]bool)
-	for _, prefix := range []string{option("extension_"), option("oauth.sasl.extension.")} {
+	for _, prefix := range []string{option("extension_"), option(strimziExtension)} {
 		for _, name := range t.withPrefix(prefix) {
 			// A comma would begin another extension.
 			if extension := strings.TrimPrefix(name, prefix); !seen[extension] && !strings.Contains(t.entries[name].value, ",") {

@@ -1,12 +1,15 @@
 package clientfile
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
 
@@ -20,12 +23,18 @@ var providers = map[string]func(files *referredFiles, path, key string) (string,
 	"FileConfigProvider": (*referredFiles).setting,
 	"DirectoryConfigProvider": func(files *referredFiles, path, key string) (string, error) {
 		content, err := files.read(filepath.Join(path, filepath.Base(key)))
+		switch {
+		case errors.Is(err, fs.ErrNotExist) && path == "":
+			return "", errors.New("it has no path; write ${directory:PATH:FILE}")
+		case errors.Is(err, fs.ErrNotExist):
+			return "", fmt.Errorf("there is no file %s in %s", shownName(key), redact.Path(path))
+		}
 		return strings.TrimRight(string(content), "\r\n"), err
 	},
 	"EnvVarConfigProvider": func(_ *referredFiles, _, key string) (string, error) {
 		value, ok := os.LookupEnv(key)
 		if !ok {
-			return "", fmt.Errorf("the environment variable %s is not set", key)
+			return "", fmt.Errorf("the environment variable %s is not set", shownVariable(key))
 		}
 		return value, nil
 	},
@@ -81,6 +90,8 @@ func (t *translator) referredValue(e entry, text string) (string, bool) {
 	case err == nil:
 	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // it may have run on into a secret
 		t.fail(e, "cannot resolve a reference; check that each ${ has its }")
+	case redact.Path(parts[2]) != parts[2] || !redact.IsName(parts[3]) || parts[2] == "" && shownVariable(parts[3]) != parts[3]:
+		t.fail(e, "cannot resolve a reference: %s", err)
 	default:
 		t.fail(e, "cannot resolve %s: %s", text, err)
 	}
@@ -99,13 +110,16 @@ func (r *referredFiles) read(path string) ([]byte, error) {
 		err = reload.ErrTooMuch
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s %w", path, err)
+		return nil, fmt.Errorf("%s %w", redact.Path(path), err)
 	}
 	return content, nil
 }
 
 // setting returns a value in a properties file. It reads each file once.
 func (r *referredFiles) setting(path, key string) (string, error) {
+	if path == "" {
+		return "", errors.New("it has no path; write ${file:PATH:KEY}")
+	}
 	if r.parsed[path] == nil {
 		content, err := r.read(path)
 		if err != nil {
@@ -122,7 +136,7 @@ func (r *referredFiles) setting(path, key string) (string, error) {
 	}
 	found, ok := r.parsed[path][key]
 	if !ok {
-		return "", fmt.Errorf("%s has no setting %s", path, key)
+		return "", fmt.Errorf("%s has no setting %s", path, shownName(key))
 	}
 	return found.value, nil
 }

@@ -13,6 +13,8 @@ type Setting struct {
 	Path  string // for example kafka.brokers
 	Value string
 	Line  int // of the file
+	// Variable is the name of the environment variable that has the value in place of a line, or "".
+	Variable string
 }
 
 // File has the settings of a file. Each setting occurs once.
@@ -27,6 +29,8 @@ type File struct {
 	OAuthTruststorePassword string
 
 	texts map[string]string // by the path of the setting for the file
+	// overridable has the options that the client also reads from the environment, with their values in the file.
+	overridable map[string]string
 }
 
 // Value returns the value of a setting, or "" if the file does not set it.
@@ -45,7 +49,7 @@ func (f *File) Text(setting string) string { return f.texts[setting] }
 
 // Error is a mistake in the file. It never contains a secret.
 type Error struct {
-	Key    string // the name of the setting in the file, or ""
+	Key    string // the name of the setting in the file or of its variable, or ""
 	Line   int    // 0 if the error concerns the whole file
 	Reason string
 }
@@ -61,8 +65,9 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Read reads the content of the file at path. It returns all mistakes.
-func Read(path string, content []byte) (*File, []*Error) {
+// Read reads the content of the file at path. It returns all mistakes. The variables, from
+// File.Variables, override the file.
+func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
 	var line *textfile.LineError
 	switch {
@@ -71,7 +76,7 @@ func Read(path string, content []byte) (*File, []*Error) {
 	case err != nil:
 		return nil, []*Error{{Reason: err.Error()}}
 	}
-	t := &translator{path: path, entries: entries, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
+	t := &translator{path: path, entries: entries, variables: variables, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
 	if !t.known() {
 		return nil, []*Error{{Reason: "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol" + t.guess()}}
 	}
@@ -82,12 +87,13 @@ func Read(path string, content []byte) (*File, []*Error) {
 
 // translator turns the entries of a file into settings.
 type translator struct {
-	path     string
-	entries  map[string]entry
-	used     map[string]bool // by the names of entries
-	file     File
-	mistakes []*Error
-	referred referredFiles
+	path      string
+	entries   map[string]entry
+	variables []Variable
+	used      map[string]bool // by the names of entries
+	file      File
+	mistakes  []*Error
+	referred  referredFiles
 	// inEffect has the beginnings of the names that count for the protocol and the mechanism.
 	inEffect []string
 }

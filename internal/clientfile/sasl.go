@@ -36,7 +36,7 @@ func (t *translator) sasl(protocol entry) {
 	case name == "AWS_MSK_IAM":
 		t.aws(iamModule)
 	default:
-		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(name), `"`))
+		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(mechanism.value), `"`))
 		return
 	}
 	t.give("kafka.sasl.mechanism", name, mechanism)

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/redact"
 )
 
 // This file keeps secrets out of messages and out of other settings. If a file loses a line end or
@@ -29,7 +31,7 @@ var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 
 // shown returns a wrong value for a message, if it is one word or the name of a class.
 func shown(value string) string {
-	if word.MatchString(value) || className.MatchString(value) {
+	if (word.MatchString(value) || className.MatchString(value)) && !redact.IsRandom(value) {
 		return value
 	}
 	return "in the file"
@@ -41,6 +43,22 @@ func quoted(value string) string {
 		return "the value"
 	}
 	return strconv.Quote(value)
+}
+
+// shownName returns a name that the user has chosen, if it has the form of one.
+func shownName(name string) string {
+	if redact.IsName(name) {
+		return name
+	}
+	return redact.Mark
+}
+
+// shownVariable is like shownName, but takes one word with small letters for a password.
+func shownVariable(name string) string {
+	if name != strings.ToUpper(name) && !strings.ContainsAny(name, "_.") {
+		return redact.Mark
+	}
+	return shownName(name)
 }
 
 var (
@@ -55,11 +73,11 @@ var (
 func nameWithoutSecret(e entry) string {
 	name, isOption := strings.CutPrefix(e.key, optionPrefix)
 	switch parts := startOfSecret.FindStringSubmatch(name); {
-	case isOption && (!plainName.MatchString(name) || e.bare && !knownOption.MatchString(name)):
+	case isOption && (!plainName.MatchString(name) || !knownOption.MatchString(name) && (e.bare || !redact.IsName(name))):
 		return "an option of " + jaasConfig
 	case parts != nil && parts[2] != "":
 		return strings.TrimSuffix(e.key, parts[2]) + "…"
-	case !plainName.MatchString(name):
+	case !plainName.MatchString(name) || redact.IsRandom(name):
 		return "a setting"
 	default:
 		return e.key

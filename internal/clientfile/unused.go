@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // This file warns about each setting of TLS or of the login that the translation did not use. So
@@ -83,17 +85,43 @@ func (t *translator) warnAboutUnused() {
 		e.key = nameWithoutSecret(e)
 		t.warn(e, "%s", reason)
 	}
+	t.warnAboutSlips()
+}
+
+// maxSlipChecks is more than a client has settings. Each comparison of names takes time.
+const maxSlipChecks = 2000
+
+// warnAboutSlips finds names such as securty.protocol, which do not begin like a setting of TLS or of the login.
+func (t *translator) warnAboutSlips() {
+	if len(t.entries) > maxSlipChecks {
+		return
+	}
+	prefixes := slices.Concat(ofTLS, ofLogin, ofToken)
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(keys)), func(key string) bool { return t.has(key) || !beginsWithOne(key, prefixes) })
+	for _, name := range slices.Sorted(maps.Keys(t.entries)) {
+		if !t.has(name) || beginsWithOne(name, prefixes) {
+			continue
+		}
+		typed := spelling.NewTyped(name)
+		if slices.ContainsFunc(missing, func(key string) bool {
+			_, near := typed.Slips(key)
+			return near
+		}) {
+			t.warn(t.entries[name], "it has no effect, because no client knows this name; did you mean %s?", spelling.Nearest(name, missing))
+		}
+	}
+}
+
+func beginsWithOne(name string, prefixes []string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 // matters reports whether an entry may decide who logs in or whom we trust.
 func (t *translator) matters(e entry) bool {
-	begins := func(prefixes []string) bool {
-		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(e.key, prefix) })
-	}
 	name := strings.TrimPrefix(e.key, optionPrefix)
 	value := strings.ToLower(e.value[strings.LastIndex(e.value, ".")+1:])
 	switch {
-	case !begins(t.inEffect), begins(ofToken) && !slices.Contains(t.inEffect, ofToken[0]):
+	case !beginsWithOne(e.key, t.inEffect), beginsWithOne(e.key, ofToken) && !slices.Contains(t.inEffect, ofToken[0]):
 		return false
 	case e.value == "":
 		return strings.HasSuffix(name, "endpoint.identification.algorithm") // here it turns the check off

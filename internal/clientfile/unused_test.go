@@ -86,7 +86,7 @@ func TestSettingsThatGetAWarning(t *testing.T) {
 		"bootstrap.servers=a:1\n":               "sasl.password=hunter2 ssl.keystore.location=a",
 		strimziLogin + `oauth.client.secret="a" `: `oauth.ssl.endpoint.identification.algorithm="" oauth.client.credentials.grant.type="a";
 			oauth.client.assertion="hunter2" oauth.client.assertion.type="saml" oauth.password.grant.username="a" oauth.refresh.token.location="/nowhere"
-			ssl.keystore.location="a" oauth.sasl.extension.a="b,c" ofNextYear="a"`,
+			ssl.keystore.location="a" oauth.sasl.extension.a="b,c" ofNextYear="a" oauth.x5t="a"`,
 		withIAM:                     `awsShouldUseFips="true" awsMskRegionProvider="a.B" awsAddDefaultProviders="false" awsRoleAccessKeyId="ONE" awsRoleSessionToken="hunter2"`,
 		withIAM + `awsRoleArn="a" `: `awsProfileName="b"`,
 	} {
@@ -125,6 +125,18 @@ consumer.ssl.cipher.suites=A
 	}
 }
 
+func TestSecretsInReferences(t *testing.T) {
+	providers := "config.providers=file,dir,env\n"
+	for name, class := range map[string]string{"file": "File", "dir": "Directory", "env": "EnvVar"} {
+		providers += "config.providers." + name + ".class=" + providerPackage + class + "ConfigProvider\n"
+	}
+	for _, reference := range []string{"file:changeit", "env:changeit", "dir:changeit", "file:changeit:a", "dir:changeit:a", "file:doc.go:hunter2", "dir:.:hunter2"} {
+		_, _, mistakes := read(t, providers+withPlain+"sasl.password=${"+reference+"}")
+		require.Len(t, mistakes, 1, reference)
+		require.NotContains(t, mistakes[0], "changeit")
+	}
+}
+
 // The value stays as the clients read it, because a real password can have any form.
 func TestLikelyMistakes(t *testing.T) {
 	for _, tc := range []struct{ text, warning, password string }{
@@ -144,6 +156,10 @@ func TestLikelyMistakes(t *testing.T) {
 		{withPlain + "sasl.password=hunter2 client.id=a", "the value contains another setting", "hunter2 client.id=a"},
 		{"client.id=a sasl.password=hunter2", "client.id: coordsvc ignores it, because the value runs on into a setting with a secret", ""},
 		{plainLogin + "password=a hunter2=b;", "an option of sasl.jaas.config: coordsvc does not obey", "a"},
+		{"bootstrap.servers=a:1\nsecurty.protocol=SSL", "line 2: securty.protocol: it has no effect, because no client knows this name; did you mean security.protocol?", ""},
+		{withTLS + "SSL_CA_LOCATION=ca.pem", "did you mean ssl.ca.location?", ""},
+		{withTLS + "ssl.ca.location=-----BEGIN CERTIFICATE-----hunter2", "the value is PEM text", ""},
+		{plainLogin + `password="a" hunter2="b";`, "an option of sasl.jaas.config: coordsvc does not obey", "a"},
 		{withPlain + "sasl.passwordhunter2=b", "sasl.password…: coordsvc does not obey", ""},
 	} {
 		_, warnings := load(t, tc.text)

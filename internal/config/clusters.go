@@ -33,6 +33,11 @@ type namedCluster struct {
 	wrong  bool // there are mistakes in its values
 }
 
+// sets reports whether the cluster sets a setting itself.
+func (c namedCluster) sets(path string) bool {
+	return slices.ContainsFunc(c.values, func(v located) bool { return v.path == path })
+}
+
 // clusters reads the section clusters.
 func (r *fileReader) clusters(node ast.Node) {
 	node = plainyaml.WithoutComment(node)
@@ -52,6 +57,10 @@ func (r *fileReader) clusters(node ast.Node) {
 func (r *fileReader) cluster(pair *ast.MappingValueNode) {
 	line := plainyaml.Line(pair.Key)
 	name, ok := plainyaml.KeyText(pair.Key)
+	if ok && !redact.IsName(name) && !isGroup(pair.Value) {
+		r.mistake(clustersSection, line, keyNotShown)
+		return
+	}
 	if !ok || !clusterName.MatchString(name) || strings.EqualFold(name, "null") { // which YAML reads as nothing
 		r.mistake(clustersSection, line, "%q cannot be the name of a cluster, because it is part of URLs and metrics; "+
 			"use up to 63 letters, digits, -, _ and dots, and begin with a letter or a digit", redact.Text(name))
@@ -164,13 +173,13 @@ func tlsAndSASL() []string {
 func (l *Loaded) withCluster(c *namedCluster, flags []located) (*Loaded, []error) {
 	cluster := *l
 	cluster.Cluster, cluster.Warnings, cluster.named, cluster.unnamed = c.name, nil, nil, l
-	cluster.origins, cluster.own = maps.Clone(l.origins), make(map[string][]located)
+	cluster.origins, cluster.shown, cluster.own = maps.Clone(l.origins), maps.Clone(l.shown), make(map[string][]located)
 	for _, v := range slices.Concat(c.values, flags) {
 		if v.origin.Source != SourceFlag || v.path != brokersSetting && v.path != propertiesFile {
 			cluster.own[v.path] = append(cluster.own[v.path], v)
 		}
 	}
-	mistakes := cluster.addProperties(cluster.own)
+	mistakes := cluster.addProperties(cluster.own, nil)
 	for _, s := range kafkaSettings(l.table) {
 		mistakes = append(mistakes, cluster.adopt(s, cluster.own)...)
 	}
@@ -250,6 +259,9 @@ func (l *Loaded) Check() error {
 // Describe returns an error about a setting of this cluster with its path in the file and its
 // origin.
 func (l *Loaded) Describe(setting, reason string) error {
+	if s := find(l.table, setting); s != nil && s.isPath() && strings.HasSuffix(s.format(&l.Settings), Redacted) {
+		reason += redact.PathAdvice
+	}
 	return inCluster(l.Cluster, &Error{Setting: setting, Origin: l.Origin(setting), Reason: reason})
 }
 

@@ -83,7 +83,7 @@ func TestTableIsWellFormed(t *testing.T) {
 		})
 	}
 	fields[&settings.Kafka.Protocol] = "kafka.brokers" // which fills two fields
-	fields[&settings.Kafka.Properties] = propertiesFile
+	fields[&settings.Kafka.Properties], fields[&settings.Kafka.Variables] = propertiesFile, propertiesFile
 	require.Len(t, fields, leaves(reflect.TypeFor[Settings]()), "a field that no row fills is dead")
 }
 

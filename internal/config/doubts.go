@@ -19,7 +19,9 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	doubt := ""
 	switch {
 	case v.origin.Source == SourceProperties: // package clientfile has looked at it
-	case strings.HasSuffix(s.Path, "-file"):
+	case v.value.firstLine != "" && !s.Secret:
+		doubt = goesOn
+	case s.isPath():
 		doubt = spelling.PathDoubt(*value)
 	case !s.Secret && s.Limit.Syntax != "URL" && redact.Needed(*value):
 		doubt = "the value seems to contain a secret; check the line ends, the quotes and the indentation"

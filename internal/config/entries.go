@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/redact"
@@ -50,6 +51,7 @@ func (l *Loaded) entry(s *Setting) Entry {
 	if s.Path == brokersSetting && l.Cluster != "" && l.Kafka.Protocol != "" { // which decides what the cluster shares
 		value = l.Kafka.Protocol + "://" + strings.ReplaceAll(value, ",", ","+l.Kafka.Protocol+"://")
 	}
+	value = cmp.Or(l.shown[s.Path], value)
 	if s.Secret && value != "" {
 		value = Redacted
 	}

@@ -28,7 +28,7 @@ func fromEnviron(table []*Setting, environ []string) ([]located, []error) {
 		i := slices.IndexFunc(table, func(s *Setting) bool { return s.Env() == name })
 		if i < 0 {
 			mistakes = append(mistakes, &Error{
-				Setting: name,
+				Setting: shownVariable(table, name),
 				Origin:  Origin{Source: SourceEnv},
 				Reason:  "there is no setting with this environment variable" + suggestEnv(table, name),
 			})

@@ -57,9 +57,11 @@ func personalFile(environ []string) string {
 func readFile(path string, limit int) ([]byte, error) {
 	file, err := os.Open(path)
 	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
-		failed.Path = redact.Text(path)
+		failed.Path = redact.Path(path)
 		if doubt := spelling.PathDoubt(path); doubt != "" {
 			err = fmt.Errorf("%w; %s", err, doubt)
+		} else if failed.Path != path {
+			err = fmt.Errorf("%w%s", err, redact.PathAdvice)
 		}
 	}
 	if err != nil {
@@ -152,7 +154,7 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 	if parent != "" {
 		path = parent + "." + key
 	}
-	if find(r.table, path) == nil && !isSection(r.table, path) && mayBeSecret(parent, key, pair.Value) {
+	if find(r.table, path) == nil && !isSection(r.table, path) && r.mayBeSecret(key, pair.Value) {
 		r.mistake(parent, line, keyNotShown)
 		return
 	}
@@ -203,13 +205,13 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 			r.mistake(s.Path, line, "is one setting; a plain %s is expected, not a group, an anchor or a tag", s.Type())
 			return
 		}
-		r.give(s, line, raw{text: text})
+		r.give(s, line, raw{text: text, firstLine: plainyaml.FirstOfLines(node)})
 	}
 }
 
 func (r *fileReader) give(s *Setting, line int, value raw) {
-	if r.folder != "" && strings.HasSuffix(s.Path, "-file") && value.text != "" && !filepath.IsAbs(value.text) {
-		value.text = filepath.Join(r.folder, value.text)
+	if r.folder != "" && s.isPath() && value.text != "" && !filepath.IsAbs(value.text) {
+		value.text = redact.Join(r.folder, value.text)
 	}
 	r.values = append(r.values, located{s.Path, value, r.origin(line)})
 }

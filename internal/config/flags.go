@@ -88,6 +88,9 @@ type flagText []string
 func (t *flagText) Decode(ctx *kong.DecodeContext) error {
 	var text string
 	if err := ctx.Scan.PopValueInto("value", &text); err != nil {
+		if slices.ContainsFunc(table, func(s *Setting) bool { return s.Secret && s.Flag() == ctx.Value.Name }) { // err quotes the next word
+			return fmt.Errorf("it needs a value; if the value begins with a dash, write --%s=VALUE", ctx.Value.Name)
+		}
 		return err
 	}
 	*t = append(*t, text)

@@ -49,7 +49,9 @@ type Loaded struct {
 	Warnings []string
 
 	table   []*Setting
+	environ []string
 	origins map[string]Origin
+	shown   map[string]string    // what Entries shows in place of a value that may end in a secret
 	named   []*Loaded            // see Clusters
 	own     map[string][]located // what a named cluster sets itself
 	unnamed *Loaded              // of a named cluster: what the section kafka says
@@ -79,7 +81,7 @@ func Defaults() Settings {
 }
 
 func load(table []*Setting, sources Sources) (*Loaded, error) {
-	loaded := &Loaded{table: table, origins: make(map[string]Origin, len(table))}
+	loaded := &Loaded{table: table, environ: sources.Environ, origins: make(map[string]Origin, len(table)), shown: make(map[string]string)}
 	var mistakes []error
 	given := make(map[string][]located, len(table))
 	collect := func(values []located, errs []error) {
@@ -97,7 +99,7 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 	collect(fromEnviron(names, sources.Environ))
 	flags := sources.Flags.values()
 	collect(flags, loaded.keepTerminal(given, sources.Listens))
-	propertiesMistakes := loaded.addProperties(given)
+	propertiesMistakes := loaded.addProperties(given, file.named)
 	mistakes = append(mistakes, propertiesMistakes...)
 
 	for _, s := range table {
@@ -163,6 +165,7 @@ func (l *Loaded) settle(s *Setting, given []located) []error {
 		if i == len(given)-1 {
 			l.warnAboutValue(s, v)
 		}
+		l.hideSecret(s, v)
 	}
 	return mistakes
 }
@@ -171,6 +174,7 @@ func (l *Loaded) settle(s *Setting, given []located) []error {
 func (l *Loaded) reset(path string) error {
 	s := find(l.table, path)
 	l.origins[path] = Origin{}
+	delete(l.shown, path)
 	reflect.ValueOf(s.field(&l.Settings)).Elem().SetZero()
 	if s.Default == "" {
 		return nil

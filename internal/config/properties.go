@@ -31,8 +31,9 @@ var pairs = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties adds the settings of the properties file to given, as the weakest ones.
-func (l *Loaded) addProperties(given map[string][]located) []error {
+// addProperties adds the settings of the properties file to given, as the weakest ones. The
+// clusters may share the file.
+func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
 	named := given[propertiesFile]
 	if named == nil {
 		return nil
@@ -42,12 +43,17 @@ func (l *Loaded) addProperties(given map[string][]located) []error {
 		return nil // load reports it
 	}
 	path := l.Kafka.PropertiesFile
-	l.Kafka.Properties = nil
+	l.Kafka.Properties, l.Kafka.Variables = nil, nil
 	text, err := readFile(path, maxProperties)
 	if err != nil {
 		return []error{&Error{Setting: propertiesFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
 	}
 	file, wrong := clientfile.Read(path, text)
+	if wrong == nil {
+		if l.Kafka.Variables = l.variablesFor(file, given, clusters); l.Kafka.Variables != nil {
+			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
+		}
+	}
 	if file != nil {
 		for _, w := range file.Warnings {
 			l.Warnings = append(l.Warnings, (&Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason}).Error())
@@ -77,8 +83,34 @@ func (l *Loaded) addProperties(given map[string][]located) []error {
 		}
 		if !overridden[setting.Path] {
 			weakest := located{setting.Path, raw{text: setting.Value}, inProperties(path, setting.Line)}
+			if setting.Variable != "" {
+				weakest.origin.Name += " with " + setting.Variable
+			}
 			given[setting.Path] = slices.Insert(given[setting.Path], 0, weakest)
 		}
+	}
+	return nil
+}
+
+// variablesFor returns the environment variables of the file's client if the login is incomplete without
+// them. Otherwise it warns about them: earlier releases ignored them, and a login that works must not change.
+func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located, clusters []namedCluster) []clientfile.Variable {
+	const oauth = "kafka.sasl.oauth."
+	has := func(paths ...string) bool {
+		return slices.ContainsFunc(paths, func(path string) bool {
+			return file.Value(path) != "" || given[path] != nil ||
+				slices.ContainsFunc(clusters, func(c namedCluster) bool { return c.sets(path) && !c.sets(propertiesFile) })
+		})
+	}
+	variables := file.Variables(l.environ)
+	complete := has("kafka.sasl.token-file") || has(oauth+"token-endpoint-url") && has(oauth+"client-id") &&
+		has(oauth+"client-secret", oauth+"client-secret-file", oauthAssertion, oauthUsername, oauthRefreshToken)
+	if !complete {
+		return variables
+	}
+	for _, v := range variables {
+		l.Warnings = append(l.Warnings, (&Error{Setting: v.Name, Origin: Origin{Source: SourceEnv}, Reason: "Strimzi's client obeys this variable, but coordsvc ignores it, " +
+			"because the login is complete without it; put its value into " + l.Kafka.PropertiesFile + ", or unset it"}).Error())
 	}
 	return nil
 }
@@ -92,7 +124,7 @@ func isRegular(path string) bool {
 // readOnce returns the secret itself in place of the file that has it.
 func (l *Loaded) readOnce(setting clientfile.Setting, file *clientfile.File) clientfile.Setting {
 	if secret := find(l.table, strings.TrimSuffix(setting.Path, "-file")); secret != nil && secret.Secret {
-		return clientfile.Setting{Path: secret.Path, Value: file.Text(setting.Path), Line: setting.Line}
+		setting.Path, setting.Value = secret.Path, file.Text(setting.Path)
 	}
 	return setting
 }

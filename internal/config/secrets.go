@@ -3,12 +3,14 @@ package config
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/coordsvc/coordsvc/internal/plainyaml"
 	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/spelling"
 )
 
 // This file keeps secrets out of errors if they stand in the place of another value, or of a key.
@@ -21,10 +23,13 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 		marks = "@?#"
 	}
 	const hidden = "; it is not shown, because it may contain a secret"
+	marked := redact.Needed(text) || strings.ContainsAny(text, marks)
 	switch {
-	case !strings.Contains(err.Error(), `"`), !redact.Needed(text) && !strings.ContainsAny(text, marks):
+	case !strings.Contains(err.Error(), `"`), !marked && !redact.IsRandom(text) && value.firstLine == "":
 		return err
-	case s.Path != brokersSetting && s.Limit.String() != "":
+	case !marked && value.firstLine != "" && s.Type() != "list":
+		return errors.New(goesOn)
+	case (s.Path != brokersSetting || !marked) && s.Limit.String() != "":
 		return errors.New("the value is not valid (" + s.Type() + ": " + s.Limit.String() + ")" + hidden)
 	case s.Path != brokersSetting:
 		return errors.New("the value is not a valid " + s.Type() + hidden)
@@ -39,12 +44,56 @@ var plainName = regexp.MustCompile(`^[\pL\d_. -]{0,64}$`)
 
 // mayBeSecret reports whether an unknown key may be a secret or a part of one. password=SECRET is
 // one key for YAML, and a comma in {password: SEC,RET} begins a key without a value.
-func mayBeSecret(parent, key string, value ast.Node) bool {
+//
+// A key with a value must have the form of a name or be close to a known one. Any other key needs both.
+func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
 	if !plainName.MatchString(key) || redact.Needed(key) {
 		return true
 	}
-	_, null := plainyaml.WithoutComment(value).(*ast.NullNode)
-	return null && strings.HasPrefix(parent, "kafka")
+	typed := spelling.NewTyped(key)
+	near := func(name string) bool {
+		_, ok := typed.Slips(name)
+		return ok
+	}
+	known := near(clustersSection) || slices.ContainsFunc(r.table, func(s *Setting) bool { return slices.ContainsFunc(strings.Split(s.Path, "."), near) })
+	if _, null := plainyaml.WithoutComment(value).(*ast.NullNode); null {
+		return !known || !redact.IsName(key)
+	}
+	return !known && !redact.IsName(key)
 }
 
 const keyNotShown = "the line has a key that is not a setting; it is not shown, because it may be a secret: write name: value, and put a secret in single quotes"
+
+// shownVariable returns the name of an unknown variable. If the name has lost its "=", it goes on with the value.
+func shownVariable(table []*Setting, name string) string {
+	if redact.IsName(name) && !strings.Contains(name, " ") {
+		return name
+	}
+	start := EnvPrefix
+	for _, s := range table {
+		if strings.HasPrefix(name, s.Env()) && len(s.Env()) > len(start) {
+			start = s.Env()
+		}
+	}
+	return start + "…"
+}
+
+// isPath reports whether the setting names a file.
+func (s *Setting) isPath() bool { return strings.HasSuffix(s.Path, "-file") }
+
+const goesOn = "the value goes on in the next line, which is not shown; check the indentation, or put the value in quotes"
+
+// hideSecret keeps a valid text that may be a secret out of all output. v is the place that has just set it.
+//
+// A path that redact.Path changes names no file, and neither does the result. So the result can take
+// its place, and whoever opens it gets the same error without the secret.
+func (l *Loaded) hideSecret(s *Setting, v located) {
+	delete(l.shown, s.Path)
+	value, isText := s.field(&l.Settings).(*string)
+	if isText && s.isPath() {
+		*value = redact.Path(*value)
+	}
+	if isText && v.value.firstLine != "" {
+		l.shown[s.Path] = v.value.firstLine + " " + Redacted
+	}
+}

@@ -25,7 +25,8 @@ type Settings struct {
 // Kafka has the settings of the Kafka cluster.
 type Kafka struct {
 	PropertiesFile  string
-	Properties      *clientfile.File // the content of PropertiesFile if it is a pipe, which cannot be read again
+	Properties      *clientfile.File      // the content of PropertiesFile if it is a pipe, which cannot be read again
+	Variables       []clientfile.Variable // those that override PropertiesFile
 	Brokers         []string
 	Protocol        string // in front of Brokers, for example SASL_SSL, or ""
 	ClientID        string

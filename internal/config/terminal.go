@@ -107,6 +107,9 @@ func strongest(values []located) *Terminal {
 				*choice = Choice{v.value.text, v.origin}
 			}
 		}
+		if terminalTable[i].isPath() {
+			choice.Value = redact.Path(choice.Value) // see hideSecret
+		}
 	}
 	return t
 }

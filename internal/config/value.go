@@ -15,6 +15,8 @@ import (
 type raw struct {
 	text  string
 	items []string // the entries of a YAML list; nil for any other value
+	// firstLine is the start of a YAML value without quotes that goes on in the next line, or "".
+	firstLine string
 }
 
 // Type returns the type of the setting: text, boolean, integer, number, size, duration or list.

@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
 
 	"github.com/coordsvc/coordsvc/internal/textfile"
 )
@@ -125,6 +126,19 @@ func Text(node ast.Node) (string, bool) {
 	default:
 		return "", false
 	}
+}
+
+// FirstOfLines returns the first line of a value without quotes that goes on in the next line. For
+// any other node it returns "".
+func FirstOfLines(node ast.Node) string {
+	n, ok := node.(*ast.StringNode)
+	if !ok || n.Token.Type != token.StringType {
+		return ""
+	}
+	if first, _, several := strings.Cut(strings.TrimSpace(n.Token.Origin), "\n"); several && strings.TrimSpace(first) != n.Value {
+		return strings.TrimSpace(first)
+	}
+	return ""
 }
 
 // joined returns a text with a colon, such as kafka-1:9092, that the parser splits into a key and a

@@ -32,6 +32,9 @@ func IsPlaceholder(value string) bool { return placeholder.MatchString(value) }
 
 // PathDoubt is like Doubt for the path of a file.
 func PathDoubt(path string) string {
+	if strings.Contains(path, "-----BEGIN") {
+		return "the value is PEM text; save it in a file, and give the path"
+	}
 	if driveWithoutSlash.MatchString(path) || strings.ContainsFunc(path, unicode.IsControl) {
 		return "the path seems to have lost its backslashes; write / in their place"
 	}
