@@ -76,6 +76,8 @@ func (t *translator) jaas(classes ...string) bool {
 	}
 	found, err := parseJAAS(e.value)
 	switch {
+	case err != nil && strings.Contains(e.value, "\u00a0"):
+		t.fail(e, "%s; the value holds a no-break space (U+00A0), so type a normal one", err)
 	case err != nil:
 		t.fail(e, "%s", err)
 	case !endsInOne(found.class, classes):

@@ -125,6 +125,11 @@ consumer.ssl.cipher.suites=A
 	}
 }
 
+func TestNoBreakSpaceInTheLogin(t *testing.T) {
+	_, _, mistakes := read(t, strings.Replace(plainLogin, " ", "\u00a0", 1)+"password=hunter2;")
+	require.Contains(t, strings.Join(mistakes, ""), "no-break space")
+}
+
 func TestSecretsInReferences(t *testing.T) {
 	providers := "config.providers=file,dir,env\n"
 	for name, class := range map[string]string{"file": "File", "dir": "Directory", "env": "EnvVar"} {

@@ -12,7 +12,7 @@ import (
 // This file is about a secret that stands alone in the place of a name, a path or a value. Only its
 // form tells it from them.
 
-const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
+const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}{1,3}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
 
 var words = regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
 

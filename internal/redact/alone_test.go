@@ -12,7 +12,7 @@ import (
 )
 
 func TestIsName(t *testing.T) {
-	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "KAFKA_1_USER", "db1.password", "größe"} {
+	for _, name := range []string{"pool", "dial-timeout", "clientID", "awsRoleArn", "kafkaOAuthSecret", "KAFKA_1_USER", "db1.password", "größe"} {
 		require.True(t, IsName(name), name)
 	}
 	for _, text := range []string{"", "hunter2", "Summer2024", "s3cr3t-pw", "pass!word", "PASSWORDhunter", "token-0123456789"} {
