@@ -36,7 +36,7 @@ func (t *translator) sasl(protocol entry) {
 	case name == "AWS_MSK_IAM":
 		t.aws(iamModule)
 	default:
-		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(name), `"`))
+		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(mechanism.value), `"`))
 		return
 	}
 	t.give("kafka.sasl.mechanism", name, mechanism)
@@ -76,6 +76,8 @@ func (t *translator) jaas(classes ...string) bool {
 	}
 	found, err := parseJAAS(e.value)
 	switch {
+	case err != nil && strings.Contains(e.value, "\u00a0"):
+		t.fail(e, "%s; the value holds a no-break space (U+00A0), so type a normal one", err)
 	case err != nil:
 		t.fail(e, "%s", err)
 	case !endsInOne(found.class, classes):
