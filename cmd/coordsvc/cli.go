@@ -118,7 +118,7 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 		return exitOK
 	}
 	if err != nil {
-		return inv.fail(usageError(err))
+		return inv.fail(usageError(err, words))
 	}
 	chosen, ok := parsed.Selected().Target.Addr().Interface().(command)
 	if !ok {
@@ -163,7 +163,7 @@ func newCLI(words ...string) *cli {
 }
 
 // usageError translates an error of kong, and adds the command for help.
-func usageError(err error) error {
+func usageError(err error, words []string) error {
 	help, message := "coordsvc --help", err.Error()
 	var parse *kong.ParseError
 	if errors.As(err, &parse) && parse.Context != nil {
@@ -175,6 +175,11 @@ func usageError(err error) error {
 	}
 	if word, ok := strings.CutPrefix(message, "unknown flag "); ok && guesses[word] != "" {
 		message += ": " + guesses[word]
+	}
+	for i := 1; i < len(words); i++ {
+		if emptyFlag.MatchString(words[i-1]) && strings.HasPrefix(message, "unexpected argument "+words[i]) {
+			message = words[i-1] + " has a blank before its value; remove the blank" // the value may be a secret
+		}
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {
 		message = m[1] + " needs a value"
@@ -205,6 +210,8 @@ func withoutCommand(app *kong.Application, message string) string {
 
 // noValue matches kong's message for a flag without a value, which names kong's own tokens.
 var noValue = regexp.MustCompile(`^(--\S+): expected \S+ value but got "([^"]*)" \(`)
+
+var emptyFlag = regexp.MustCompile(`^--[a-z-]+=$`)
 
 // guesses explains flags of Kafka's tools that have no exact counterpart.
 var guesses = map[string]string{

@@ -87,6 +87,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"lookup", "--kafka-broker=a:1", "k"}, `coordsvc: unknown flag --kafka-broker, did you mean "--kafka-brokers"? (see coordsvc lookup --help)`},
 		{[]string{"serve", "--log-levels=info"}, `coordsvc: unknown flag --log-levels, did you mean "--log-level"? (see coordsvc serve --help)`},
 		{[]string{"serve", "extra"}, `coordsvc: unexpected argument extra (see coordsvc serve --help)`},
+		{[]string{"serve", "--kafka-sasl-password=", "hunter2"}, `coordsvc: --kafka-sasl-password= has a blank before its value; remove the blank (see coordsvc serve --help)`},
 		{[]string{"serve"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092"},
 		{[]string{"lookup", "k"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092; to ask a service instead, give --server or COORDSVC_SERVER"},
 		{[]string{"lookup", brokers}, "coordsvc: no key is given; name keys, or - to read them from standard input"},

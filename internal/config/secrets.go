@@ -40,14 +40,14 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 	}
 }
 
-var plainName = regexp.MustCompile(`^[\pL\d_. -]{0,64}$`)
+var plainName = regexp.MustCompile(`^[\pL\d_. -]*$`)
 
 // mayBeSecret reports whether an unknown key may be a secret or a part of one. password=SECRET is
 // one key for YAML, and a comma in {password: SEC,RET} begins a key without a value.
 //
 // A key with a value must have the form of a name or be close to a known one. Any other key needs both.
 func (r *fileReader) mayBeSecret(key string, value ast.Node) bool {
-	if !plainName.MatchString(key) || redact.Needed(key) {
+	if len(key) > 64 || !plainName.MatchString(key) || redact.Needed(key) {
 		return true
 	}
 	typed := spelling.NewTyped(key)
