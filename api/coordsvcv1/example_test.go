@@ -8,18 +8,22 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	_ "google.golang.org/grpc/health" // for healthCheckConfig
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// retryPolicy makes gRPC repeat calls that coordsvc could not answer, for example during a restart.
-const retryPolicy = `{"methodConfig": [{
+// serviceConfig makes gRPC spread calls over the instances that are ready, and repeat calls that coordsvc
+// could not answer, for example during a restart.
+const serviceConfig = `{"methodConfig": [{
 	"name": [{"service": "coordsvc.v1.CoordinatorService"}],
 	"retryPolicy": {
 		"maxAttempts": 3, "initialBackoff": "0.1s", "maxBackoff": "1s", "backoffMultiplier": 2,
 		"retryableStatusCodes": ["UNAVAILABLE", "RESOURCE_EXHAUSTED"]
 	}
-}]}`
+}],
+"loadBalancingConfig": [{"round_robin": {}}],
+"healthCheckConfig": {"serviceName": "coordsvc.v1.CoordinatorService"}}`
 
 func ExampleNewCoordinatorServiceClient() {
 	address, stop := startCoordsvc() // stands for the gRPC port of your coordsvc, such as "coordsvc.example:9090"
@@ -27,7 +31,7 @@ func ExampleNewCoordinatorServiceClient() {
 
 	conn, err := grpc.NewClient(address,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // if the port has TLS: credentials.NewTLS(nil)
-		grpc.WithDefaultServiceConfig(retryPolicy))
+		grpc.WithDefaultServiceConfig(serviceConfig))
 	if err != nil {
 		log.Panic(err)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/health"
+	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/pool"
@@ -32,6 +34,9 @@ func startCoordsvc() (string, func()) {
 	}
 	server := grpc.NewServer()
 	coordsvcv1.RegisterCoordinatorServiceServer(server, service.NewCoordinatorService(finder, cluster, service.Limits{}))
+	ready := health.NewServer()
+	ready.SetServingStatus(coordsvcv1.CoordinatorService_ServiceDesc.ServiceName, grpc_health_v1.HealthCheckResponse_SERVING)
+	grpc_health_v1.RegisterHealthServer(server, ready)
 	go server.Serve(listener)
 	return listener.Addr().String(), func() {
 		server.Stop()
