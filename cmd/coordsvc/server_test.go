@@ -94,6 +94,7 @@ func TestBadInputForAService(t *testing.T) {
 		{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid here"},
 		{"keys" + trusted + secure, "billing:" + consoletest.Billing, 2, "give only the token"},
 		{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the file with the token"},
+		{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
 		{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
 		{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
 		{"keys --server=http://" + secure, "", 3, "write https://"},

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -229,8 +230,12 @@ func (a *Authenticator) Authorize(caller Caller, cluster string, keyType coordsv
 	if cluster != "" {
 		where = " in the cluster " + cluster
 	}
-	r := refuse(Denied, CauseKeyNotAllowed, "%s may not look up %d of the %d keys%s; the first is %s; see the policy of this service",
-		clip(caller.String()), len(denied), len(keys), where, clip(keys[denied[0]]))
+	first := clip(keys[denied[0]])
+	what := first + where
+	if len(keys) > 1 {
+		what = fmt.Sprintf("%d of the %d keys%s; the first is %s", len(denied), len(keys), where, first)
+	}
+	r := refuse(Denied, CauseKeyNotAllowed, "%s may not look up %s; see the policy of this service", clip(caller.String()), what)
 	r.Denied = denied
 	return r
 }
