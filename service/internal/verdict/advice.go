@@ -6,6 +6,27 @@ import (
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
+// A choice is the advice to remove a risk, or to accept it with flags.
+type choice struct{ remedy, flags string }
+
+const stopFewerBrokers = "Stop fewer brokers at the same time"
+
+func (c choice) String() string { return c.remedy + ", or accept the risk with " + c.flags + "." }
+
+// reason returns a reason that has the choice as its advice.
+func (c choice) reason(message string) *Reason {
+	return &Reason{Message: message, Advice: c.String(), choice: c}
+}
+
+// adviceAmong returns the advice of r, with the flags of all reasons that have the same remedy.
+func (r *Reason) adviceAmong(reasons []Reason) string {
+	if r.choice.remedy == "" {
+		return r.Advice
+	}
+	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
+	return choice{r.choice.remedy, join(alike, " ", func(other Reason) string { return other.choice.flags })}.String()
+}
+
 // failure returns the reason for failing partitions of internal topics, or nil if there are none.
 // The predicate says what happens to them.
 func (s *Stop) failure(failing Partitions, predicate string) *Reason {
@@ -19,7 +40,7 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	message := failing.String() + " " + predicate
 	switch unreachable := filter(failing, Partition.lacksListener); {
 	case t.obstacle != noObstacle:
-		return &Reason{Message: message, Advice: t.advice()}
+		return t.choice().reason(message)
 	case unreachable != nil:
 		nodes := unreachable.brokers(func(p Partition) []int32 { return p.ToStart() })
 		return &Reason{Message: message, Brokers: nodes,
@@ -35,26 +56,26 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	case t.partitions == 0:
 		return nil
 	case t.obstacle != noObstacle:
-		return &Reason{Message: message, Advice: t.advice()}
+		return t.choice().reason(message)
 	default:
 		return s.waitForReplicas(message)
 	}
 }
 
-// advice is for a tally with an obstacle.
-func (t *tally) advice() string {
+// choice is for a tally with an obstacle.
+func (t *tally) choice() choice {
 	topics := t.lasting.String()
 	remedy := map[obstacle]string{
 		oneReplica:         "Give " + topics + " more replicas",
 		tooFewReplicas:     "Give " + topics + " more replicas or a lower min.insync.replicas",
-		tooManyStop:        "Stop fewer brokers at the same time",
+		tooManyStop:        stopFewerBrokers,
 		needsIgnoredBroker: "Move the replicas of " + topics + " away from the ignored brokers",
 	}[t.obstacle]
 	patterns := "PATTERN"
 	if t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count {
 		patterns = commas(t.lasting.Names)
 	}
-	return remedy + ", or accept the risk with --ignore-topic " + patterns + "."
+	return choice{remedy, "--ignore-topic " + patterns}
 }
 
 // waitForReplicas returns a reason that ends when all replicas run and are in sync.

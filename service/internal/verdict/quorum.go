@@ -29,19 +29,21 @@ func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum || voters == nil || len(current) >= majority {
 		return nil
 	}
-	r := &Reason{Message: fmt.Sprintf("the quorum of the controllers would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)}
-	const accept = ", or accept the risk with --ignore-quorum."
+	message := fmt.Sprintf("the quorum of the controllers would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)
+	var remedy string
 	switch awaited := s.awaitedVoters(); {
 	case len(left) < majority && len(voters) == majority:
-		r.Advice = "Give the quorum three voters" + accept
+		remedy = "Give the quorum three voters"
+	case len(left) < majority && s.Controllers == nil:
+		remedy = stopFewerBrokers
 	case len(left) < majority:
-		r.Advice = "Stop fewer voters at the same time" + accept
+		remedy = "Stop fewer voters at the same time"
 	case len(current)+len(awaited) < majority:
-		r.Advice = "Replace the ignored voters" + accept
+		remedy = "Replace the ignored voters"
 	default:
-		r.Advice, r.Brokers, r.WaitingHelps = waitForVoters(awaited), awaited, true
+		return &Reason{Message: message, Advice: waitForVoters(awaited), Brokers: awaited, WaitingHelps: true}
 	}
-	return r
+	return choice{remedy, "--ignore-quorum"}.reason(message)
 }
 
 // awaitedVoters returns the lagging voters that may catch up and do not stop.

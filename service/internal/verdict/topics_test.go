@@ -177,7 +177,7 @@ func TestWhole(t *testing.T) {
 			notWhole + "replicas on broker 2 are not in sync in 1 partition of topic a.", "Wait until replicas on broker 2 are back in sync."},
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
-			"Wait until every broker runs. Start broker 4. Wait until every partition has a leader, and reassignments have finished." +
+			"Start broker 4. Wait until every broker runs. Wait until every partition has a leader, and reassignments have finished." +
 				" If broker 4 will not return, add --ignore-broker 4."},
 		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is whole, apart from your exceptions: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,

@@ -51,6 +51,8 @@ type Reason struct {
 	// Brokers are the brokers to wait for or to check.
 	Brokers      []int32
 	WaitingHelps bool
+
+	choice choice // the parts of Advice, if it offers a choice
 }
 
 // A Report is the decision on a stop.
@@ -153,9 +155,12 @@ func (r *Report) summarize() {
 
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advice to wait would mislead
-		deciding, r.Advice = lasting, r.startAdvice()
+		deciding = lasting
 	}
-	r.Advice += join(deciding, " ", func(reason Reason) string { return reason.Advice })
+	r.Advice = join(deciding, " ", func(reason Reason) string { return reason.adviceAmong(deciding) })
+	if start := r.startAdvice(); !r.WaitingHelps || strings.Contains(r.Advice, start) { // first, and only once
+		r.Advice = start + strings.ReplaceAll(r.Advice, start, "")
+	}
 	if !r.WaitingHelps {
 		r.Advice += " Waiting does not help."
 	} else if r.Verdict == Wait && r.down != nil {
