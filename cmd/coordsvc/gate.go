@@ -107,6 +107,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 			if next = goodSince.Add(g.stableFor); !asked.Before(next) {
 				return answer, nil
 			}
+			state += fmt.Sprintf(" Checking that this holds for %s.", g.stableFor)
 		}
 		if state != last {
 			fmt.Fprintln(g.progress, time.Now().Format(time.TimeOnly)+" "+displayText(state))

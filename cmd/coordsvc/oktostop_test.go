@@ -47,7 +47,8 @@ func TestGate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				script := c.script
-				g := gate{limit: c.limit, stableFor: c.stableFor, progress: new(bytes.Buffer)}
+				var progress bytes.Buffer
+				g := gate{limit: c.limit, stableFor: c.stableFor, progress: &progress}
 				began := time.Now()
 				answer, err := g.pass(t.Context(), func() (gateAnswer, error) {
 					next := script[0]
@@ -65,6 +66,7 @@ func TestGate(t *testing.T) {
 					code = exitFailed
 				}
 				require.Equal(t, c.code, code, err)
+				require.Equal(t, strings.Contains(c.script, "S") && c.stableFor > 0, strings.Contains(progress.String(), "Checking that this holds"), progress.String())
 			})
 		})
 	}
