@@ -66,14 +66,29 @@ func (c *keysCmd) Run(inv *invocation) error {
 	if c.Output != "json" {
 		printNotSeen(inv.err, all.GetNotSeen(), all.GetGaps())
 	}
+	if c.Output == "table" && len(all.GetKeys()) == 0 {
+		fmt.Fprintln(inv.err, "Found no "+c.sought()+".")
+	}
 	switch left := len(all.GetKeys()) - len(names); {
 	case all.GetIncomplete():
-		return failf(exitFailed, "the list is incomplete; if a broker was too slow, raise --timeout")
+		return failf(exitFailed, "the list is incomplete")
 	case c.Output == "name" && left > 0:
 		return failf(exitFailed, "the list lacks %s that a line cannot hold; use -o json", english.Count(left, "key"))
 	default:
 		return nil
 	}
+}
+
+// sought names what the command looks for.
+func (c *keysCmd) sought() string {
+	what := "group"
+	if c.Type.api == coordsvcv1.KeyType_TRANSACTION {
+		what = "transactional id"
+	}
+	if len(c.Broker)+len(c.Partition)+len(c.Contains)+len(c.State) > 0 {
+		what += " that matches"
+	}
+	return what
 }
 
 // keyNames leaves out the keys that standard input would read as other keys.

@@ -54,7 +54,7 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 	}
 	switch {
 	case resp.GetIncomplete():
-		return failf(exitFailed, "the numbers of keys are incomplete; if a broker was too slow, raise --timeout")
+		return failf(exitFailed, "the numbers of keys are incomplete")
 	case slices.ContainsFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.Leader == nil }):
 		return &failure{code: exitFailed} // the output shows which
 	default:

@@ -140,5 +140,8 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 
 // keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
+	if cause.Text == lateText {
+		cause.Text += "; ask again with a longer timeout"
+	}
 	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + which, Cause: cause, Topic: t, Brokers: brokers}
 }

@@ -149,7 +149,7 @@ func reason(err error) string {
 	case errors.Is(err, errBusy):
 		return busyText
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		return "it did not respond in time"
+		return lateText
 	case errors.As(err, &e):
 		return e.Err.Error()
 	default:
@@ -160,6 +160,8 @@ func reason(err error) string {
 func (t *Topic) leads(node int32) bool {
 	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
 }
+
+const lateText = "it did not respond in time"
 
 // listTimeout bounds one request for a list, whoever waits for it.
 const listTimeout = 30 * time.Second

@@ -1,7 +1,9 @@
 package inspect
 
 import (
+	"context"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -53,4 +55,12 @@ func TestListKeys(t *testing.T) {
 	require.Len(t, keys, 3)
 	require.EqualValues(t, -1, keys[0].Partition)
 	require.Equal(t, []string{"the partitions of __consumer_offsets, if it exists: grant coordsvc DESCRIBE on TOPIC __consumer_offsets"}, texts(notSeen))
+}
+
+func TestOnlyALateListAdvisesALongerTimeout(t *testing.T) {
+	topic := Topic{KeyType: kafkawire.KeyTypeGroup}
+	_, gaps := topic.Count([]Keys{{Node: 1, Incomplete: failed(syscall.ECONNREFUSED)}, {Node: 2, Incomplete: failed(context.DeadlineExceeded)}})
+	require.Len(t, gaps, 2)
+	require.NotContains(t, gaps[0].Cause.Text, "timeout")
+	require.Contains(t, gaps[1].Cause.Text, "ask again with a longer timeout")
 }
