@@ -156,7 +156,7 @@ func (c *Cluster) identifyAll(k *check) {
 		_, known := c.open[b.identified]
 		return !known && b.idle > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isEntrance() && len(unreached) > 0)
 	}), func(b *broker) {
-		if lease, _, err := c.acquireIdentified(c.base, Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
+		if lease, _, err := c.acquireIdentified(Yielding(c.base, nil), Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
 			lease.Release()
 		}
 	})

@@ -118,7 +118,7 @@ func (c *Cluster) round() int64 {
 		case !refreshing: // which may be about to take the same connection
 			b.pinging, b.pingedAt = true, now
 			c.work.Add(1)
-			go c.ping(b, c.takeFrom(b, now).res)
+			go c.ping(b, c.takeFrom(b, &Want{}, now).res)
 		}
 	}
 	c.serveQueue() // time changes which brokers the pool avoids

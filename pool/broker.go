@@ -47,6 +47,7 @@ type broker struct {
 	clusterChecked   bool
 	idle             int
 	inUse            int
+	yielding         []*conn // in use by callers that yield, oldest first
 	dialing          int
 	slow             int   // dials that take longer than hedgeAfter
 	epoch            int64 // see [Cluster.reset]

@@ -40,7 +40,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 //
 //   - Acquire prefers the broker with the lowest latency, times the connections in use. Brokers that respond
 //     within a millisecond take turns. The table in health.go says when the pool avoids a broker.
-//   - If all connections are in use, Acquire waits, first come, first served. After AcquireTimeout, or
+//   - If all connections are in use, Acquire waits, first come, first served (but see [Yielding]). After AcquireTimeout, or
 //     immediately if MaxWaiters callers wait, the error has kind [Exhausted].
 //   - If no broker is connected, the pool dials them. After all have failed, the error has the kind that they
 //     share, such as [NotKafka], or [Unreachable].
@@ -74,6 +74,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // to another broker. If the broker cannot tell (before Kafka 0.11, or without DESCRIBE_CONFIGS on the cluster),
 // AcquireFor trusts an address that only this broker advertises.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
+	want.recalls = true
 	if want.Node != nil {
 		lease, err = c.acquireNode(ctx, want)
 	} else {

@@ -126,6 +126,7 @@ func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	}
 	c.mu.Lock()
 	b.released(cn)
+	b.endLoan(cn)
 	if why := c.mustClose(b, cn, now); why != keep {
 		c.mu.Unlock()
 		c.closeInUse(b, res, why)
@@ -203,6 +204,7 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.open, cn)
+	b.endLoan(cn)
 	res.Hijack() // unlike Destroy, it frees the place in puddle immediately
 	b.inUse--
 	if b.open() == 0 {
@@ -247,12 +249,12 @@ func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 
 // exchangeFailed changes the health of a broker after a failed exchange. It reports false if the failure says
 // nothing about the broker: the request could not be encoded, the pool was closed, the caller's deadline was
-// short, or a list exceeded our limit.
+// short, or one of our limits ended the exchange.
 func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	kind := KindOf(err)
 	_, silence := cn.Waited()
 	silent := silence >= b.health.lateAfter
-	if cn.Err() == nil || kind == Closed || (kind == 0 || kind == Timeout) && !silent || c.base.Err() != nil || errors.Is(err, ErrListTooLarge) {
+	if cn.Err() == nil || kind == Closed || kind == Exhausted || (kind == 0 || kind == Timeout) && !silent || c.base.Err() != nil || errors.Is(err, ErrListTooLarge) {
 		return false
 	}
 	if kind == Unreachable && cn.Versions().Assumed {

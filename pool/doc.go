@@ -15,6 +15,7 @@
 //	problems.go     decides which addresses do not lead to their brokers
 //	lease.go        a connection in the hands of a caller
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
+//	yield.go        the share of callers that yield to lookups
 //	connections.go  makes connections, takes them back, closes them (calls queue.go, too)
 //	state.go        the fields of a Cluster, and the lock that guards them
 //	want.go         which broker a caller accepts

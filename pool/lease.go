@@ -194,6 +194,7 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 	if err := ctx.Err(); err != nil {
 		return nil, canceledWait(err)
 	}
+	want.yields = isYielding(ctx)
 	var until time.Time // of the wait, over all rounds
 	for again := false; ; again = true {
 		g, w := c.take(want, maxWaiters, again)

@@ -23,6 +23,7 @@ type waiter struct {
 	want    Want
 	granted chan grant
 	place   *list.Element
+	served  bool // it has got a connection; under Cluster.mu
 }
 
 // grant is a connection for one caller, or an error.
@@ -33,7 +34,7 @@ type grant struct {
 	err  error
 }
 
-// take takes an idle connection, or joins the queue: at its end, or at its front if the caller waits again.
+// take takes an idle connection, or joins the queue: behind the callers of its kind, or before them if it waits again.
 func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,17 +45,24 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
-			return c.takeFrom(b, now), nil
+			return c.takeFrom(b, &want, now), nil
 		}
 	}
-	if !again && c.waiters.Len() >= maxWaiters {
+	firstYielding, alike := c.yieldingWaiters()
+	if !want.yields {
+		alike = c.waiters.Len() - alike
+	}
+	if !again && alike >= maxWaiters {
 		c.count.exhausted.Add(1)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
 	}
 	w := &waiter{want: want, granted: make(chan grant, 1)}
-	if again {
+	switch {
+	case again && !want.yields:
 		w.place = c.waiters.PushFront(w)
-	} else {
+	case firstYielding != nil && (again || !want.yields):
+		w.place = c.waiters.InsertBefore(w, firstYielding)
+	default:
 		w.place = c.waiters.PushBack(w)
 	}
 	c.count.waited.Add(1)
@@ -74,7 +82,7 @@ func (c *Cluster) tryTake(want Want) (grant, bool) {
 	if b == nil {
 		return grant{}, false
 	}
-	g := c.takeFrom(b, now)
+	g := c.takeFrom(b, &want, now)
 	return g, g.err == nil
 }
 
@@ -87,26 +95,44 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.serveQueue()
+		c.recallFor(w)
 	})
 	defer reconsider.Stop()
-	select {
-	case g := <-w.granted:
-		return g
-	case <-ctx.Done():
-	case <-timeout.C:
+	for {
+		select {
+		case g := <-w.granted:
+			return g
+		case <-ctx.Done():
+		case <-timeout.C:
+		}
+		if g, ends := c.giveUp(ctx, w); ends {
+			return g
+		}
+		timeout.Reset(c.cfg.AcquireTimeout)
 	}
+}
+
+// giveUp ends a wait whose time is over, unless the caller yields and waits for its share.
+func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
 	case g := <-w.granted:
-		return g
+		return g, true
 	default:
 	}
-	c.waiters.Remove(w.place)
-	if err := ctx.Err(); err != nil {
-		return grant{err: canceledWait(err)}
+	err, forShare := ctx.Err(), c.waitsForShare(&w.want)
+	if err == nil && forShare {
+		return grant{}, false
 	}
-	return grant{err: c.waitTimedOut(&w.want)}
+	if err == nil { // AcquireTimeout may be shorter than lateAfter
+		c.recallFor(w)
+	}
+	c.waiters.Remove(w.place)
+	if err == nil || forShare && errors.Is(err, context.DeadlineExceeded) {
+		return grant{err: c.waitTimedOut(&w.want)}, true
+	}
+	return grant{err: canceledWait(err)}, true
 }
 
 // waitTimedOut says why no connection became free: all are busy, or all wait for silent brokers, or
@@ -196,7 +222,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 		if rank < best {
 			best, next = rank, nil
 		}
-		if rank == best && b.idle > 0 && (next == nil || b.cost() < next.cost()) {
+		if rank == best && b.idle > 0 && !c.lacksShare(want, b) && (next == nil || b.cost() < next.cost()) {
 			next = b
 		}
 	}
@@ -204,7 +230,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 }
 
 // takeFrom takes an idle connection of b, which must have one. c.mu is held.
-func (c *Cluster) takeFrom(b *broker, now int64) grant {
+func (c *Cluster) takeFrom(b *broker, want *Want, now int64) grant {
 	res, err := b.pool.Acquire(context.Background())
 	if err != nil {
 		return grant{err: errClosed()} // puddle has no other reason
@@ -212,6 +238,9 @@ func (c *Cluster) takeFrom(b *broker, now int64) grant {
 	b.idle--
 	c.idle--
 	b.inUse++
+	if want.yields {
+		b.yielding = append(b.yielding, res.Value())
+	}
 	return grant{b: b, res: res, when: now}
 }
 
@@ -242,7 +271,8 @@ func (c *Cluster) handOut() {
 		w, next := e.Value.(*waiter), e.Next()
 		if b := c.nextIdle(&w.want, now); b != nil {
 			c.waiters.Remove(e)
-			w.granted <- c.takeFrom(b, now)
+			w.served = true
+			w.granted <- c.takeFrom(b, &w.want, now)
 		}
 		e = next
 	}

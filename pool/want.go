@@ -23,6 +23,9 @@ type Want struct {
 	// Avoid lists the addresses of brokers to avoid while another healthy broker is connected. The
 	// caller then waits for a connection to the other broker.
 	Avoid []string
+
+	yields  bool // see [Yielding]
+	recalls bool // the caller is not the pool itself, so it may take a connection from one that yields
 }
 
 // ErrUnknownBroker says that the cluster has never listed the broker that [Want] names.

@@ -4,12 +4,13 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Conn is one connection to a broker. One goroutine at a time may use it, except for Close. After an
+// Conn is one connection to a broker. One goroutine at a time may use it, except for Close and Abort. After an
 // error of the connection, Broken reports true: the stream may hold a response that no caller waits for,
 // so the connection can only be closed.
 type Conn struct {
@@ -49,6 +50,7 @@ type Conn struct {
 
 	interrupt func() // c.expire as a value, made once
 	closeOnce sync.Once
+	aborted   atomic.Pointer[Error] // see [Conn.Abort]
 	peeker    peeker
 }
 
@@ -66,6 +68,12 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 // Close never blocks: it closes the socket without TLS's closing message, which may take five seconds if
 // the peer does not read. Any goroutine may call it, also several times.
 func (c *Conn) Close() { c.closeOnce.Do(func() { c.raw.Close() }) }
+
+// Abort is Close with the error that exchanges then return.
+func (c *Conn) Abort(kind ErrorKind, reason error) {
+	c.aborted.Store(&Error{Kind: kind, Err: reason})
+	c.Close()
+}
 
 // expire ends the reads and writes in progress. It fails only if there are none.
 func (c *Conn) expire() { _ = c.nc.SetDeadline(time.Unix(1, 0)) }
@@ -86,7 +94,9 @@ func (c *Conn) Accepted() bool {
 }
 
 // Broken reports whether the connection can only be closed.
-func (c *Conn) Broken() bool { return c.broken != nil || c.in.buffered() > 0 }
+func (c *Conn) Broken() bool {
+	return c.broken != nil || c.in.buffered() > 0 || c.aborted.Load() != nil
+}
 
 // Err returns the error that broke the connection, or nil.
 func (c *Conn) Err() error { return c.broken }

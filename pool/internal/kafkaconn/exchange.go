@@ -150,7 +150,13 @@ func (c *Conn) encode(x *exchange, n int) {
 func (c *Conn) receive(x *exchange) error {
 	resp, id := x.resps[x.done], x.firstID+int32(x.done)
 	key := resp.APIKey()
-	frame, err := c.in.next(c.maxResponse(key, x.v, x.sizes[x.done]))
+	limit := c.maxResponse(key, x.v, x.sizes[x.done])
+	decoded, err := c.admit(resp, x.v, limit)
+	if err != nil {
+		return err
+	}
+	defer decoded()
+	frame, err := c.in.next(limit)
 	if size, ok := c.in.announced(); err != nil && ok && isList(key) && size > c.cfg.MaxListBytes {
 		c.observer.Responded(c.ready)
 		return c.fail(InvalidAnswer, key, x.v, Advise(fmt.Errorf("%w: it has %d bytes, and the limit is %d", ErrListTooLarge, size, c.cfg.MaxListBytes),

@@ -84,7 +84,14 @@ func (f *frameReader) makeRoom(n int) {
 		f.r = 0
 	}
 	if f.w == len(f.buf) {
-		grown := make([]byte, max(firstBuffer, min(2*len(f.buf), max(n, firstBuffer))))
+		f.grow(max(firstBuffer, min(2*len(f.buf), n)))
+	}
+}
+
+// grow makes sure that the buffer has n bytes.
+func (f *frameReader) grow(n int) {
+	if n > len(f.buf) {
+		grown := make([]byte, n)
 		f.w = copy(grown, f.buf[f.r:f.w])
 		f.r, f.buf = 0, grown
 	}

@@ -70,7 +70,9 @@ func (c *Conn) Read(p []byte) (int, error) {
 func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error {
 	c.silence = time.Since(c.since)
 	var wrong frameError
-	switch {
+	switch aborted := c.aborted.Load(); {
+	case aborted != nil:
+		return c.fail(aborted.Kind, key, v, aborted.Err)
 	case errors.Is(c.ctx.Err(), context.Canceled):
 		c.broken = fmt.Errorf("%s: %s v%d: the caller left before the answer: %w", c.addr, key, v, context.Canceled)
 		return c.broken
