@@ -69,6 +69,8 @@ type denial struct {
 func (w *partitionWatch) read(ctx context.Context) (counts []KeyPartitions) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
+	ctx, end := w.inspector.BeginCall(ctx)
+	defer end() //nolint:errcheck // a read without memory counts nothing
 	var allowed []kafkawire.KeyType
 	for _, t := range inspect.AllKeyTypes {
 		if d := w.denied[t]; time.Now().After(d.until) {

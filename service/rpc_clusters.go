@@ -15,7 +15,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // Clusters implements the RPCs for one or several Kafka clusters. It passes each request to
@@ -203,12 +202,7 @@ func route[Request interface{ GetCluster() string }, Response any](
 	if c.Several() && calls > max(1, free) {
 		return nil, cluster.named(tooManyCalls(calls-1, c.maxCalls))
 	}
-	if !IsLookup(req) {
-		var end func()
-		ctx, end = inspect.BeginCall(ctx)
-		defer end()
-	}
-	resp, err := method(cluster.service, ctx, req)
+	resp, err := Call(ctx, cluster.service, req, method)
 	return resp, cluster.named(err)
 }
 

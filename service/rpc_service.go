@@ -51,7 +51,7 @@ func NewCoordinatorService(finder *Finder, cluster *pool.Cluster, limits Limits)
 	limits.MaxKeys = cmp.Or(limits.MaxKeys, 10_000)
 	limits.DefaultTimeout = cmp.Or(limits.DefaultTimeout, 5*time.Second)
 	limits.MaxTimeout = cmp.Or(limits.MaxTimeout, 30*time.Second)
-	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits, roster: inspect.NewRoster(cluster)}
+	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits, roster: inspect.NewRoster(cluster, inspect.Unlimited())}
 }
 
 // SetName sets the name by which verdicts call the cluster. Call it before the first call arrives.

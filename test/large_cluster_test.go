@@ -34,7 +34,7 @@ func TestListsAndExplanationsFitASmallPod(t *testing.T) {
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
-	t.Setenv("GOMEMLIMIT", "230MiB") // as in a container of 256 MiB
+	inContainer(t, 256)
 	service := serve(t, cluster.Addrs())
 	service.ready(t)
 	web, base := &http.Client{Transport: &http.Transport{}}, "http://"+service.addresses["REST"]

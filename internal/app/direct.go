@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/service"
 )
 
 // Direct answers the RPCs for one Kafka cluster in this process, without ports and access checks.
@@ -14,6 +15,7 @@ type Direct struct {
 	loaded *config.Loaded
 	build  Build
 	base   *slog.Logger // without the name of the cluster
+	memory int64        // limits.max-calls-memory
 }
 
 // Connect starts to connect to the cluster. The caller must call Close.
@@ -22,8 +24,11 @@ func Connect(loaded *config.Loaded, build Build, logger *slog.Logger) (*Direct, 
 	if err != nil {
 		return nil, err
 	}
+	setMemoryLimit()
+	memory := serverConfig(&loaded.Settings).Memory()
+	service.LimitResponses(memory, i.CoordinatorService)
 	i.start()
-	return &Direct{i, loaded, build, logger}, nil
+	return &Direct{i, loaded, build, logger, memory}, nil
 }
 
 // Close closes all connections.

@@ -14,6 +14,14 @@ import (
 // of the kernel, sockets' buffers, the program's text.
 const heapShare = 0.9
 
+// outsideHeap is the least rest, in bytes. The program's text does not shrink with the container.
+const outsideHeap = 32 << 20
+
+// heapLimit returns GOMEMLIMIT for a container of so many bytes.
+func heapLimit(container int64) int64 {
+	return max(container/2, min(int64(float64(container)*heapShare), container-outsideHeap))
+}
+
 // setMemoryLimit makes Go collect more garbage before the kernel kills the container. It returns
 // the new limit, or 0 if GOMEMLIMIT is set or the container has no limit.
 func setMemoryLimit() int64 {
@@ -24,7 +32,7 @@ func setMemoryLimit() int64 {
 	if limit == 0 {
 		return 0
 	}
-	limit = int64(float64(limit) * heapShare)
+	limit = heapLimit(limit)
 	debug.SetMemoryLimit(limit)
 	return limit
 }

@@ -33,6 +33,12 @@ func TestContainerLimit(t *testing.T) {
 	}
 }
 
+func TestHeapLimitLeavesRoomForTheProgram(t *testing.T) {
+	for container, want := range map[int64]int64{1000: 900, 256: 224, 120: 88, 32: 16} {
+		require.Equal(t, want<<20, heapLimit(container<<20), "%d MiB", container)
+	}
+}
+
 func TestSetLeavesAnExplicitLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Setenv("GOMEMLIMIT", "123MiB")

@@ -38,6 +38,7 @@ func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Ser
 	built := &Service{Clusters: service.NewClusters(loaded.Limits.MaxCallsInFlight), seen: seen, logger: logger}
 	cfg := serverConfig(&loaded.Settings)
 	cfg.Clusters = built.Clusters
+	var services []*service.CoordinatorService
 	for _, cluster := range all {
 		i, err := newInstance(cluster, build, seen, logger)
 		if err != nil {
@@ -47,7 +48,9 @@ func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Ser
 		built.instances = append(built.instances, i)
 		built.Clusters.Add(i.name, i.CoordinatorService)
 		cfg.Auth.Clusters = append(cfg.Auth.Clusters, i.name)
+		services = append(services, i.CoordinatorService)
 	}
+	service.LimitResponses(cfg.Memory(), services...)
 	if err = seen.show(&cfg, loaded); err == nil {
 		built.Server, err = server.New(cfg, built.Clusters, built.Clusters.AnyReady, logger)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"math"
+	"runtime/debug"
 	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -49,8 +50,16 @@ const smallCall = 256 << 10
 // more than a hundred concurrent calls with 10,000 keys.
 const unlimitedMemory = 1 << 30
 
-// chooseMemory gives calls half of the memory of the process. (TestMemoryOfLargeCalls:
-// the process takes about the memory of its calls and 35 MiB, garbage included.)
+// Memory returns MaxMemory, or what its zero means in this process.
+func (c Config) Memory() int64 {
+	if c.MaxMemory != 0 {
+		return c.MaxMemory
+	}
+	return chooseMemory(debug.SetMemoryLimit(-1), c.largestCall())
+}
+
+// chooseMemory gives calls half of the memory of the process. Their estimates include garbage.
+// The other half is for Kafka's responses (service.LimitResponses).
 func chooseMemory(processLimit, largestCall int64) int64 {
 	if processLimit == math.MaxInt64 {
 		return max(unlimitedMemory, minMemory(largestCall))

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -200,9 +199,7 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 	if err != nil {
 		return nil, err
 	}
-	if cfg.MaxMemory == 0 {
-		cfg.MaxMemory = chooseMemory(debug.SetMemoryLimit(-1), cfg.largestCall())
-	}
+	cfg.MaxMemory = cfg.Memory()
 	limits := newLimiter(cfg)
 	s := &Server{cfg: cfg, logger: logger, ready: ready, access: access, inFlight: limits.inFlight, memory: limits.memory, health: newHealth()}
 	s.drain.streams, s.drain.endStreams = context.WithCancel(context.Background())

@@ -40,8 +40,7 @@ type clusterShare struct {
 	size    int64               // of turns
 }
 
-// maxRunning is the number of inspections that run at a time in one cluster. They wait for connections
-// in the same queue as lookups.
+// maxRunning is the number of inspections that run at a time in one cluster.
 const maxRunning = 16
 
 func newShares(cfg Config, limits *limiter) *shares {

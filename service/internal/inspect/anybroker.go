@@ -81,9 +81,9 @@ func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) erro
 	}
 }
 
-// isFinal reports whether the release of the broker cannot serve the request.
+// isFinal reports whether the release of the broker cannot serve the request, or if the response does not fit.
 func isFinal(err error) bool {
-	return pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
+	return errors.As(err, new(*MemoryError)) || pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
 }
 
 func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {

@@ -20,6 +20,7 @@ import (
 // have replicas. Only Metadata of all topics shows them, so a Roster remembers it. It is safe for concurrent use.
 type Roster struct {
 	cluster *pool.Cluster
+	memory  *Memory
 
 	mu       sync.Mutex
 	members  *members      // of the last successful read
@@ -48,7 +49,9 @@ const (
 )
 
 // NewRoster returns a Roster that has read nothing yet. The cluster remains the caller's.
-func NewRoster(cluster *pool.Cluster) *Roster { return &Roster{cluster: cluster} }
+func NewRoster(cluster *pool.Cluster, memory *Memory) *Roster {
+	return &Roster{cluster: cluster, memory: memory}
+}
 
 // Refresh begins a read if one is due, and waits briefly for it. The gaps say why Brokers may lack a broker.
 func (r *Roster) Refresh(ctx context.Context) []Gap {
@@ -98,7 +101,9 @@ func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
 
 // read sends one request at a time, because the response may have megabytes. After a failure, the next read avoids the broker.
 func (r *Roster) read(before *members, avoid []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+	a := &account{memory: r.memory}
+	defer a.release()
+	ctx, cancel := context.WithTimeout(a.yielding(context.Background()), listTimeout)
 	defer cancel()
 	var m *members
 	lease, err := r.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})

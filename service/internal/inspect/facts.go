@@ -91,6 +91,9 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 	}
 }
 
+// memoryPerTopic is what readUserTopics allocates for each topic, in bytes.
+const memoryPerTopic = 128
+
 // readUserTopics returns min.insync.replicas for each topic of the view, which the survey still reads.
 func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int32) (internal []int32) {
 	s := f.snapshot
@@ -100,6 +103,10 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 			f.TopicsNotSeen = failed(err)
 			return nil
 		}
+	}
+	if err := callOf(ctx).reserve(ctx, memoryPerTopic*int64(len(s.Topics))); err != nil {
+		f.TopicsNotSeen = failed(err)
+		return nil
 	}
 	var wait sync.WaitGroup
 	defer wait.Wait()

@@ -2,78 +2,50 @@ package inspect
 
 import (
 	"context"
-	"fmt"
 	"sync"
 )
 
-// Calls that begin at different times get different results of the same read. If a silent broker delays
-// these calls, their results pile up in memory. So a read waits while calls use maxLargeResults large
-// results of it. The calls that arrive meanwhile share that read.
-const maxLargeResults = 2
-
-// errBusy ends a call whose time ran out during that wait. It is not the fault of a broker.
-var errBusy = fmt.Errorf("%s: %w", busyText, context.DeadlineExceeded)
-
-const busyText = "coordsvc did not ask in time, because other calls use the memory for the response"
-
-// isLarge reports whether a result has more than about a megabyte.
-func isLarge(result any) bool {
-	const manyRows = 10_000
-	rows := 0
-	switch r := result.(type) {
-	case *keyList:
-		rows = len(r.keys)
-	case *snapshot:
-		for i := range r.Topics {
-			rows += len(r.Topics[i].Partitions)
-		}
-	}
-	return rows > manyRows
-}
-
-// users counts the calls that use a result.
-type users struct {
-	mu    sync.Mutex
-	count int
-	last  func()
-}
-
-func (u *users) add(n int) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.count += n; u.count == 0 && u.last != nil {
-		u.last()
-		u.last = nil
-	}
-}
-
-// afterLast calls f once, as soon as no call uses the result.
-func (u *users) afterLast(f func()) {
-	u.mu.Lock()
-	u.last = f
-	u.mu.Unlock()
-	u.add(0)
-}
-
-// A call has the results that one call of the API uses. A nil call counts nothing.
+// A call has the memory that one call of the API uses: its own, and that of shared results. A nil call
+// counts nothing.
 type call struct {
-	mu   sync.Mutex
-	held map[any]*users // nil after the end
+	account
+	cancel context.CancelFunc
+
+	mu      sync.Mutex
+	held    map[any]use // nil after the end
+	refusal *MemoryError
 }
 
-type callKey struct{}
+// A use is the part of one call in a shared result.
+type use struct {
+	*account
+	leave func()
+}
 
-// BeginCall returns a context whose results count as in use until end is called.
-func BeginCall(ctx context.Context) (_ context.Context, end func()) {
-	c := &call{held: map[any]*users{}}
-	return context.WithValue(ctx, callKey{}, c), func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		for _, u := range c.held {
-			u.add(-1)
-		}
-		c.held = nil
+type (
+	callKey     struct{}
+	optionalKey struct{}
+)
+
+// BeginCall returns the context for one call. Its requests yield to lookups, and their responses count until end.
+// If a response does not fit into the memory, the context ends, and end returns why. The result of the call is
+// then worthless.
+func (i *Inspector) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
+	c := &call{account: account{memory: i.memory}, held: map[any]use{}}
+	ctx, c.cancel = context.WithCancel(c.yielding(context.WithValue(ctx, callKey{}, c)))
+	return ctx, c.end
+}
+
+func (c *call) end() *MemoryError {
+	c.cancel()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.release()
+	for _, u := range c.held {
+		u.leave()
 	}
+	c.held = nil
+	return c.refusal
 }
 
 func callOf(ctx context.Context) *call {
@@ -81,19 +53,54 @@ func callOf(ctx context.Context) *call {
 	return c
 }
 
-// hold counts the call as a user of one result of a read, instead of the previous one.
-func (c *call) hold(read any, u *users) {
+// optional returns a context for reads that the call can do without.
+func optional(ctx context.Context) context.Context {
+	return context.WithValue(ctx, optionalKey{}, true)
+}
+
+// hold keeps one result of a read until the end of the call, instead of the previous one. It reports false
+// if there is no call that could keep it.
+func (c *call) hold(read any, u use) bool {
 	if c == nil {
-		return
+		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.held == nil {
-		return
+		return false
 	}
-	u.add(1)
-	if previous := c.held[read]; previous != nil {
-		previous.add(-1)
+	if previous, ok := c.held[read]; ok {
+		previous.leave()
 	}
 	c.held[read] = u
+	return true
+}
+
+// reserve counts memory that the call allocates itself. An error ends the call.
+func (c *call) reserve(ctx context.Context, bytes int64) error {
+	if c == nil {
+		return nil
+	}
+	if err := c.take(ctx, bytes, 0); err != nil {
+		c.refuse(ctx, err)
+		return err
+	}
+	return nil
+}
+
+// refuse ends the call because more memory was not free.
+func (c *call) refuse(ctx context.Context, more *MemoryError) {
+	if c == nil || ctx.Value(optionalKey{}) != nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.refusal != nil {
+		return
+	}
+	c.refusal = &MemoryError{Need: more.Need + c.size(), Max: more.Max}
+	for _, u := range c.held {
+		c.refusal.Need += u.size()
+	}
+	c.cancel()
 }

@@ -24,7 +24,8 @@
 //	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them
 //	down.go                 brokers that are down and still have replicas
 //	addresses.go            addresses that lead to another broker or cluster
-//	shared.go, held.go      concurrent calls share one read, and few large results are in memory
+//	shared.go               concurrent calls share one read, and few large results are in memory
+//	memory.go, held.go      the memory of responses, and the part of one call
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".
@@ -42,6 +43,7 @@ import (
 // never answers a call with what it read before the call began.
 type Inspector struct {
 	cluster  *pool.Cluster
+	memory   *Memory
 	seen     seen
 	searches searches
 
@@ -52,7 +54,14 @@ type Inspector struct {
 }
 
 // New returns an Inspector. The cluster remains the caller's.
-func New(cluster *pool.Cluster) *Inspector { return &Inspector{cluster: cluster} }
+func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, Unlimited()) }
+
+// NewWithin is New with a limit for the responses of shared reads and of calls ([Inspector.BeginCall]).
+func NewWithin(cluster *pool.Cluster, m *Memory) *Inspector {
+	i := &Inspector{cluster: cluster, memory: m}
+	i.lists.memory, i.snapshots.memory, i.quorums.memory, i.stored.memory = m, m, m, m
+	return i
+}
 
 // errStarting means that a broker has just started and does not know the cluster yet.
 var errStarting = errors.New("the broker has just started and does not list any broker yet")

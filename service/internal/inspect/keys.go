@@ -80,7 +80,9 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 	keys := Keys{Node: node}
 	verified := !topic.leads(node)
 	for {
-		l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, began, func() (*keyList, error) { return i.list(topic.KeyType, node) })
+		l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *account) (*keyList, error) {
+			return i.list(ctx, topic.KeyType, node)
+		})
 		switch {
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
@@ -146,8 +148,6 @@ func Plural(t kafkawire.KeyType) string {
 func reason(err error) string {
 	var e *pool.Error
 	switch {
-	case errors.Is(err, errBusy):
-		return busyText
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		return "it did not respond in time"
 	case errors.As(err, &e):
@@ -164,11 +164,8 @@ func (t *Topic) leads(node int32) bool {
 // listTimeout bounds one request for a list, whoever waits for it.
 const listTimeout = 30 * time.Second
 
-// list sends one request. Several calls may wait for the result, so it does not end with
-// the context of one of them.
-func (i *Inspector) list(t kafkawire.KeyType, node int32) (*keyList, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-	defer cancel()
+// list sends one request.
+func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32) (*keyList, error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
 		return nil, err

@@ -39,8 +39,8 @@ const (
 func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	q, err := i.quorums.get(ctx, struct{}{}, began, func() (*Quorum, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), controllerTimeout)
+	q, err := i.quorums.get(ctx, struct{}{}, began, func(ctx context.Context, _ *account) (*Quorum, error) {
+		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
 		return anyBroker(ctx, i.cluster, readQuorum)
 	})

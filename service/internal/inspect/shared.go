@@ -11,11 +11,13 @@ import (
 // a large cluster have megabytes and take seconds. It runs one read for each ID at a time. A call
 // never gets a result that was requested before the call began.
 type shared[ID comparable, T any] struct {
+	memory *Memory
+
 	mu      sync.Mutex
 	pending map[ID]*sharedRead[T] // not requested yet, so every call may join
 	latest  map[ID]*sharedRead[T] // requested last: calls that began before that may join
 	running map[ID]chan struct{}  // a message ends the linger
-	inUse   map[ID]chan struct{}  // has an element for each large result that calls use, see held.go
+	inUse   map[ID]chan struct{}  // has an element for each large result that calls use
 }
 
 type sharedRead[T any] struct {
@@ -23,7 +25,9 @@ type sharedRead[T any] struct {
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
-	users     users
+	users     int // calls, and the reader until it is done; guarded by shared.mu
+	account   account
+	large     bool // it has an element in shared.inUse
 }
 
 const (
@@ -33,7 +37,17 @@ const (
 	// keepFor is how long a result remains for calls that began before its request and are
 	// still reading the partitions.
 	keepFor = 5 * time.Second
+
+	// Calls that begin at different times get different results of the same read. If a silent broker delays
+	// these calls, their results pile up in memory. So a read waits while calls use maxLargeResults large
+	// results of it, or one if memory is tight. The calls that arrive meanwhile share that read.
+	maxLargeResults = 2
+	largeResult     = 1 << 20 // bytes
 )
+
+// A reader sends the requests of a read. Several calls may wait for the result, so ctx is not the context of one of
+// them. The responses count for the account.
+type reader[T any] func(ctx context.Context, a *account) (T, error)
 
 type noLingerKey struct{}
 
@@ -44,24 +58,45 @@ func WithoutLinger(ctx context.Context) context.Context {
 
 // get returns a result that was requested after a call began, with read if there is none yet.
 // Several calls may get it, so none may change it.
-func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read func() (T, error)) (value T, err error) {
+func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read reader[T]) (value T, err error) {
 	type resultID struct {
 		of *shared[ID, T]
 		id ID
 	}
 	r := s.join(id, began, read)
-	callOf(ctx).hold(resultID{s, id}, &r.users)
+	if leave := func() { s.leave(id, r) }; !callOf(ctx).hold(resultID{s, id}, use{&r.account, leave}) {
+		defer leave()
+	}
 	if ctx.Value(noLingerKey{}) != nil {
 		s.endLinger(id, r)
 	}
 	select {
 	case <-r.done:
-		return r.value, r.err
+		value, err = r.value, r.err
 	case <-ctx.Done():
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.waitsForMemory(id, r) {
-			return value, errBusy
+		if err = ctx.Err(); errors.Is(err, context.DeadlineExceeded) && s.waitsForMemory(id, r) {
+			err = &MemoryError{Max: s.memory.max}
 		}
-		return value, ctx.Err()
+	}
+	if refusal, ok := errors.AsType[*MemoryError](err); ok {
+		callOf(ctx).refuse(ctx, refusal)
+	}
+	return value, err
+}
+
+// leave ends one use of a result. After the last one, a result that counts for the memory is gone.
+func (s *shared[ID, T]) leave(id ID, r *sharedRead[T]) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r.users--; r.users > 0 || r.account.size() == 0 {
+		return
+	}
+	if s.latest[id] == r {
+		delete(s.latest, id)
+	}
+	r.account.release()
+	if r.large {
+		<-s.inUse[id]
 	}
 }
 
@@ -79,20 +114,22 @@ func (s *shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.inUse[id]) == maxLargeResults
 }
 
-func (s *shared[ID, T]) join(id ID, began time.Time, read func() (T, error)) *sharedRead[T] {
+func (s *shared[ID, T]) join(id ID, began time.Time, read reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if latest := s.latest[id]; latest != nil && latest.requested.After(began) {
+		latest.users++
 		return latest
 	}
 	if r := s.pending[id]; r != nil {
+		r.users++
 		return r
 	}
 	if s.pending == nil {
 		s.inUse = map[ID]chan struct{}{}
 		s.pending, s.latest, s.running = map[ID]*sharedRead[T]{}, map[ID]*sharedRead[T]{}, map[ID]chan struct{}{}
 	}
-	r := &sharedRead[T]{done: make(chan struct{})}
+	r := &sharedRead[T]{done: make(chan struct{}), users: 2, account: account{memory: s.memory}}
 	s.pending[id] = r
 	if s.inUse[id] == nil {
 		s.inUse[id] = make(chan struct{}, maxLargeResults)
@@ -113,25 +150,28 @@ func (s *shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 }
 
 // run reads until no call waits.
-func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read func() (T, error)) {
+func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read reader[T]) {
 	for {
 		select {
 		case <-time.After(linger):
 		case <-now:
 		}
-		inUse <- struct{}{}
-		free := func() { <-inUse }
-		r := s.next(id)
-		if r == nil {
-			free()
+		if !s.isWanted(id) {
 			return
 		}
-		r.value, r.err = read()
-		if r.err == nil && isLarge(r.value) {
-			r.users.afterLast(free)
-		} else {
-			free()
+		inUse <- struct{}{}
+		if s.memory.isTight() { // wait for the other place, too
+			inUse <- struct{}{}
+			<-inUse
 		}
+		r := s.next(id)
+		ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+		r.value, r.err = read(r.account.yielding(ctx), &r.account)
+		cancel()
+		if r.large = r.account.size() > largeResult; !r.large {
+			<-inUse
+		}
+		s.leave(id, r)
 		close(r.done)
 		requested := r.requested // a timer with r would keep each result in memory, not only the latest
 		if r.err != nil {
@@ -142,15 +182,21 @@ func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 	}
 }
 
-// next returns the read to begin now, or nil if no call waits for one.
+// isWanted reports whether a read is pending. If none is, the caller must stop running.
+func (s *shared[ID, T]) isWanted(id ID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.pending[id] == nil {
+		delete(s.running, id)
+	}
+	return s.pending[id] != nil
+}
+
+// next returns the pending read, which begins now.
 func (s *shared[ID, T]) next(id ID) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.pending[id]
-	if r == nil {
-		delete(s.running, id)
-		return nil
-	}
 	delete(s.pending, id)
 	r.requested = time.Now()
 	s.latest[id] = r

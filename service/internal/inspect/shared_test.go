@@ -2,18 +2,20 @@ package inspect
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
 func TestWithoutLinger(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		var l shared[listID, *keyList]
+		l := &New(nil).lists
 		took := func(ctx context.Context) time.Duration {
 			began := time.Now()
-			_, err := l.get(ctx, listID{}, began, func() (*keyList, error) { return new(keyList), nil })
+			_, err := l.get(ctx, listID{}, began, func(context.Context, *account) (*keyList, error) { return new(keyList), nil })
 			require.NoError(t, err)
 			return time.Since(began)
 		}
@@ -23,35 +25,47 @@ func TestWithoutLinger(t *testing.T) {
 	})
 }
 
-func TestAThirdLargeResultWaitsForTheEndOfACall(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		var l shared[listID, *keyList]
-		large := &keyList{keys: make([]Key, 20_000)}
-		get := func(list *keyList) (end func(), err error) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			ctx, end = BeginCall(ctx)
-			_, err = l.get(ctx, listID{node: int32(len(list.keys))}, time.Now(), func() (*keyList, error) { return list, nil })
-			return end, err
-		}
-		for range 3 {
-			end, err := get(new(keyList))
-			require.NoError(t, err, "small results do not count")
-			defer end()
-		}
-		endFirst, err := get(large)
-		require.NoError(t, err)
-		endSecond, err := get(large)
-		require.NoError(t, err)
-		defer endSecond()
-		end, err := get(large)
-		end()
-		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.Equal(t, busyText, reason(err))
-		endFirst()
-		end, err = get(large)
-		end()
-		require.NoError(t, err)
-		time.Sleep(linger) // the reader ends
-	})
+func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
+	const large = 2 * largeResult
+	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
+		simulate(t, func(t *testing.T) {
+			i := NewWithin(nil, NewMemory(memory))
+			get := func(bytes int64) (end func() *MemoryError, err error) {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				ctx, end = i.BeginCall(ctx)
+				_, err = i.lists.get(ctx, listID{node: int32(bytes)}, time.Now(), func(ctx context.Context, a *account) (*keyList, error) {
+					assert.Nil(t, a.take(ctx, bytes, 0))
+					return new(keyList), nil
+				})
+				return end, err
+			}
+			var ends []func() *MemoryError
+			for _, bytes := range append([]int64{1, 1, 1}, slices.Repeat([]int64{large}, copies)...) {
+				end, err := get(bytes)
+				require.NoError(t, err)
+				ends = append(ends, end)
+			}
+			end, _ := get(large)
+			require.ErrorContains(t, end(), "other calls use")
+			require.Nil(t, ends[3]())
+			end, err := get(large)
+			require.NoError(t, err)
+			for _, end := range append(ends, end) {
+				require.Nil(t, end())
+			}
+			time.Sleep(2 * linger) // the reader ends
+			require.Zero(t, i.memory.used)
+		})
+	}
+}
+
+func TestAnOptionalReadDoesNotEndItsCall(t *testing.T) {
+	ctx, end := NewWithin(nil, NewMemory(10)).BeginCall(t.Context())
+	require.Error(t, callOf(ctx).reserve(optional(ctx), 11))
+	require.NoError(t, ctx.Err())
+	require.NoError(t, callOf(ctx).reserve(ctx, 6))
+	require.Error(t, callOf(ctx).reserve(ctx, 6))
+	require.Error(t, ctx.Err())
+	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }

@@ -25,7 +25,7 @@ const (
 
 // suggest finds a close name for each key that does not exist.
 func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, maySee func(string) bool) {
-	ctx, cancel := context.WithTimeout(WithoutLinger(ctx), searchTimeout)
+	ctx, cancel := context.WithTimeout(optional(WithoutLinger(ctx)), searchTimeout)
 	defer cancel()
 	topic := &view.Topics[0]
 	lists := sync.OnceValue(func() []Keys { return i.Keys(ctx, view, topic, view.Brokers) })

@@ -26,8 +26,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	check := func(node int32) {
-		l, err := i.lists.get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func() (*keyList, error) {
-			return i.askLoading(node)
+		l, err := i.lists.get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *account) (*keyList, error) {
+			return i.askLoading(ctx, node)
 		})
 		mu.Lock()
 		defer mu.Unlock()
@@ -61,10 +61,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 }
 
 // askLoading returns a list without keys. A broker returns an error for its whole list of groups
-// while it loads one partition. Several calls may wait for the result.
-func (i *Inspector) askLoading(node int32) (*keyList, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-	defer cancel()
+// while it loads one partition.
+func (i *Inspector) askLoading(ctx context.Context, node int32) (*keyList, error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
 		return nil, err

@@ -42,9 +42,7 @@ func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, e
 
 // readSnapshot asks another broker too if one does not respond to a small request. The large request
 // goes to one broker at a time, because it may take seconds and megabytes.
-func (i *Inspector) readSnapshot() (*snapshot, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-	defer cancel()
+func (i *Inspector) readSnapshot(ctx context.Context, a *account) (*snapshot, error) {
 	turn := make(chan struct{}, 1)
 	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
 		if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 always has all topics
@@ -59,6 +57,7 @@ func (i *Inspector) readSnapshot() (*snapshot, error) {
 		}
 		defer func() {
 			if err != nil {
+				a.release()
 				<-turn
 			}
 		}()

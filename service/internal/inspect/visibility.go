@@ -72,7 +72,7 @@ func (v Visibility) guess(wildcard bool, err error) Visibility {
 func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, node int32) Visibility {
 	soon, cancel := halfOf(ctx)
 	defer cancel()
-	stored, err := i.stored.get(soon, node, began, func() ([]string, error) { return i.readStored(node) })
+	stored, err := i.stored.get(soon, node, began, func(ctx context.Context, _ *account) ([]string, error) { return i.readStored(ctx, node) })
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return Visibility{Unlisted: missing(describeCluster)}
@@ -90,11 +90,8 @@ func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, 
 	return Visibility{Hidden: hidden}
 }
 
-// readStored returns the names of the topics in the log directories of a broker. Several calls may wait
-// for the result.
-func (i *Inspector) readStored(node int32) (topics []string, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-	defer cancel()
+// readStored returns the names of the topics in the log directories of a broker.
+func (i *Inspector) readStored(ctx context.Context, node int32) (topics []string, err error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
 		return nil, err

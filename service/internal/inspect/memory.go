@@ -1,0 +1,134 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Memory limits what the inspections of all clusters read from Kafka. A response counts from the moment at which
+// the broker announces its size, so coordsvc never reads one that does not fit.
+type Memory struct {
+	max int64
+
+	mu      sync.Mutex
+	used    int64
+	passing int64         // the part of used that is free again when the responses in progress are decoded
+	freed   chan struct{} // closed and replaced when used falls
+}
+
+// NewMemory returns a Memory of so many bytes.
+func NewMemory(bytes int64) *Memory { return &Memory{max: bytes, freed: make(chan struct{})} }
+
+// Unlimited returns a Memory that refuses nothing.
+func Unlimited() *Memory { return NewMemory(math.MaxInt64) }
+
+// isTight reports whether to read nothing twice. The second copy needs more while it is decoded, and other
+// clusters need room, too.
+func (m *Memory) isTight() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.used > m.max/3
+}
+
+// free needs the lock.
+func (m *Memory) free(bytes int64) {
+	m.used -= bytes
+	close(m.freed)
+	m.freed = make(chan struct{})
+}
+
+// A MemoryError says that a call needs at least so many bytes, and that they are not free.
+type MemoryError struct{ Need, Max int64 }
+
+func (e *MemoryError) Error() string {
+	if e.Need > e.Max {
+		return fmt.Sprintf("Kafka's responses to this call need at least %d MiB of memory, and the limit is %d MiB", (e.Need-1)>>20+1, e.Max>>20)
+	}
+	return fmt.Sprintf("Kafka's responses to other calls use their %d MiB of memory", e.Max>>20)
+}
+
+// costOf returns the memory of a response, per byte of it: what remains for the call, and what only decoding needs.
+// The bytes of the frame are always in the second number. TestCostOfManyCalls measures the process.
+func costOf(resp kafkawire.Response) (kept, passing float64) {
+	switch resp.(type) {
+	case *kafkawire.MetadataResponse:
+		return 3.5, 1
+	case *kafkawire.ListGroupsResponse, *kafkawire.ListTransactionsResponse:
+		return 2, 1
+	case *eachTopic:
+		return 0, 2
+	case *kafkawire.DescribeGroupsResponse, *kafkawire.ConsumerGroupDescribeResponse, *kafkawire.ShareGroupDescribeResponse,
+		*kafkawire.StreamsGroupDescribeResponse, *kafkawire.DescribeTransactionsResponse: // descriptions are copies
+		return 0, 3
+	default:
+		return 2, 2
+	}
+}
+
+// An account has the memory of one call, or of one read that calls share.
+type account struct {
+	memory *Memory
+	held   int64 // guarded by memory.mu
+}
+
+// yielding returns a context whose requests yield to lookups, and whose responses count for the account.
+func (a *account) yielding(ctx context.Context) context.Context { return pool.Yielding(ctx, a.admit) }
+
+// admit implements [pool.Admit].
+func (a *account) admit(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error) {
+	keptPerByte, passingPerByte := costOf(resp)
+	kept, passing := int64(keptPerByte*float64(bytes)), int64(passingPerByte*float64(bytes))
+	if err := a.take(ctx, kept, passing); err != nil {
+		callOf(ctx).refuse(ctx, err)
+		return nil, err
+	}
+	m := a.memory
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.passing -= passing
+		m.free(passing)
+	}, nil
+}
+
+// take waits only for responses that are in progress. Two calls that waited for each other's results would never end.
+func (a *account) take(ctx context.Context, kept, passing int64) *MemoryError {
+	m, need := a.memory, kept+passing
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for need > m.max-m.used {
+		if need > m.max-(m.used-m.passing) || ctx.Err() != nil {
+			return &MemoryError{Need: need, Max: m.max}
+		}
+		freed := m.freed
+		m.mu.Unlock()
+		select {
+		case <-freed:
+		case <-ctx.Done():
+		}
+		m.mu.Lock()
+	}
+	m.used += need
+	m.passing += passing
+	a.held += kept
+	return nil
+}
+
+func (a *account) size() int64 {
+	a.memory.mu.Lock()
+	defer a.memory.mu.Unlock()
+	return a.held
+}
+
+// release returns all memory of the account.
+func (a *account) release() {
+	a.memory.mu.Lock()
+	defer a.memory.mu.Unlock()
+	a.memory.free(a.held)
+	a.held = 0
+}

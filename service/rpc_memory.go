@@ -1,0 +1,49 @@
+package service
+
+import (
+	"context"
+	"strconv"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// LimitResponses limits the memory of what the lists, verdicts and explanations of all these services read from
+// Kafka. Call it before the first call arrives.
+func LimitResponses(bytes int64, services ...*CoordinatorService) {
+	memory := inspect.NewMemory(bytes)
+	for _, s := range services {
+		s.inspector, s.roster = inspect.NewWithin(s.cluster, memory), inspect.NewRoster(s.cluster, memory)
+	}
+}
+
+// Call runs an RPC of s. Unless it is a lookup, its requests to Kafka yield to lookups, and it fails if their
+// responses exceed [LimitResponses]. [Clusters] runs every RPC in this way.
+func Call[Request, Response any](
+	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
+) (resp *Response, err error) {
+	if IsLookup(req) {
+		return method(s, ctx, req)
+	}
+	ctx, end := s.inspector.BeginCall(ctx)
+	defer func() {
+		if refusal := end(); refusal != nil {
+			resp, err = nil, noMemory(refusal)
+		}
+	}()
+	return method(s, ctx, req)
+}
+
+// noMemory returns OVERLOADED if the call may fit later, and REQUEST_TOO_LARGE if it does not even fit alone.
+func noMemory(e *inspect.MemoryError) error {
+	const setting = "limits.max-calls-memory"
+	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
+	if e.Need <= e.Max {
+		return errorStatus(failure(ReasonOverloaded, ""), message+"retry in a second; if this persists, add instances or memory", metadata)
+	}
+	metadata["retriable"] = "false"
+	return newStatus(codes.ResourceExhausted, message+"give coordsvc more memory, or raise the setting if it has enough",
+		&errdetails.ErrorInfo{Reason: "REQUEST_TOO_LARGE", Domain: Domain, Metadata: metadata})
+}

@@ -1,0 +1,208 @@
+//go:build linux
+
+package test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+func onlyIfMeasuring(t *testing.T) {
+	if os.Getenv("COORDSVC_TEST_COST") == "" {
+		t.Skip("measures only with COORDSVC_TEST_COST=1 (make bench-rest)")
+	}
+}
+
+// inContainer gives later processes the GOMEMLIMIT of a container of so many MiB.
+func inContainer(t *testing.T, mib int) {
+	t.Setenv("GOMEMLIMIT", fmt.Sprintf("%dMiB", min(mib*9/10, mib-32)))
+}
+
+// largeCluster has groups with names of 50 bytes, and topics of 10 partitions.
+func largeCluster(t *testing.T, brokers int32, groups, partitions int) (addrs, names []string) {
+	layout := democluster.Layout{Brokers: brokers}
+	for n := range groups {
+		layout.Groups = append(layout.Groups, fmt.Sprintf("team-payments.settlement-service.production-%06d", n))
+	}
+	for n := range partitions / 10 {
+		layout.Topics = append(layout.Topics, democluster.Topic{
+			Name: fmt.Sprintf("a-topic-of-30-characters-%05d", n), Partitions: 10, Replicas: []int32{1, 2, 3}, MinInSync: 2,
+		})
+	}
+	cluster, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	return cluster.Addrs(), layout.Groups
+}
+
+// rest sends GET, or POST if there is a body.
+func (p *process) rest(t *testing.T, path string, body []byte) (status int, text []byte) {
+	method := http.MethodGet
+	if body != nil {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+p.addresses["REST"]+path, bytes.NewReader(body))
+	assert.NoError(t, err)
+	req.Header.Set("Content-Type", "application/json")
+	req.Close = true
+	resp, err := http.DefaultClient.Do(req)
+	if !assert.NoError(t, err) {
+		return 0, nil
+	}
+	defer resp.Body.Close()
+	text, err = io.ReadAll(resp.Body)
+	assert.NoError(t, err)
+	return resp.StatusCode, text
+}
+
+// TestCostOfManyCalls checks that no mix of calls makes the process outgrow its container.
+func TestCostOfManyCalls(t *testing.T) {
+	onlyIfMeasuring(t)
+	addrs, groups := largeCluster(t, 3, 30_000, 200_000)
+	settings := "clusters:\n"
+	for _, name := range []string{"a", "b", "c"} {
+		settings += fmt.Sprintf("  %s: {brokers: [%q]}\n", name, addrs[0])
+	}
+	file := t.TempDir() + "/coordsvc.yaml"
+	require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
+	find := func(cluster string, explain bool) []byte {
+		body, _ := json.Marshal(map[string]any{"keys": groups[:10_000], "explain": explain, "timeout": "30s", "cluster": cluster})
+		return body
+	}
+	ask := func(p *process, kind, cluster string) (int, []byte) {
+		paths := map[string]string{"verdict": "/v1/brokers:okToStop?nodeIds=2&", "whole": "/v1/cluster:isWhole?", "list": "/v1/keys?"}
+		if paths[kind] == "" {
+			return p.rest(t, "/v1/coordinators:find", find(cluster, kind == "explain"))
+		}
+		return p.rest(t, paths[kind]+"timeout=30s&cluster="+cluster, nil)
+	}
+	all := []string{"verdict", "list", "explain", "whole", "lookup"}
+	for _, container := range []int{256, 120} {
+		for _, load := range []struct {
+			kinds, clusters []string
+			calls           int
+			every           time.Duration
+		}{
+			{all[:1], []string{"a"}, 1, 0},
+			{all[:1], []string{"a"}, 40, 0},
+			{all[:1], []string{"a"}, 40, 100 * time.Millisecond},
+			{all[:1], []string{"a", "b", "c"}, 40, 100 * time.Millisecond},
+			{all, []string{"a", "b", "c"}, 150, 0},
+			{all, []string{"a", "b", "c"}, 150, 30 * time.Millisecond},
+		} {
+			t.Run(fmt.Sprintf("%d MiB, %v", container, load), func(t *testing.T) {
+				inContainer(t, container)
+				var service *process
+				if len(load.clusters) == 1 {
+					service, load.clusters = serve(t, addrs), []string{""}
+				} else {
+					service = serve(t, nil, "--config", file)
+				}
+				service.ready(t)
+				var mu sync.Mutex
+				var calls sync.WaitGroup
+				answered := map[string]int{}
+				for n := range load.calls {
+					calls.Go(func() {
+						time.Sleep(time.Duration(n) * load.every)
+						kind := load.kinds[n%len(load.kinds)]
+						status, text := ask(service, kind, load.clusters[n%len(load.clusters)])
+						mu.Lock()
+						defer mu.Unlock()
+						if status == http.StatusOK {
+							answered[kind]++
+						} else if !strings.Contains(string(text), "limits.max-calls-memory") || status != http.StatusTooManyRequests {
+							t.Errorf("%s: %d %.300s", kind, status, text)
+						}
+					})
+				}
+				calls.Wait()
+				peak := service.peakRSS(t)
+				t.Logf("answered %v, at most %d MiB", answered, peak>>20)
+				require.NotEmpty(t, answered)
+				require.Less(t, peak, container<<20)
+			})
+		}
+	}
+}
+
+// peakOfCommand runs a command to its end. The peak is the last one that it saw, in bytes.
+func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak int) {
+	var out, errs strings.Builder
+	cmd := command(args...)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	require.NoError(t, cmd.Start())
+	ended := make(chan error)
+	go func() { ended <- cmd.Wait() }()
+	for {
+		select {
+		case <-ended:
+			return out.String(), errs.String(), peak
+		case <-time.After(2 * time.Millisecond):
+			text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
+			var kilobytes int
+			_, after, _ := strings.Cut(string(text), "VmHWM:")
+			_, _ = fmt.Sscan(after, &kilobytes)
+			peak = max(peak, kilobytes<<10)
+		}
+	}
+}
+
+// TestCostOfHalfAMillionGroups measures the numbers for them in docs/scaling.md.
+func TestCostOfHalfAMillionGroups(t *testing.T) {
+	onlyIfMeasuring(t)
+	const groups = 500_000
+	addrs, _ := largeCluster(t, 1, groups, 0)
+	for _, c := range []struct {
+		container, pages int // by REST
+		printed          bool
+	}{{640, 50, true}, {256, 3, false}, {120, 0, false}} {
+		t.Run(fmt.Sprint(c.container, " MiB"), func(t *testing.T) {
+			inContainer(t, c.container)
+			for _, format := range []string{"table", "json"} {
+				began := time.Now()
+				out, errs, peak := peakOfCommand(t, "keys", "--kafka-brokers", addrs[0], "--timeout", "30s", "-o", format)
+				t.Logf("keys -o %s: %v, at most %d MiB %s", format, time.Since(began).Round(time.Millisecond), peak>>20, errs)
+				assert.Less(t, peak, c.container<<20)
+				if c.printed {
+					assert.Equal(t, groups, strings.Count(out, "team-payments"))
+				} else {
+					assert.Contains(t, errs, "limits.max-calls-memory")
+				}
+			}
+			service := serve(t, addrs)
+			service.ready(t)
+			var page struct {
+				Keys          []struct{}
+				NextPageToken string
+			}
+			began := time.Now()
+			for range max(1, c.pages) {
+				status, text := service.rest(t, "/v1/keys?timeout=30s&pageSize=10000&pageToken="+page.NextPageToken, nil)
+				if c.pages == 0 {
+					require.Equal(t, http.StatusRequestEntityTooLarge, status)
+					require.Contains(t, string(text), "limits.max-calls-memory")
+					break
+				}
+				require.Equal(t, http.StatusOK, status, "%.300s", text)
+				require.NoError(t, json.Unmarshal(text, &page))
+				require.Len(t, page.Keys, 10_000)
+			}
+			t.Logf("%d pages: %v, at most %d MiB", c.pages, time.Since(began).Round(time.Millisecond), service.peakRSS(t)>>20)
+			require.Less(t, service.peakRSS(t), c.container<<20)
+		})
+	}
+}
