@@ -140,7 +140,7 @@ var table = []*Setting{
 		Path:    "kafka.max-list-bytes",
 		Default: "64MiB",
 		Doc: "Maximum size of one broker's list of groups or transactional ids. " +
-			"64MiB is enough for 500,000 groups with names of 90 bytes. While coordsvc reads a list, it needs several times its size in memory.",
+			"64MiB is enough for 500,000 groups with names of 90 bytes. limits.max-calls-memory must be three times the size of the list.",
 		Limit: sizes(64<<10, 1<<30),
 		field: func(s *Settings) any { return &s.Kafka.MaxListBytes },
 	},
@@ -657,9 +657,9 @@ var table = []*Setting{
 		Path:    "limits.max-calls-memory",
 		Default: "0B",
 		Doc: "Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the process. " +
-			"docs/operations.md has the estimate, and how clusters and lists share it. " +
+			"Kafka's responses get as much again. docs/operations.md has the estimate and the shares. " +
 			"coordsvc refuses a call beyond it with OVERLOADED, and reserves a quarter for small calls. " +
-			"0B means half of GOMEMLIMIT, or half of nine tenths of the container's memory, or 1GiB if neither limits the process. " +
+			"0B means half of GOMEMLIMIT, which coordsvc sets in a container, or 1GiB without it. " +
 			"It is never less than the largest call needs.",
 		Limit: sizes(0, 1<<40),
 		field: func(s *Settings) any { return &s.Limits.MaxCallsMemory },
