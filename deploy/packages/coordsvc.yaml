@@ -38,8 +38,7 @@ kafka:
   #proxy: "socks5://127.0.0.1:1080"
 
   # Maximum size of one broker's list of groups or transactional ids. 64MiB is enough for 500,000
-  # groups with names of 90 bytes. While coordsvc reads a list, it needs several times its size in
-  # memory.
+  # groups with names of 90 bytes. limits.max-calls-memory must be three times the size of the list.
   #max-list-bytes: 64MiB
 
   # Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for
@@ -345,10 +344,10 @@ limits:
   #max-calls-in-flight: 2000
 
   # Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the
-  # process. docs/operations.md has the estimate, and how clusters and lists share it. coordsvc
-  # refuses a call beyond it with OVERLOADED, and reserves a quarter for small calls. 0B means half
-  # of GOMEMLIMIT, or half of nine tenths of the container's memory, or 1GiB if neither limits the
-  # process. It is never less than the largest call needs.
+  # process. Kafka's responses get as much again. docs/operations.md has the estimate and the
+  # shares. coordsvc refuses a call beyond it with OVERLOADED, and reserves a quarter for small
+  # calls. 0B means half of GOMEMLIMIT, which coordsvc sets in a container, or 1GiB without it. It
+  # is never less than the largest call needs.
   #max-calls-memory: 0B
 
   # Maximum size of a request on both ports: a gRPC message or a REST body. 8MiB is enough for
