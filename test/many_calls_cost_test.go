@@ -165,7 +165,9 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 func TestCostOfHalfAMillionGroups(t *testing.T) {
 	onlyIfMeasuring(t)
 	const groups = 500_000
-	addrs, _ := largeCluster(t, 1, groups, 0)
+	addrs, names := largeCluster(t, 1, groups, 0)
+	lookup, err := json.Marshal(map[string]any{"keys": names[:10_000], "timeout": "30s"})
+	require.NoError(t, err)
 	for _, c := range []struct {
 		container, pages int // by REST
 		printed          bool
@@ -202,6 +204,16 @@ func TestCostOfHalfAMillionGroups(t *testing.T) {
 				require.Len(t, page.Keys, 10_000)
 			}
 			t.Logf("%d pages: %v, at most %d MiB", c.pages, time.Since(began).Round(time.Millisecond), service.peakRSS(t)>>20)
+			var calls sync.WaitGroup
+			for range 20 {
+				calls.Go(func() { service.rest(t, "/v1/keys?timeout=30s", nil) })
+				for range 5 {
+					calls.Go(func() { service.rest(t, "/v1/coordinators:find", lookup) })
+				}
+				time.Sleep(200 * time.Millisecond)
+			}
+			calls.Wait()
+			t.Logf("20 staggered lists and 100 large lookups: at most %d MiB", service.peakRSS(t)>>20)
 			require.Less(t, service.peakRSS(t), c.container<<20)
 		})
 	}

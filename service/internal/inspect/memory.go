@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"runtime"
 	"sync"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -88,6 +89,9 @@ func (a *account) admit(ctx context.Context, resp kafkawire.Response, bytes int)
 		return nil, err
 	}
 	m := a.memory
+	if kept+passing > m.max/4 { // Go begins to collect only after an allocation, and these would take it far beyond GOMEMLIMIT
+		runtime.GC()
+	}
 	return func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
