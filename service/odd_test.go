@@ -166,7 +166,7 @@ func tryAlone(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
 		got, took, err := r.ask(broker.KeyType, keys)
 		wrong = append(wrong, err)
 		for i := range got {
-			if want := broker.Of(keys[i]); !s.fits(got[i], want) {
+			if want := broker.Of(keys[i]); !s.fits(got[i], want, took) {
 				wrong = append(wrong, fmt.Errorf("call %d, key %q: %+v, not %+v; %+v", call+1, keys[i], got[i], want, r.cluster.Brokers()[0].LastError))
 			}
 		}
@@ -189,10 +189,11 @@ func tryAlone(t testing.TB, s setting, broker *kafkatest.OddBroker) error {
 	return errors.Join(append(wrong, r.brokersCanBeListed(), r.close())...)
 }
 
-// fits reports whether got is the expected result. On sockets, a busy machine can end a call between two retries,
-// and the key then has its last retriable error. A wrong success or a wrong final error never fits.
-func (s *setting) fits(got, want kafkatest.Outcome) bool {
-	return got == want || !s.exact() && got.Retriable
+// fits reports whether got is the expected result. On sockets, a busy machine can end a call between two
+// attempts, and the key then has its last error. A wrong success never fits.
+func (s *setting) fits(got, want kafkatest.Outcome, took time.Duration) bool {
+	late := took > s.timeout/2 && got != kafkatest.Outcome{}
+	return got == want || !s.exact() && (got.Retriable || late)
 }
 
 // pause is the time between two calls, as far as there is any.

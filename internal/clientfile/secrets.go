@@ -22,7 +22,7 @@ var (
 // runsIntoSecret reports whether a value that is not a secret contains a setting that is one.
 func runsIntoSecret(e entry) bool {
 	beforeQuery, _, _ := strings.Cut(e.value, "?") // a URL may have such names in its query
-	return !secretName.MatchString(e.key) && (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery))
+	return (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery)) && !secretName.MatchString(e.key)
 }
 
 const runsOn = "the value runs on into a setting with a secret; check the line ends, the quotes and the backslashes at the ends of lines"
