@@ -63,7 +63,7 @@ func manPage(app *kong.Application) string {
 	m.item("COORDSVC_SERVER, COORDSVC_TOKEN, COORDSVC_CLUSTER")
 	m.text("The service that the questions go to, the token for it, and the current cluster.")
 	m.item("GOMEMLIMIT")
-	m.text("Limit of the heap. In a container, the default is nine tenths of the container's memory.")
+	m.text("Limit of the heap. In a container, the default is nine tenths of the container's memory, but leaves at least 32 MiB.")
 	m.macro("SH", "FILES")
 	m.item("~/.config/coordsvc/config.yaml")
 	m.text("Personal settings of the questions.")

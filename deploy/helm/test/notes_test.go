@@ -256,6 +256,7 @@ func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]b
 		switch word, _, _ := strings.Cut(command, " "); {
 		case !strings.HasPrefix(line, "  "), word == "", word == "REST", word == "gRPC": // text
 		case word == "helm": // helm test needs a cluster
+		case word == "sleep": // for the tunnel, which this test does not open
 		default:
 			script += command
 		}
