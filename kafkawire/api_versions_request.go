@@ -13,8 +13,8 @@ import "fmt"
 //	NodeId                 int32            v5; -1 is none
 //	tagged fields                           v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later. The project asks for v4 at
-// most, v3 by default: some brokers reset the connection above it.
+// Request header v1 for v0 to v2, v2 for v3 and later. The first request on a
+// connection has v4 at most, v3 by default: some brokers reset the connection above it.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {

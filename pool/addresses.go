@@ -35,7 +35,13 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 
 // forEach calls f for all brokers at the same time. It ends the wait for the check if that takes too long.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
-	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), k.end).Stop()
+	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
+		if c.IDsDenied() { // the keys of a broker need two looks
+			time.AfterFunc(settlePause+checkTimeout, k.end)
+		} else {
+			k.end()
+		}
+	}).Stop()
 	var all sync.WaitGroup
 	for _, b := range brokers {
 		all.Go(func() { f(b) })
@@ -61,6 +67,7 @@ func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	k := c.checkBootstrap()
 	c.mu.Unlock()
 	k.wait(ctx)
+	c.CheckBrokerLists(ctx)
 }
 
 // checkBootstrap begins the check, unless it has begun before. It returns nil if there is nothing to compare. c.mu is held.
@@ -90,7 +97,7 @@ func (c *Cluster) compareBootstrap(k *check) {
 			return // the dial has noted the error, and the id of another cluster
 		}
 		defer lease.Release()
-		if !slices.Contains(c.brokersWith(unchecked), b) || lease.conn.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
+		if !slices.Contains(c.brokersWith(unchecked), b) || lease.conn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
 			return
 		}
 		if _, err := c.id.brokers(c.base, lease.conn.Conn); err != nil {
@@ -107,7 +114,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 
 // sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later, the list of
 // addresses is not at fault, and identity deals with it.
-func (c *Cluster) sawCluster(addr, id string) {
+func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
+	id := resp.ClusterID
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
@@ -115,6 +123,9 @@ func (c *Cluster) sawCluster(addr, id string) {
 		return
 	}
 	b.clusterChecked = true
+	if len(c.cfg.Bootstrap) > 1 && len(resp.Brokers) > 0 {
+		b.listed = newBrokerList(resp)
+	}
 	if b.clusterID != id {
 		b.clusterID = strings.Clone(id)
 		c.noteProblems()
@@ -124,7 +135,7 @@ func (c *Cluster) sawCluster(addr, id string) {
 // recheckBootstrap is for a cluster that may have been created again. A mixed list keeps its problem, because the pool
 // may now switch to the other cluster. c.mu is held.
 func (c *Cluster) recheckBootstrap() {
-	mixed := c.mixedClusters() != nil
+	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
 		b.clusterChecked = false
 		if !mixed {
@@ -154,7 +165,7 @@ func (c *Cluster) identifyAll(k *check) {
 	unreached := c.brokersWith((*broker).neverReached)
 	c.forEach(k, c.brokersWith(func(b *broker) bool {
 		_, known := c.open[b.identified]
-		return !known && b.idle > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isEntrance() && len(unreached) > 0)
+		return !known && b.open() > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isEntrance() && len(unreached) > 0)
 	}), func(b *broker) {
 		if lease, _, err := c.acquireIdentified(c.base, Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
 			lease.Release()
@@ -182,13 +193,21 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 		}
 		return nil, err
 	}
-	if found != node && found != kafkawire.NoNode {
-		defer lease.Release()
-		p := c.wrongBroker(lease.Addr(), node, found)
-		p.Advice = c.connections.Named(p.Advice)
-		return nil, p.asError()
+	if err := c.requireNode(lease, node, found); err != nil {
+		lease.Release()
+		return nil, err
 	}
 	return lease, nil
+}
+
+// requireNode returns an error if the connection to a node leads to another one.
+func (c *Cluster) requireNode(l *Lease, node, found int32) error {
+	if found == node || found == kafkawire.NoNode {
+		return nil
+	}
+	p := c.wrongBroker(l.Addr(), node, found)
+	p.Advice = c.connections.Named(p.Advice)
+	return p.asError()
 }
 
 // whyUnreachable returns the problem of a broker that the pool could not connect to, or nil if it may just be down.

@@ -95,6 +95,7 @@ func (c *Cluster) round() int64 {
 	}
 	if c.discovered > 0 || !c.cfg.DiscoverBrokers && c.Ready() {
 		c.checkBootstrap()
+		c.checkBrokerLists()
 	}
 	c.noteProblems()
 	next = min(next, c.reach(now))

@@ -44,6 +44,7 @@ type broker struct {
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; node is then -1
 	identified       *conn                      // shows where the address leads, see [Cluster.leadsTo]
 	clusterID        string                     // behind a bootstrap address, see [Cluster.sawCluster]
+	listed           brokerList                 // by the broker behind a bootstrap address
 	clusterChecked   bool
 	idle             int
 	inUse            int

@@ -71,7 +71,7 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 //   - errors.As finds a *[AddressProblem]: the broker may run, but its address does not lead to it.
 //
 // For a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that leads
-// to another broker. If the broker cannot tell (before Kafka 0.11, or without DESCRIBE_CONFIGS on the cluster),
+// to another broker. If the broker cannot tell (see [Cluster.Identified]),
 // AcquireFor trusts an address that only this broker advertises.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil {

@@ -18,7 +18,7 @@ type conn struct {
 	session        atomic.Pointer[session] // nil: not authenticated
 	lent           atomic.Bool             // a caller holds a lease; false while the pool itself uses it
 	authorizer     presence                // of the broker; belongs to the holder of the lease
-	identified     bool                    // leadsTo is set and never changes; belongs to the holder of the lease
+	identified     bool                    // leadsTo is set; only the holder of the lease writes both, under the cluster's lock
 	leadsTo        int32                   // the broker that responds, or NoNode if it cannot tell
 }
 

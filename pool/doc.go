@@ -10,7 +10,9 @@
 //	cluster.go      the other methods for callers: NewCluster, Acquire, Shun, Close
 //	background.go   Start, pings, warm connections, and when to renew or close idle ones
 //	addresses.go    checks where addresses lead, and lends the connection for a node id
-//	whois.go        asks a broker for its id
+//	mixed.go        compares clusters that have the same id, or none
+//	whois.go        asks a broker for its id; whois_keys.go infers it from keys
+//	probe.go        asks a broker whether it serves keys
 //	discover.go     asks for Metadata, adds and removes brokers
 //	problems.go     decides which addresses do not lead to their brokers
 //	lease.go        a connection in the hands of a caller

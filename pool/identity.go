@@ -14,7 +14,7 @@ import (
 // an IP address is reused. The responses of that broker look right but are wrong.
 type identity struct {
 	id  atomic.Pointer[string]
-	saw func(addr, id string) // gets the id in each response
+	saw func(addr string, resp *kafkawire.MetadataResponse) // gets each response
 }
 
 // withClusterID is the first version of Metadata with the id.
@@ -37,7 +37,7 @@ func (i *identity) brokers(ctx context.Context, c *kafkaconn.Conn) (*kafkawire.M
 	if err != nil {
 		return nil, err
 	}
-	i.saw(c.Addr(), resp.ClusterID)
+	i.saw(c.Addr(), resp)
 	known := i.id.Load()
 	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {
 		return resp, nil

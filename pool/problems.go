@@ -71,7 +71,10 @@ func (c *Cluster) problemOf(node int32) *AddressProblem {
 
 // noteProblems updates the result of AddressProblems, and logs new problems. c.mu is held.
 func (c *Cluster) noteProblems() {
-	list := c.mixedClusters()
+	list := c.differentIDs()
+	if p := c.comparison.problem; list == nil && p != nil {
+		list = append(list, *p)
+	}
 	for _, b := range c.brokers {
 		switch {
 		case b.sharedBy != nil:
@@ -93,8 +96,10 @@ func (c *Cluster) noteProblems() {
 	c.problems.Store(&list)
 }
 
-// mixedClusters returns one problem or none. c.mu is held.
-func (c *Cluster) mixedClusters() []AddressProblem {
+const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters."
+
+// differentIDs returns one problem or none. mixed.go is for clusters that have the same id. c.mu is held.
+func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
 		// Without discovery the pool never starts over, so the id of an address that is down may be old.
@@ -117,7 +122,7 @@ func (c *Cluster) mixedClusters() []AddressProblem {
 	return []AddressProblem{{
 		Kind:    MixedClusters,
 		Message: fmt.Sprintf("the addresses in kafka.brokers belong to different clusters (%s); %s", strings.Join(parts, ", "), used),
-		Advice:  "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters.",
+		Advice:  keepOneCluster,
 	}}
 }
 

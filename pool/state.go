@@ -13,14 +13,16 @@ import (
 // Cluster knows the brokers of one Kafka cluster and keeps connections to them. It is safe for concurrent
 // use.
 type Cluster struct {
-	cfg         Config
-	clock       clock
-	respondedAt atomic.Int64 // when any broker last responded on a ready connection; 0: never
-	count       counters
-	id          identity
-	problems    atomic.Pointer[[]AddressProblem] // written under mu
-	noIDsUntil  atomic.Int64                     // see askAgainAfter
-	dialTook    atomic.Int64                     // the duration of the last successful dial
+	cfg           Config
+	clock         clock
+	respondedAt   atomic.Int64 // when any broker last responded on a ready connection; 0: never
+	count         counters
+	id            identity
+	problems      atomic.Pointer[[]AddressProblem] // written under mu
+	noIDsUntil    atomic.Int64                     // see askAgainAfter
+	noProbesUntil atomic.Int64                     // the same for made-up groups
+	idsDenied     atomic.Bool                      // see IDsDenied
+	dialTook      atomic.Int64                     // the duration of the last successful dial
 
 	connections *kafkaconn.Config // how to make them
 
@@ -52,6 +54,7 @@ type Cluster struct {
 
 	bootstrapCheck *check // nil: not begun
 	brokerCheck    *check // nil: not running
+	comparison     comparison
 }
 
 // wake makes the background look for work. It never waits.

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,9 +11,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file finds out which broker responds on a connection. No response of Kafka names its sender. But a broker
-// returns only its own settings, and names its id when it refuses those of another broker. That works from Kafka
-// 0.11 on, with DESCRIBE_CONFIGS on the cluster. Lookups never need it.
+// This file finds out which broker responds on a connection. No response of Kafka names its sender, so there are
+// three indirect ways. The pool uses the second and third one only if Kafka denies the first. Lookups never need them.
+//
+//  1. A broker returns only its own settings, and names its id when it refuses those of another broker. That works
+//     from Kafka 0.11 on, with DESCRIBE_CONFIGS on the cluster.
+//  2. From Kafka 4.4 on, a broker refuses ApiVersions with the id of another broker (KIP-1242). That needs no ACL.
+//  3. A broker serves only the keys that it coordinates, see whois_keys.go.
 
 // askAgainAfter is how long the pool does not ask brokers that cannot tell their id. Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
@@ -23,43 +28,95 @@ var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 // identify returns the id of the broker on the connection of a lease, or NoNode if the broker cannot tell. It asks
 // once per connection. If the broker is the expected one, it sees no error.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
-	b, cn := l.broker, l.conn
-	if !cn.identified {
-		node, err := c.askForID(ctx, l, expected)
-		if err != nil {
-			return kafkawire.NoNode, err
-		}
-		cn.identified, cn.leadsTo = true, node
+	if l.conn.identified {
+		return c.noteID(l, l.conn.leadsTo), nil
 	}
+	node, err := c.askBySettings(ctx, l, expected)
+	for _, ask := range []func(context.Context, *Lease, int32) (int32, error){c.askByVersions, c.askByGroups} {
+		if err == nil && node == kafkawire.NoNode && c.IDsDenied() && len(c.listedNodes()) > 1 {
+			node, err = ask(ctx, l, expected)
+		}
+	}
+	if err != nil {
+		return kafkawire.NoNode, err
+	}
+	return c.noteID(l, node), nil
+}
+
+// noteID notes which broker responds on the connection of a lease. For NoNode, it returns what another connection to
+// the address has shown.
+func (c *Cluster) noteID(l *Lease, node int32) int32 {
+	b, cn := l.broker, l.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if b.identified != cn && !c.misleads(b) { // behind a load balancer, one wrong connection is enough
+	if known := c.leadsTo(b); node == kafkawire.NoNode && known != kafkawire.NoNode {
+		cn.identified, cn.leadsTo = true, node
+		return known
+	}
+	changed := b.identified != cn || cn.leadsTo != node
+	cn.identified, cn.leadsTo = true, node
+	if changed && (b.identified == cn || !c.misleads(b)) { // behind a load balancer, one wrong connection is enough
 		b.identified = cn
 		c.noteProblems()
 	}
-	return cn.leadsTo, nil
+	return node
 }
 
-func (c *Cluster) askForID(ctx context.Context, l *Lease, expected int32) (int32, error) {
+// Identified reports whether the pool knows which broker responds at the address of a broker. If the cluster has only
+// one broker, it is true. It sends no request.
+func (c *Cluster) Identified(node int32) bool {
+	return len(c.listedNodes()) < 2 || len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && c.leadsTo(b) != kafkawire.NoNode })) > 0
+}
+
+// IDsDenied reports whether Kafka denied the last request for the settings of a broker. DESCRIBE_CONFIGS on the cluster
+// would then identify every broker.
+func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
+
+// listedNodes returns the ids of the brokers whose addresses the pool knows.
+func (c *Cluster) listedNodes() (nodes []int32) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, b := range c.brokers {
+		if node := b.node.Load(); node != kafkawire.NoNode {
+			nodes = append(nodes, node)
+		}
+		for _, m := range b.sharedBy {
+			nodes = append(nodes, m.NodeID)
+		}
+	}
+	return nodes
+}
+
+// describeBroker returns nil if the broker does not offer its settings, or has refused them recently.
+func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.clock.now() < c.noIDsUntil.Load() {
-		return kafkawire.NoNode, nil
+		return nil, nil //nolint:nilnil // no error of the connection
 	}
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
-		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(expected)), Settings: []string{"broker.id", "node.id"}},
+		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(node)), Settings: settings},
 	}}
 	var resp kafkawire.DescribeConfigsResponse
 	if _, err := l.conn.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{&resp}, v, 1); err != nil {
 		c.exchangeFailed(l.broker, l.conn, err)
-		return kafkawire.NoNode, err
+		return nil, err
 	}
 	if len(resp.Resources) != 1 {
-		return kafkawire.NoNode, nil
+		return nil, nil //nolint:nilnil // no error of the connection
 	}
-	switch r := &resp.Resources[0]; r.ErrorCode {
+	return &resp.Resources[0], nil
+}
+
+func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (int32, error) {
+	r, err := c.describeBroker(ctx, l, expected, "broker.id", "node.id")
+	if r == nil {
+		return kafkawire.NoNode, err
+	}
+	c.idsDenied.Store(r.ErrorCode == kafkawire.ErrClusterAuthorizationFailed)
+	switch r.ErrorCode {
 	case kafkawire.ErrNone:
 		// A proxy may return settings for any id.
-		if slices.ContainsFunc(r.Settings, func(s kafkawire.ConfigSetting) bool { return s.Value == req.Resources[0].Name }) {
+		if slices.ContainsFunc(r.Settings, func(s kafkawire.ConfigSetting) bool { return s.Value == strconv.Itoa(int(expected)) }) {
 			return expected, nil
 		}
 	case kafkawire.ErrInvalidRequest:
@@ -70,6 +127,30 @@ func (c *Cluster) askForID(ctx context.Context, l *Lease, expected int32) (int32
 		}
 	default:
 		c.stopAskingForIDs()
+	}
+	return kafkawire.NoNode, nil
+}
+
+// askByVersions believes a broker only if it also refuses an id, because a proxy may accept all of them.
+func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (int32, error) {
+	const withNodeID, nobody = 5, math.MaxInt32
+	id := c.id.id.Load()
+	if id == nil || l.conn.Versions().Common(kafkawire.APIKeyAPIVersions) < withNodeID {
+		return kafkawire.NoNode, nil
+	}
+	for _, node := range append([]int32{nobody, expected}, c.listedNodes()...) {
+		req, resp := c.connections.APIVersionsRequest(), new(kafkawire.APIVersionsResponse)
+		req.ClusterID, req.NodeID = id, node
+		if _, err := l.conn.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, withNodeID, 1); err != nil {
+			c.exchangeFailed(l.broker, l.conn, err)
+			return kafkawire.NoNode, err
+		}
+		if resp.ErrorCode == kafkawire.ErrNone && node != nobody {
+			return node, nil
+		}
+		if resp.ErrorCode != kafkawire.ErrRebootstrapRequired {
+			break
+		}
 	}
 	return kafkawire.NoNode, nil
 }
@@ -101,6 +182,7 @@ func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int
 			return nil, kafkawire.NoNode, err
 		}
 		if attempt == 2 {
+			c.idsDenied.Store(false)
 			c.stopAskingForIDs()
 		}
 	}

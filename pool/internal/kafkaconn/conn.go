@@ -146,7 +146,7 @@ func (r *brokersOnly) Decode(src []byte, v kafkawire.Version) error { return r.D
 // AskVersions sends ApiVersions again, as a sign of life from servers that do not offer Metadata, such as
 // some proxies.
 func (c *Conn) AskVersions(ctx context.Context) error {
-	return c.call(ctx, c.cfg.apiVersionsRequest(), &kafkawire.APIVersionsResponse{}, c.versions.apiVersions)
+	return c.call(ctx, c.cfg.APIVersionsRequest(), &kafkawire.APIVersionsResponse{}, c.versions.apiVersions)
 }
 
 // call exchanges one request.

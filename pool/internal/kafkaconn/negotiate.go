@@ -115,7 +115,7 @@ func (n *negotiation) ask(ctx context.Context, c *Conn, first kafkawire.Version,
 	}
 	for v := first; ; {
 		var resp kafkawire.APIVersionsResponse
-		if err := c.call(ctx, c.cfg.apiVersionsRequest(), &resp, v); err != nil {
+		if err := c.call(ctx, c.cfg.APIVersionsRequest(), &resp, v); err != nil {
 			return v, notKafkaAtAll(err)
 		}
 		switch {
@@ -236,7 +236,8 @@ func notKafkaAtAll(err error) error {
 	return err
 }
 
-func (cfg *Config) apiVersionsRequest() *kafkawire.APIVersionsRequest {
+// APIVersionsRequest returns a request that names no cluster and no broker.
+func (cfg *Config) APIVersionsRequest() *kafkawire.APIVersionsRequest {
 	return &kafkawire.APIVersionsRequest{
 		ClientSoftwareName:    softwareField(cfg.SoftwareName),
 		ClientSoftwareVersion: softwareField(cfg.SoftwareVersion),

@@ -1,0 +1,310 @@
+package pool
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file tells clusters apart that have the same id, or none. Their lists of brokers have no address in common. But
+// the same is true for two listeners of one cluster, so the pool also compares settings and topics.
+
+const (
+	// compareAgainAfter is how long a comparison counts that found a problem or failed. Others count for askAgainAfter.
+	compareAgainAfter = 10 * time.Second
+	compareTimeout    = 5 * time.Second
+	// comparePause is the time that a new topic gets to reach all brokers.
+	comparePause = 250 * time.Millisecond
+)
+
+// comparison is the state of the comparison of bootstrap addresses that list different brokers. [Cluster.mu] guards it.
+type comparison struct {
+	of      []*broker
+	first   *check // callers do not wait for later comparisons of the same addresses
+	running bool
+	due     int64
+	problem *AddressProblem
+}
+
+// A brokerList has the address of each broker in a Metadata response, in lower case, and its node id. It never changes.
+type brokerList map[string]int32
+
+func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {
+	list := brokerList{}
+	for i := range resp.Brokers[:min(len(resp.Brokers), maxBrokers)] {
+		if m := &resp.Brokers[i]; dialable(m) {
+			list[endpointKey(m.Host, m.Port)] = m.NodeID
+		}
+	}
+	return list
+}
+
+// addrOf returns "" if the list lacks the broker.
+func (list brokerList) addrOf(node int32) string {
+	for addr, id := range list {
+		if id == node {
+			return addr
+		}
+	}
+	return ""
+}
+
+func overlap[K comparable, V any](a, b map[K]V) bool {
+	for key := range a {
+		if _, found := b[key]; found {
+			return true
+		}
+	}
+	return false
+}
+
+// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. It returns immediately, unless bootstrap addresses have
+// listed no broker in common and the pool has not compared their clusters yet.
+func (c *Cluster) CheckBrokerLists(ctx context.Context) {
+	c.mu.Lock()
+	k := c.checkBrokerLists()
+	c.mu.Unlock()
+	k.wait(ctx)
+}
+
+// checkBrokerLists begins a comparison if one is due. c.mu is held.
+func (c *Cluster) checkBrokerLists() *check {
+	m := &c.comparison
+	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
+		return m.first
+	}
+	sides := c.sides()
+	if len(sides) < 2 || c.differentIDs() != nil {
+		solved := m.problem != nil
+		if *m = (comparison{}); solved {
+			c.noteProblems()
+		}
+		return nil
+	}
+	if known := slices.Equal(sides, m.of); !known || c.clock.now() > m.due {
+		k := c.beginCheck(func(*check) { c.compare(sides) })
+		if m.running = true; !known {
+			m.of, m.first = sides, k
+		}
+	}
+	return m.first
+}
+
+// sides returns bootstrap addresses of which no two have listed the same address. c.mu is held.
+func (c *Cluster) sides() (sides []*broker) {
+	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return len(b.listed) == 0 })
+	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
+	for _, b := range all {
+		if !slices.ContainsFunc(sides, func(side *broker) bool { return overlap(b.listed, side.listed) }) {
+			sides = append(sides, b)
+		}
+	}
+	return sides
+}
+
+// compare compares the first side with each other one.
+func (c *Cluster) compare(sides []*broker) {
+	ctx, cancel := context.WithTimeout(c.base, compareTimeout)
+	defer cancel()
+	var problem *AddressProblem
+	var err error
+	for i := 1; i < len(sides) && problem == nil && err == nil; i++ {
+		problem, err = c.comparePair(ctx, sides[0], sides[i])
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m := &c.comparison
+	m.running, m.due = false, c.clock.now()+int64(compareAgainAfter)
+	if err != nil {
+		for _, b := range sides {
+			if b.open() == 0 { // the address is down, so its list may be old
+				b.listed = nil
+			}
+		}
+		return
+	}
+	if m.problem = problem; problem == nil {
+		m.due = c.clock.now() + int64(askAgainAfter)
+	}
+	c.noteProblems()
+}
+
+// comparePair returns a problem if the settings prove it, or if a difference lasts.
+func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
+	a, b, err := c.portraits(ctx, first, second, (*portrait).readListeners)
+	switch {
+	case err != nil || !a.apartFrom(b) || a.advertises(b.brokers) || b.advertises(a.brokers):
+		return nil, err
+	case a.contradicts(b) && b.contradicts(a):
+		return differentLists(a, b, "belong to different clusters"), nil
+	}
+	if a, b, err = c.portraits(ctx, first, second, (*portrait).readTopics); err != nil {
+		return nil, err
+	}
+	before := a.differences(b)
+	if len(before) == 0 {
+		return nil, nil //nolint:nilnil // nil is the good result
+	}
+	select {
+	case <-time.After(comparePause):
+	case <-ctx.Done():
+	}
+	if a, b, err = c.portraits(ctx, first, second, (*portrait).readTopics); err != nil || !overlap(before, a.differences(b)) {
+		return nil, err
+	}
+	return differentLists(a, b, "belong to different clusters, or a broker is cut off from the others"), nil
+}
+
+// A portrait is what the broker behind a bootstrap address says about its cluster.
+type portrait struct {
+	addr, clusterID string
+	brokers         brokerList
+	// From readListeners, if the broker returns its settings:
+	node      int32
+	listeners []string
+	// From readTopics:
+	topicIDs map[[16]byte]bool
+	topics   map[uint64]bool // hashes of the name, the id and the replicas
+}
+
+// portraits reads the brokers behind two addresses, and then calls read.
+func (c *Cluster) portraits(ctx context.Context, first, second *broker, read func(*portrait, context.Context, *Lease) error) (a, b *portrait, err error) {
+	one := func(of *broker) (*portrait, error) {
+		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
+		if err != nil {
+			return nil, err
+		}
+		defer lease.Release()
+		resp, err := c.id.brokers(ctx, lease.conn.Conn)
+		if err != nil {
+			c.exchangeFailed(of, lease.conn, err)
+			return nil, err
+		}
+		p := &portrait{addr: of.addr, clusterID: resp.ClusterID, brokers: newBrokerList(resp), node: kafkawire.NoNode}
+		return p, read(p, ctx, lease)
+	}
+	if a, err = one(first); err == nil {
+		b, err = one(second)
+	}
+	return a, b, err
+}
+
+func (p *portrait) readListeners(ctx context.Context, l *Lease) (err error) {
+	c, guess := l.cluster, int32(0)
+	if len(p.brokers) > 0 {
+		guess = slices.Min(slices.Collect(maps.Values(p.brokers)))
+	}
+	if node, listed := p.brokers[strings.ToLower(p.addr)]; listed {
+		guess = node
+	}
+	if p.node, err = c.askBySettings(ctx, l, guess); err != nil {
+		c.stopAskingForIDs() // the server may close the connection at this request
+	}
+	if p.node == kafkawire.NoNode {
+		return err
+	}
+	described, err := c.describeBroker(ctx, l, p.node, "advertised.listeners", "listeners")
+	if described == nil {
+		return err
+	}
+	values := map[string]string{}
+	for _, s := range described.Settings {
+		values[s.Name] = strings.ToLower(s.Value)
+	}
+	for listener := range strings.SplitSeq(cmp.Or(values["advertised.listeners"], values["listeners"]), ",") {
+		if _, addr, ok := strings.Cut(listener, "://"); ok && addr != "" {
+			p.listeners = append(p.listeners, strings.TrimSpace(addr))
+		}
+	}
+	return nil
+}
+
+func (p *portrait) readTopics(ctx context.Context, l *Lease) error {
+	p.topicIDs, p.topics = map[[16]byte]bool{}, map[uint64]bool{}
+	l.ExpectSlow()
+	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{portrait: p})
+}
+
+// topicsInto is a Metadata response that adds its topics to a portrait, and does not keep them.
+type topicsInto struct {
+	kafkawire.MetadataResponse
+	portrait *portrait
+}
+
+func (r *topicsInto) Decode(src []byte, v kafkawire.Version) error {
+	return r.DecodeEachTopic(src, v, func(t *kafkawire.MetadataTopic) {
+		if t.TopicID != ([16]byte{}) {
+			r.portrait.topicIDs[t.TopicID] = true
+		}
+		sum := hashOf(t.Name, t.TopicID)
+		for i := range t.Partitions { // in any order
+			sum += hashOf(t.Partitions[i].Partition, t.Partitions[i].Replicas)
+		}
+		r.portrait.topics[sum] = true
+	})
+}
+
+func hashOf(values ...any) uint64 {
+	h := fnv.New64a()
+	_, _ = fmt.Fprint(h, values...)
+	return h.Sum64()
+}
+
+// apartFrom is false for a broker that has just started and lists no broker.
+func (p *portrait) apartFrom(other *portrait) bool {
+	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
+}
+
+// advertises reports whether a list has the broker at one of its own listeners.
+func (p *portrait) advertises(list brokerList) bool {
+	return slices.Contains(p.listeners, list.addrOf(p.node))
+}
+
+// contradicts reports whether the other cluster has another broker with the same node id. A proxy that rewrites
+// addresses proves nothing, because even its own list lacks the listeners.
+func (p *portrait) contradicts(other *portrait) bool {
+	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
+}
+
+// differences returns a hash for each sign of two clusters.
+func (p *portrait) differences(other *portrait) map[uint64]bool {
+	if !p.apartFrom(other) || overlap(p.topicIDs, other.topicIDs) { // Kafka chooses the id of a topic at random
+		return nil
+	}
+	signs := map[uint64]bool{}
+	for _, topics := range []map[uint64]bool{p.topics, other.topics} {
+		for topic := range topics {
+			if p.topics[topic] != other.topics[topic] {
+				signs[topic] = true
+			}
+		}
+	}
+	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
+	// A release without cluster ids has one listener for each security protocol, and the pool speaks only one.
+	if !sameNode || p.clusterID == "" || other.clusterID == "" {
+		signs[hashOf("brokers")] = true
+	}
+	return signs
+}
+
+func differentLists(a, b *portrait, conclusion string) *AddressProblem {
+	lists := func(p *portrait) string {
+		const shown = 3
+		addrs := slices.Sorted(maps.Keys(p.brokers))
+		return p.addr + " lists " + english.Some(addrs[:min(len(addrs), shown)], shown, len(addrs))
+	}
+	return &AddressProblem{
+		Kind: MixedClusters, Advice: keepOneCluster,
+		Message: fmt.Sprintf("the addresses in kafka.brokers list no broker in common (%s; %s), so they %s; results can come from any of them",
+			lists(a), lists(b), conclusion),
+	}
+}

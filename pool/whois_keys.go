@@ -1,0 +1,145 @@
+package pool
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// This file identifies a broker by its keys. If a broker serves a key, and also says that broker 2 coordinates this
+// key, it is broker 2. Both responses come from one connection, so a broker with stale metadata still agrees with itself.
+
+const (
+	// settlePause is longer than a broker serves a partition after it has named the next leader.
+	settlePause = 500 * time.Millisecond
+	// inferredFor is how long a connection remains open if its keys are those of another broker. The next connection
+	// gets a new check, so a mistake does not last.
+	inferredFor = time.Minute
+)
+
+// madeUpGroups are groups that nobody uses, one in each of the 50 partitions that Kafka has by default. Their hashes
+// are two runs of 25 numbers, which are 25 × 31 apart.
+var madeUpGroups = func() (keys []string) {
+	for _, prefix := range []string{"coordsvc-probe-a", "coordsvc-probe-z"} {
+		for last := 'a'; last < 'z'; last++ {
+			keys = append(keys, prefix+string(last))
+		}
+	}
+	return keys
+}()
+
+// Identify finds out which broker responds on the connection, from a few groups or transactional ids that this broker
+// has listed. Call it unless [Cluster.Identified] is true. If the keys show another broker than [Lease.Node], the
+// error wraps a *[AddressProblem]. If they show no broker, it is nil.
+func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
+	seen, err := l.identifyBy(ctx, l.node, t, keys)
+	if err != nil || seen.node == kafkawire.NoNode {
+		return err
+	}
+	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
+}
+
+// askByGroups needs DESCRIBE on all groups, and a broker that leads a partition of them.
+func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
+	if c.clock.now() < c.noProbesUntil.Load() {
+		return kafkawire.NoNode, nil
+	}
+	seen, err := l.identifyBy(ctx, expected, kafkawire.KeyTypeGroup, madeUpGroups)
+	if seen.denied {
+		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
+	}
+	if seen.node != expected && !seen.refuses { // some vendors serve every group on every node
+		return kafkawire.NoNode, err
+	}
+	return seen.node, err
+}
+
+// A sighting is what some keys show about a broker.
+type sighting struct {
+	node    int32 // coordinates all keys that the broker serves; NoNode if they show no single broker
+	refuses bool  // the broker does not serve all keys
+	denied  bool
+}
+
+// identifyBy believes another broker than the expected one only if a second look agrees.
+func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (sighting, error) {
+	first, err := l.look(ctx, expected, t, keys)
+	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
+		return first, err
+	}
+	select {
+	case <-time.After(settlePause):
+	case <-ctx.Done():
+		return sighting{node: kafkawire.NoNode}, canceledWait(ctx.Err())
+	}
+	second, err := l.look(ctx, expected, t, keys)
+	if second.node == first.node {
+		l.conn.expires = min(l.conn.expires, l.cluster.clock.now()+int64(inferredFor))
+	} else if second.node != expected {
+		second.node = kafkawire.NoNode
+	}
+	return second, err
+}
+
+// look probes 1, 2, 4 and more keys at a time. So an ACL that denies all keys costs one line in the broker's log, and
+// the expected broker refuses only a few keys.
+func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (sighting, error) {
+	seen := sighting{node: kafkawire.NoNode}
+	var named []int32
+	for size := 1; len(keys) > 0 && !slices.Contains(named, expected); size *= 2 {
+		some := keys[:min(size, len(keys))]
+		keys = keys[len(some):]
+		codes, err := l.Probe(ctx, t, some)
+		if KindOf(err) == Unsupported {
+			return seen, nil
+		}
+		if err != nil {
+			return seen, err
+		}
+		var served []string
+		for n, code := range codes {
+			switch code {
+			case kafkawire.ErrNone:
+				served = append(served, some[n])
+			case kafkawire.ErrNotCoordinator:
+				seen.refuses = true
+			default: // a broker that loads one partition can be minutes late in giving up another one
+				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
+				return seen, nil
+			}
+		}
+		nodes, err := l.coordinators(ctx, t, served)
+		if err != nil {
+			return seen, err
+		}
+		named = append(named, nodes...)
+	}
+	if named = slices.Compact(named); len(named) == 1 {
+		seen.node = named[0]
+	}
+	return seen, nil
+}
+
+// coordinators returns NoNode for a key with an error. The broker must serve the keys, or the lookup may create their topic.
+func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))
+	for n, key := range keys {
+		reqs[n], resps[n] = &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}, new(kafkawire.FindCoordinatorResponse)
+	}
+	if _, err := l.Exchange(ctx, reqs, resps, l.FindCoordinatorVersion(), probeWindow); err != nil {
+		return nil, err
+	}
+	nodes := make([]int32, len(keys))
+	for n := range nodes {
+		nodes[n] = kafkawire.NoNode
+		if rows := resps[n].(*kafkawire.FindCoordinatorResponse).Coordinators; len(rows) == 1 && rows[0].ErrorCode == kafkawire.ErrNone {
+			nodes[n] = max(rows[0].NodeID, kafkawire.NoNode)
+		}
+	}
+	return nodes, nil
+}
