@@ -1,6 +1,9 @@
 package service
 
 import (
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -104,4 +107,91 @@ func TestSuggestionsObeyThePolicy(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "team-b-order", explainAll(t, s, coordsvcv1.KeyType_GROUP, "team-b-ordre")[0].GetDescription().GetSimilarKey())
 	require.NotContains(t, resp.String(), `team-b-order"`)
+}
+
+// teamOnly returns a service whose principal may describe only the groups team-N, or no group. Brokers 1 and 2
+// advertise each other's address. Kafka is older than 4.4.
+func teamOnly(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {
+	for n := range 20 {
+		groups = append(groups, "team-"+strconv.Itoa(n))
+	}
+	swap := alterBrokers(func(m *kafkawire.MetadataResponse) {
+		m.Brokers[0].Port, m.Brokers[1].Port = m.Brokers[1].Port, m.Brokers[0].Port
+	})
+	return serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: func(node int32, resp kafkawire.Response) {
+		swap(node, resp)
+		switch r := resp.(type) {
+		case *kafkawire.DescribeConfigsResponse:
+			if r.Resources[0].Type == kafkawire.ConfigResourceBroker {
+				r.Resources[0].ErrorCode = kafkawire.ErrClusterAuthorizationFailed
+			}
+		case *kafkawire.OffsetFetchResponse:
+			if !strings.HasPrefix(r.GroupID, allowed) {
+				r.ErrorCode = kafkawire.ErrGroupAuthorizationFailed
+			}
+		}
+	}}), groups
+}
+
+func TestListedKeysShowTheWrongBroker(t *testing.T) {
+	const problem = `broker 1 advertises \S+, but this address leads to broker 2`
+	t.Run("keys", func(t *testing.T) {
+		t.Parallel()
+		s, _ := teamOnly(t, "team-")
+		keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
+		require.NoError(t, err)
+		require.True(t, keys.GetIncomplete())
+		require.Regexp(t, problem, strings.Join(keys.GetNotSeen(), "\n"))
+		require.NotEmpty(t, keys.GetKeys())
+		for _, key := range keys.GetKeys() {
+			require.EqualValues(t, 3, key.GetNodeId(), key)
+		}
+	})
+	t.Run("explain", func(t *testing.T) {
+		t.Parallel()
+		s, groups := teamOnly(t, "team-")
+		findings := map[int32]string{}
+		for _, e := range explainAll(t, s, coordsvcv1.KeyType_GROUP, groups...) {
+			if findings[e.GetPartition().GetLeader()] = e.GetFinding(); e.GetPartition().GetLeader() == 1 {
+				require.Regexp(t, problem, e.GetMessage())
+			}
+		}
+		require.Equal(t, map[int32]string{1: "UNREACHABLE", 2: "UNREACHABLE", 3: "SERVING"}, findings)
+	})
+}
+
+func TestAddressesThatCannotBeChecked(t *testing.T) {
+	const grant = ": grant coordsvc DESCRIBE_CONFIGS on CLUSTER"
+	s, _ := teamOnly(t, "nothing")
+	keys, err := s.ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
+	require.NoError(t, err)
+	require.False(t, keys.GetIncomplete(), "facts that ACLs hide change no exit code")
+	require.Contains(t, keys.GetNotSeen(), "which broker responds at the address of broker 1"+grant)
+	require.NotContains(t, keys.GetNotSeen(), "which broker responds at the address of broker 3"+grant, "its keys are its own")
+
+	brokers, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
+	require.NoError(t, err)
+	require.Empty(t, brokers.GetProblems())
+	require.Len(t, brokers.GetGaps(), 1)
+	require.Equal(t, []int32{1, 2, 3}, brokers.GetGaps()[0].GetBrokers())
+	require.Contains(t, brokers.GetGaps()[0].GetCommand(), "--operation DescribeConfigs --cluster")
+
+	s, _ = teamOnly(t, "lonely") // no broker lists it
+	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "lonely-1", "lonely-2", "lonely-3")
+	refused := e[slices.IndexFunc(e, func(e *coordsvcv1.Explanation) bool { return e.GetFinding() == "NOT_SERVING" })]
+	require.Equal(t, "DESCRIBE_CONFIGS", refused.GetGaps()[0].GetMissingAcl().GetOperation())
+}
+
+func TestClustersWithOneIDGetNoVerdict(t *testing.T) {
+	var bootstrap []string
+	for _, scene := range []string{"staging", "scratch"} {
+		brokers, err := democluster.Start(democluster.Scene(scene))
+		require.NoError(t, err)
+		t.Cleanup(brokers.Close)
+		bootstrap = append(bootstrap, brokers.Addrs()[0])
+	}
+	verdict, err := serviceAt(t, bootstrap).OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}})
+	require.NoError(t, err)
+	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, verdict.GetVerdict())
+	require.Equal(t, "MIXED_CLUSTERS", verdict.GetReasons()[0].GetName())
 }

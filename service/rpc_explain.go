@@ -51,7 +51,7 @@ func (s *CoordinatorService) explainedResult(key string, e *inspect.Explanation)
 	case e.Denial != kafkawire.ErrNone:
 		r.Err = &LookupError{Contract: ContractOfCode(e.Denial)}
 	case e.Found == nil:
-		r.Err = s.topicAbsent(e.Finding == inspect.NotAllowed)
+		r.Err = s.topicAbsent(e.Finding == inspect.NotAllowed || e.TopicNotSeen != nil)
 	case !errors.As(e.Found.Err, &r.Err):
 		r.Coordinator = Coordinator{Host: e.Found.Host, NodeID: e.Found.NodeID, Port: e.Found.Port}
 	}
@@ -84,7 +84,7 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	if e.Description != nil {
 		describe(m, t, key, e)
 	}
-	for _, gap := range slices.DeleteFunc([]*inspect.Gap{e.CommitsNotSeen, e.DescriptionNotSeen}, func(g *inspect.Gap) bool { return g == nil }) {
+	for _, gap := range slices.DeleteFunc([]*inspect.Gap{e.TopicNotSeen, e.AddressNotSeen, e.CommitsNotSeen, e.DescriptionNotSeen}, func(g *inspect.Gap) bool { return g == nil }) {
 		if x.gaps[gap] == nil {
 			list, _ := x.gapsToProto([]inspect.Gap{*gap})
 			x.gaps[gap] = list[0]

@@ -1,11 +1,13 @@
 package service
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -79,4 +81,40 @@ func TestCommitsFailAdvice(t *testing.T) {
 		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
 	require.Equal(t, "Give the topic more replicas, or lower its min.insync.replicas.",
 		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
+}
+
+func TestNoLeaderAdvice(t *testing.T) {
+	p := &partitions.Partition{Replicas: []int32{4, 3, 2}, InSync: []int32{3, 2}, Offline: []int32{4, 3, 2}}
+	require.Equal(t, "Start one of brokers 2 and 3.", noLeaderAdvice(p))
+	p.InSync = nil // from Kafka 4.1 on; broker 4 cannot lead, because it stopped first
+	require.Contains(t, noLeaderAdvice(p), "Start brokers 2, 3 and 4.")
+}
+
+// Kafka 0.10 does not show whether it has ACLs. It has no transactions, and 0.10.0 lists no group without members.
+func TestReleasesBefore011(t *testing.T) {
+	of := func(metadata kafkawire.Version, layout democluster.Layout) *CoordinatorService {
+		layout.Alter = func(_ int32, resp kafkawire.Response) {
+			if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+				offered.APIs = []kafkawire.APIVersionRange{
+					{Key: kafkawire.APIKeyMetadata, Max: metadata}, {Key: kafkawire.APIKeyFindCoordinator}, {Key: kafkawire.APIKeyListGroups}, {Key: kafkawire.APIKeyAPIVersions},
+				}
+			}
+		}
+		return serviceOfLayout(t, layout)
+	}
+	unused := of(2, democluster.Layout{Brokers: 2, Unused: true})
+	e := explainAll(t, unused, coordsvcv1.KeyType_GROUP, "orders")[0]
+	require.Equal(t, "TOPIC_MISSING", e.GetFinding())
+	require.Contains(t, e.GetMessage(), "__consumer_offsets does not exist, or an ACL hides it.")
+	require.Equal(t, "__consumer_offsets", e.GetGaps()[0].GetMissingAcl().GetResourceName())
+
+	verdict, err := unused.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
+	require.NoError(t, err)
+	require.NotContains(t, verdict.String(), "__transaction_state")
+
+	for metadata, lacksGroups := range map[kafkawire.Version]bool{1: true, 2: false} {
+		keys, err := of(metadata, democluster.Layout{Brokers: 1, Groups: []string{"orders"}}).ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
+		require.NoError(t, err)
+		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: Kafka before 0.10.1 does not list them"), keys)
+	}
 }

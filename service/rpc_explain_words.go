@@ -28,14 +28,17 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d.", topic, e.Factor, setting, e.Brokers),
 			fmt.Sprintf("Start more brokers, or set %s to %d on every broker and restart them.", setting, e.Brokers)
 	case inspect.TopicMissing:
+		if e.TopicNotSeen != nil {
+			return topic + " does not exist, or an ACL hides it. Kafka before 0.11 does not show which is true.",
+				"Start a client that uses the key. If one runs already, let coordsvc describe the topic."
+		}
 		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),
 			"Start a client that uses the key. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the response of %s has no usable coordinator for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."
 	case inspect.NoLeader:
-		start := slices.Sorted(slices.Values(e.Partition.ToStart()))
-		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, cause(t, e)), "Start " + anyOf(start) + "."
+		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, cause(t, e)), noLeaderAdvice(e.Partition)
 	case inspect.ListenerMissing:
 		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name),
 			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(e.Partition.ToStart()))
@@ -121,6 +124,16 @@ func commitsFailAdvice(p *partitions.Partition) string {
 	}
 	return "Wait until " + english.Brokers(lagging) +
 		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
+}
+
+// noLeaderAdvice names all brokers if no replica is in sync. Only eligible leader replicas can lead then, and Metadata
+// does not show them.
+func noLeaderAdvice(p *partitions.Partition) string {
+	start := slices.Sorted(slices.Values(p.ToStart()))
+	if len(start) > 1 && len(p.InSync) == 0 {
+		return "Start " + english.Brokers(start) + ". Kafka waits for a replica that has all records, so one broker may not be enough."
+	}
+	return "Start " + anyOf(start) + "."
 }
 
 // whyNoLeader says what the partition waits for.

@@ -43,7 +43,13 @@ func (s *CoordinatorService) checkedBrokers(ctx context.Context) (brokers []pool
 			break
 		}
 	}
-	return brokers, gaps
+	var reached []int32
+	for i := range brokers {
+		if b := &brokers[i]; b.Reachable && b.NodeID != kafkawire.NoNode {
+			reached = append(reached, b.NodeID)
+		}
+	}
+	return brokers, slices.Concat(gaps, s.inspector.Unidentified(reached...))
 }
 
 // Brokers returns the brokers of the pool, and those that are down and still have replicas. It never waits, so it

@@ -123,10 +123,13 @@ func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys
 // awaitBootstrap lets the first lookup, which may be the only one of a command, notice a mixed bootstrap
 // list. The other addresses need about as long as the lookup took. A silent one must not add much more.
 func (s *CoordinatorService) awaitBootstrap(ctx context.Context, took time.Duration, deadline time.Time) {
-	const minWait = 100 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, min(max(minWait, took), time.Until(deadline)))
+	const minWait, maxCompare = 100 * time.Millisecond, time.Second
+	ctx, cancel := context.WithTimeout(ctx, min(max(maxCompare, took), time.Until(deadline)))
 	defer cancel()
-	s.cluster.CheckBootstrap(ctx)
+	soon, cancelSoon := context.WithTimeout(ctx, max(minWait, took))
+	defer cancelSoon()
+	s.cluster.CheckBootstrap(soon)
+	s.cluster.CheckBrokerLists(ctx) // waits only for addresses that have responded
 }
 
 // warning returns the field of that name in the responses to lookups.

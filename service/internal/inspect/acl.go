@@ -29,6 +29,7 @@ func KeyACL(t kafkawire.KeyType, key string) ACL {
 // iamActions has the action of Amazon MSK for each operation and resource type.
 var iamActions = map[[2]string]string{
 	{"DESCRIBE", "CLUSTER"}:          "kafka-cluster:DescribeCluster",
+	{"DESCRIBE_CONFIGS", "CLUSTER"}:  "kafka-cluster:DescribeClusterDynamicConfiguration",
 	{"DESCRIBE", "TOPIC"}:            "kafka-cluster:DescribeTopic",
 	{"DESCRIBE_CONFIGS", "TOPIC"}:    "kafka-cluster:DescribeTopicDynamicConfiguration",
 	{"DESCRIBE", "GROUP"}:            "kafka-cluster:DescribeGroup",

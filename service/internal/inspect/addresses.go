@@ -2,8 +2,10 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
@@ -30,8 +32,87 @@ func (i *Inspector) confirm(ctx context.Context, view *View) {
 	}
 }
 
+// Unidentified returns a gap for the brokers whose addresses may lead to other brokers, if an ACL would show it.
+func (i *Inspector) Unidentified(nodes ...int32) []Gap {
+	if !i.cluster.IDsDenied() {
+		return nil
+	}
+	if nodes = slices.DeleteFunc(slices.Clone(nodes), i.cluster.Identified); len(nodes) == 0 {
+		return nil
+	}
+	slices.Sort(nodes)
+	fact := "which broker responds at the " + english.Form(len(nodes), "address", "addresses") + " of " + english.Brokers(nodes)
+	return []Gap{{Kind: GapBroker, Fact: fact, Cause: missing(ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "CLUSTER"}), Brokers: nodes}}
+}
+
+// sample returns a few names from all parts of a list.
+func sample(list []Key) (ids []string) {
+	const size = 7
+	for n := 0; n < len(list); n += (len(list) + size - 1) / size {
+		ids = append(ids, list[n].ID)
+	}
+	return ids
+}
+
+// ownedBy reports whether Metadata confirms that a list is that of a broker.
+func (t *Topic) ownedBy(node int32, list []Key) bool {
+	return len(list) == 0 || slices.ContainsFunc(sample(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
+}
+
+// mayMislead reports whether the keys behind the address of a broker can show something new about the address.
+// Other vendors have their own rules for which broker lists and serves a key.
+func (i *Inspector) mayMislead(view *View, topic *Topic, node int32) bool {
+	return (topic.State == Present || topic.State == Hidden) && Listable(topic.KeyType) && !view.Redpanda && !i.cluster.Identified(node)
+}
+
+// misleads returns a problem if the list that came from the address of a broker is that of another broker.
+func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err == nil {
+		defer lease.Release()
+		err = lease.Identify(ctx, t, sample(list))
+	}
+	errors.As(err, &p)
+	return p
+}
+
+// checkList drops the list of another broker.
+func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
+	if keys.Incomplete != (Cause{}) || topic.ownedBy(keys.Node, keys.List) || !i.mayMislead(view, topic, keys.Node) {
+		return
+	}
+	if p := i.misleads(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
+		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
+	} else {
+		keys.doubts = i.Unidentified(keys.Node)
+	}
+}
+
+// checkRefusals finds out whether a coordinator refuses its keys because its address leads to another broker.
+func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
+	topic := &view.Topics[0]
+	if len(refused) == 0 || !i.mayMislead(view, topic, node) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(WithoutLinger(ctx), searchTimeout)
+	defer cancel()
+	var p *AddressProblem
+	l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, view.began, func() (*keyList, error) { return i.list(topic.KeyType, node) })
+	if !errors.As(err, &p) && err == nil && !l.loading {
+		p = i.misleads(ctx, topic.KeyType, node, l.keys)
+	}
+	gaps := i.Unidentified(node)
+	for _, e := range refused {
+		if p != nil {
+			e.Finding, e.Trouble = Unreachable, Trouble{Text: p.Error(), Problem: p}
+		} else if gaps != nil {
+			e.AddressNotSeen = &gaps[0]
+		}
+	}
+}
+
 // dropCopies marks the list of a broker that equals the list of another one. Its address then leads to
-// that broker, which the pool cannot find out if ACLs hide the settings of brokers.
+// that broker, which checkList cannot find out if coordsvc may not describe the keys.
 func (t *Topic) dropCopies(all []Keys) {
 	for n := range all {
 		list := all[n].List

@@ -82,6 +82,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		if of.Incomplete != (Cause{}) {
 			incomplete[of.Incomplete] = append(incomplete[of.Incomplete], of.Node)
 		}
+		gaps = append(gaps, of.doubts...)
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
@@ -119,12 +120,14 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), Cause{Text: "no broker lists them"})}
 }
 
-// HiddenKeys says whether ACLs may hide keys of the topic from coordsvc, and what to do
+// HiddenKeys says whether ACLs or the release may hide keys of the topic from coordsvc, and what to do
 // about it. It returns nil if they hide none.
 func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []Gap {
 	switch {
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
 		return nil
+	case topic.KeyType == kafkawire.KeyTypeGroup && view.version < sinceKafka0101:
+		return []Gap{topic.keysGap("without members", Cause{Text: "Kafka before 0.10.1 does not list them"}), topic.keysGap("that ACLs may hide", missing(describeCluster))}
 	case topic.KeyType == kafkawire.KeyTypeGroup:
 		return []Gap{topic.keysGap("that ACLs may hide", missing(describeCluster))}
 	}

@@ -139,7 +139,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		return nil
 	}
 	var doubt *Gap // why a group of no type may still exist
-	if withEmptyGroups := kafkawire.Version(2); !speaks(lease, kafkawire.APIKeyMetadata, withEmptyGroups) {
+	if !speaks(lease, kafkawire.APIKeyMetadata, sinceKafka0101) {
 		doubt = onlyOffsets
 	}
 	open := slices.Clone(all)

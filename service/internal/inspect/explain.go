@@ -60,6 +60,10 @@ type Explanation struct {
 	DescriptionNotSeen *Gap
 	// CommitsNotSeen is the gap because of which Serving may really be CommitsFail.
 	CommitsNotSeen *Gap
+	// TopicNotSeen is the gap because of which a topic that seems to be missing may exist.
+	TopicNotSeen *Gap
+	// AddressNotSeen is the gap because of which NotServing may really be an address that leads to another broker.
+	AddressNotSeen *Gap
 	// OnlyPinged means that the coordinator responds, but has no request that shows whether it serves the key.
 	OnlyPinged bool
 
@@ -147,7 +151,7 @@ func (i *Inspector) explain(ctx context.Context, q Question) ([]Explanation, err
 		all[n] = Explanation{Key: key, Topic: topic, Partition: topic.Of(key), Found: &found[n]}
 		all[n].setFinding(compare(all[n].Partition, &found[n]))
 	}
-	i.askCoordinators(ctx, q.KeyType, all)
+	i.askCoordinators(ctx, view, all)
 	for n := range all {
 		all[n].checkCommits(view)
 	}
@@ -178,9 +182,15 @@ func (e *Explanation) checkCommits(view *View) {
 			return
 		}
 	}
-	if n := slices.IndexFunc(view.Gaps, func(g Gap) bool { return g.Kind == GapPartitions || g.Kind == GapMinInSync }); n >= 0 {
-		e.CommitsNotSeen = &view.Gaps[n]
+	e.CommitsNotSeen = view.gap(GapPartitions, GapMinInSync)
+}
+
+// gap returns the first gap of one of the kinds, or nil.
+func (view *View) gap(kinds ...GapKind) *Gap {
+	if n := slices.IndexFunc(view.Gaps, func(g Gap) bool { return slices.Contains(kinds, g.Kind) }); n >= 0 {
+		return &view.Gaps[n]
 	}
+	return nil
 }
 
 func fill[T any](all []T, e T) []T {

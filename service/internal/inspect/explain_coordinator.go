@@ -13,7 +13,7 @@ import (
 
 // askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
 // connection for each coordinator.
-func (i *Inspector) askCoordinators(ctx context.Context, t kafkawire.KeyType, all []Explanation) {
+func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
 		if e := &all[n]; e.Finding == "" {
@@ -22,7 +22,10 @@ func (i *Inspector) askCoordinators(ctx context.Context, t kafkawire.KeyType, al
 	}
 	var wait sync.WaitGroup
 	for node, open := range byNode {
-		wait.Go(func() { i.askCoordinator(ctx, t, node, open, len(all) <= MaxDetailed) })
+		wait.Go(func() {
+			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, len(all) <= MaxDetailed)
+			i.checkRefusals(ctx, view, node, withFinding(open, NotServing))
+		})
 	}
 	wait.Wait()
 }

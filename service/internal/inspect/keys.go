@@ -27,6 +27,8 @@ type Keys struct {
 	List []Key // sorted by ID
 	// Incomplete says why the list may lack keys. It is zero if the list is complete.
 	Incomplete Cause
+
+	doubts []Gap // the list may be that of another broker
 }
 
 // cut reports whether the broker did not return its whole list. Keys that ACLs hide do not count.
@@ -63,7 +65,10 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	all := make([]Keys, len(nodes))
 	var wait sync.WaitGroup
 	for n, node := range nodes {
-		wait.Go(func() { all[n] = i.keysOf(ctx, view.began, topic, node) })
+		wait.Go(func() {
+			all[n] = i.keysOf(ctx, view.began, topic, node)
+			i.checkList(ctx, view, topic, &all[n])
+		})
 	}
 	wait.Wait()
 	topic.dropCopies(all)

@@ -22,6 +22,12 @@ type metadata struct {
 // request says, so it gets a request for all topics instead.
 const namesTopics kafkawire.Version = 10
 
+// The first versions of Metadata in releases that changed something else.
+const (
+	sinceKafka0101 kafkawire.Version = 2 // lists and describes groups without members
+	sinceKafka011  kafkawire.Version = 3 // has transactions, and shows whether it has an authorizer
+)
+
 // speaks reports whether the broker supports version v of an API, or a later one.
 func speaks(lease *pool.Lease, key kafkawire.APIKey, v kafkawire.Version) bool {
 	highest, err := lease.Version(key)

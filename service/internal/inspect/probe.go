@@ -3,7 +3,6 @@ package inspect
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -33,9 +32,7 @@ func (t *Topic) madeUpKey(partition int32) string {
 	return key
 }
 
-// Probe asks a broker whether it serves a group or a transactional id. The code is
-// COORDINATOR_LOAD_IN_PROGRESS while the broker loads the key's partition, and
-// NOT_COORDINATOR if it does not lead the partition.
+// Probe is [pool.Lease.Probe] for one key and one broker.
 func (i *Inspector) Probe(ctx context.Context, t kafkawire.KeyType, key string, node int32) (kafkawire.ErrorCode, error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
@@ -49,49 +46,27 @@ func (i *Inspector) Probe(ctx context.Context, t kafkawire.KeyType, key string, 
 	return codes[0], nil
 }
 
-// probeWindow is the maximum number of probes in flight on one connection.
-const probeWindow = 32
-
-// probe is Probe for many keys. After an error, it returns the codes of the first keys.
+// probe is [pool.Lease.Probe], also for the empty transactional id.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
-	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))
-	for n, key := range keys {
-		if t == kafkawire.KeyTypeTransaction {
-			reqs[n], resps[n] = &kafkawire.DescribeTransactionsRequest{TransactionalIDs: []string{cmp.Or(key, likeEmpty)}}, new(kafkawire.DescribeTransactionsResponse)
-		} else {
-			reqs[n], resps[n] = &kafkawire.OffsetFetchRequest{GroupID: key}, new(kafkawire.OffsetFetchResponse)
+	if t == kafkawire.KeyTypeTransaction {
+		keys = slices.Clone(keys)
+		for n := range keys {
+			keys[n] = cmp.Or(keys[n], likeEmpty)
 		}
 	}
-	v, err := lease.Version(reqs[0].APIKey())
-	if err != nil {
-		return nil, err
-	}
-	done, err := lease.Exchange(ctx, reqs, resps, v, probeWindow)
-	codes := make([]kafkawire.ErrorCode, done)
-	for n := range codes {
-		switch resp := resps[n].(type) {
-		case *kafkawire.OffsetFetchResponse:
-			codes[n] = resp.ErrorCode
-		case *kafkawire.DescribeTransactionsResponse:
-			if len(resp.Transactions) != 1 {
-				return codes[:n], fmt.Errorf("%s returned %d transactional ids instead of one", lease.Addr(), len(resp.Transactions))
-			}
-			codes[n] = resp.Transactions[0].ErrorCode
-		}
-	}
-	return codes, err
+	return lease.Probe(ctx, t, keys)
 }
-
-// probeKey is a key that nobody uses.
-const probeKey = "coordsvc-probe"
 
 // likeEmpty has the same hash as the empty transactional id, so it is in the same partition.
 // Kafka refuses to describe the empty one, wherever its partition is.
 const likeEmpty = "f5a5a608"
 
+// probeKey is a key that nobody uses.
+const probeKey = "coordsvc-probe"
+
 // served reports whether a broker that returns the code to a probe serves the key.
 func served(code kafkawire.ErrorCode) bool {
-	return code == kafkawire.ErrNone || code == kafkawire.ErrTransactionalIDNotFound
+	return code == kafkawire.ErrNone
 }
 
 func denied(code kafkawire.ErrorCode) bool {

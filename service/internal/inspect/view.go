@@ -29,7 +29,8 @@ type View struct {
 	// rules of its own.
 	Redpanda bool
 
-	began      time.Time // when the call for this view began
+	version    kafkawire.Version // of Metadata
+	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
 }
@@ -146,7 +147,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	view := &View{
 		SeesAllGroups: m.ClusterOperations&kafkawire.ACLOperationDescribe != 0,
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
-		ClusterID:     m.ClusterID, Brokers: m.running, addresses: m.Brokers, controller: m.ControllerID,
+		ClusterID:     m.ClusterID, Brokers: m.running, addresses: m.Brokers, controller: m.ControllerID, version: v,
 	}
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "the next leaders", Cause: Cause{Text: "the cluster has no controller now, so no leader can move"}})
@@ -165,6 +166,8 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		case v >= namesTopics && code != kafkawire.ErrTopicAuthorizationFailed:
 			topic.State = Missing
 		case v < namesTopics && t == kafkawire.KeyTypeShare: // these releases have no share groups
+			topic.State = Missing
+		case v < sinceKafka011 && t == kafkawire.KeyTypeTransaction:
 			topic.State = Missing
 		default:
 			topic.State = Hidden

@@ -154,7 +154,7 @@ func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
 // ToStart returns the brokers that can lead a partition without a leader once they run:
 // the in-sync replicas that are offline. From Kafka 4.1 on, no replica is in sync after the
-// last one has stopped. Then these are all replicas that are offline.
+// last one has stopped. Then it returns all replicas that are offline, of which only some may be complete.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline
