@@ -195,3 +195,17 @@ func TestClustersWithOneIDGetNoVerdict(t *testing.T) {
 	require.Equal(t, coordsvcv1.OkToStopResponse_UNKNOWN, verdict.GetVerdict())
 	require.Equal(t, "MIXED_CLUSTERS", verdict.GetReasons()[0].GetName())
 }
+
+// If an ACL hides the topic, only the brokers show that it exists. A wrong address must not look like a denial.
+func TestWrongAddressesAndAHiddenTopic(t *testing.T) {
+	layout := democluster.Scene("hidden")
+	hide, share := layout.Alter, alterBrokers(func(m *kafkawire.MetadataResponse) { m.Brokers[1].Port = m.Brokers[0].Port })
+	layout.Brokers, layout.Alter = 2, func(node int32, resp kafkawire.Response) {
+		hide(node, resp)
+		share(node, resp)
+	}
+	for _, e := range explainAll(t, serviceOfLayout(t, layout), coordsvcv1.KeyType_GROUP, democluster.Names(20)...) {
+		require.Equal(t, "UNREACHABLE", e.GetFinding())
+		require.Contains(t, e.GetMessage(), "advertise the same address")
+	}
+}

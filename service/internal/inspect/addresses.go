@@ -3,6 +3,7 @@ package inspect
 import (
 	"context"
 	"errors"
+	"net"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/english"
@@ -30,6 +31,23 @@ func (i *Inspector) confirm(ctx context.Context, view *View) {
 	if view.Mixed = i.Mixed(); view.Mixed != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapCluster, Fact: "which cluster is meant", Cause: Cause{Text: view.Mixed.Error()}})
 	}
+}
+
+// acquireBehind returns a connection to a broker. If its address is at fault, it returns one to the broker that
+// coordsvc reaches instead.
+func (i *Inspector) acquireBehind(ctx context.Context, view *View, node int32) (*pool.Lease, error) {
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	p, misled := errors.AsType[*AddressProblem](err)
+	if !misled {
+		return lease, err
+	}
+	var want pool.Want
+	for _, a := range view.addresses {
+		if a.NodeID == node && p.Kind != pool.AdvertisedUnreachable {
+			want.Addr = net.JoinHostPort(a.Host, decimal(a.Port))
+		}
+	}
+	return i.cluster.AcquireFor(ctx, want)
 }
 
 // Unidentified returns a gap for the brokers whose addresses may lead to other brokers, if an ACL would show it.

@@ -109,11 +109,14 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, key
 	var wait sync.WaitGroup
 	for _, node := range view.Brokers {
 		wait.Go(func() {
-			i.probeUntil(ctx, topic.KeyType, keys, node, &serves, func(key string, code kafkawire.ErrorCode) {
-				mu.Lock()
-				defer mu.Unlock()
-				refused[key] = code
-			})
+			if lease, err := i.acquireBehind(ctx, view, node); err == nil {
+				probeUntil(ctx, lease, topic.KeyType, keys, &serves, func(key string, code kafkawire.ErrorCode) {
+					mu.Lock()
+					defer mu.Unlock()
+					refused[key] = code
+				})
+				lease.Release()
+			}
 			if !serves.Load() && len(i.Keys(ctx, view, topic, []int32{node})[0].List) > 0 {
 				serves.Store(true)
 			}
@@ -124,12 +127,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, key
 }
 
 // probeUntil probes keys at one broker until serves is true, and reports the denied ones.
-func (i *Inspector) probeUntil(ctx context.Context, t kafkawire.KeyType, keys []string, node int32, serves *atomic.Bool, refuse func(string, kafkawire.ErrorCode)) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return
-	}
-	defer lease.Release()
+func probeUntil(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string, serves *atomic.Bool, refuse func(string, kafkawire.ErrorCode)) {
 	for some := range slices.Chunk(keys, probesPerRound) {
 		codes, err := probe(ctx, lease, t, some)
 		for n, code := range codes {
