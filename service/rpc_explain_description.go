@@ -89,7 +89,7 @@ func problemOf(d *inspect.Description) (problem, advice string) {
 	case "PreparingRebalance":
 		return "is rebalancing, and waits for its members to join again",
 			"If this lasts, a member does not poll. Restart that client, or wait for its max.poll.interval.ms."
-	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka before 1.0
+	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka up to 1.0
 		return "is rebalancing, and waits for the member that assigns the partitions",
 			"If this lasts, check the logs of the members for a failed assignment."
 	case "Assigning", "Reconciling":

@@ -126,8 +126,8 @@ func commitsFailAdvice(p *partitions.Partition) string {
 		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
 }
 
-// noLeaderAdvice names all brokers if no replica is in sync. Only eligible leader replicas can lead then, and Metadata
-// does not show them.
+// noLeaderAdvice names all brokers if no replica is in sync. Metadata then does not show which ones can lead: the
+// eligible leader replicas from Kafka 4.1 on, or the last in-sync replica up to Kafka 1.0.
 func noLeaderAdvice(p *partitions.Partition) string {
 	start := slices.Sorted(slices.Values(p.ToStart()))
 	if len(start) > 1 && len(p.InSync) == 0 {
