@@ -112,6 +112,10 @@ func TestReleasesBefore011(t *testing.T) {
 	require.NoError(t, err)
 	require.NotContains(t, verdict.String(), "__transaction_state")
 
+	verdict, err = of(2, democluster.Layout{Brokers: 3}).OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
+	require.NoError(t, err)
+	require.Contains(t, verdict.GetNotSeen(), "the next leaders: Kafka 0.10 does not show the order of replicas, so they are a guess")
+
 	for metadata, lacksGroups := range map[kafkawire.Version]bool{1: true, 2: false} {
 		keys, err := of(metadata, democluster.Layout{Brokers: 1, Groups: []string{"orders"}}).ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
 		require.NoError(t, err)

@@ -80,11 +80,15 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 
 // electable returns the in-sync replicas in the order in which Kafka elects them.
 func (p *Partition) electable() []int32 {
-	if p.release.Metadata == 0 { // only brokers before 0.10 speak nothing higher
+	if p.release.Metadata == 0 || p.OrderUnknown() { // only brokers before 0.10 speak nothing higher than v0
 		return p.InSync
 	}
 	return both(p.Replicas, p.InSync)
 }
+
+// OrderUnknown reports that the next leader is a guess. Kafka 0.10 elects in the order of the assignment, but its Metadata
+// loses this order (KAFKA-5329). The in-sync replicas have it until one of them falls behind.
+func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
 	ids := make([]int32, len(brokers))
@@ -115,7 +119,7 @@ const (
 // not known. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 //
 // The result is exact for the state that Metadata shows, if the cluster has a
-// controller. It assumes that no unclean election happens.
+// controller and the order is not unknown. It assumes that no unclean election happens.
 func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, fate Fate) {
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator

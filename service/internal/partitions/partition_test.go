@@ -54,6 +54,8 @@ func TestFateIfBrokersStop(t *testing.T) {
 		"there is no leader already":              {leaderless, 10, []int32{1}, 1, none, NoCoordinator},
 		"no leader, and a stopping broker -1":     {leaderless, 10, []int32{none}, 1, none, NoCoordinator},
 		"before 0.10, the order of the in-sync":   {three, 0, []int32{2}, 1, 1, Moves},
+		"0.10 sorts the replicas":                 {kafkawire.MetadataPartition{Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3, 1}}, 2, []int32{2}, 1, 3, Moves},
+		"0.11 does not":                           {three, 4, []int32{2}, 1, 3, Moves},
 		"one replica, and more would be required": {alone, 10, []int32{1}, 2, 2, Stays},
 		"the same before 3.7":                     {alone, 9, []int32{1}, 2, 2, CommitsFail},
 	} {

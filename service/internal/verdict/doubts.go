@@ -142,6 +142,10 @@ func (s *Stop) gaps() []inspect.Gap {
 	if s.whole || s.Brokers == nil { // the answer has no numbers of keys
 		return gaps
 	}
+	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
+	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "Kafka 0.10 does not show the order of replicas, so they are a guess"}})
+	}
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
 		gaps = slices.Concat(gaps, topic.Leaderless(func(p *partitions.Partition) bool { return p.Hosts(s.Brokers) }), s.facts.Survey.Counts[topic.KeyType].Gaps)
