@@ -113,7 +113,7 @@ func (c *Cluster) sides() (sides []*broker) {
 
 // compare compares the first side with each other one.
 func (c *Cluster) compare(sides []*broker) {
-	ctx, cancel := context.WithTimeout(c.base, compareTimeout)
+	ctx, cancel := context.WithTimeout(Yielding(c.base, nil), compareTimeout)
 	defer cancel()
 	var problem *AddressProblem
 	var err error
