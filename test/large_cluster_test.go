@@ -73,6 +73,9 @@ func TestListsAndExplanationsFitASmallPod(t *testing.T) {
 			return web.Post(base+"/v1/coordinators:find", "application/json", bytes.NewReader(explain))
 		}},
 	} {
+		if len(buildFlags) > 0 { // a few callers show a race, and the detector makes each one slow
+			load.callers /= 16
+		}
 		var answered atomic.Int32
 		var calls sync.WaitGroup
 		for range load.callers {

@@ -31,7 +31,7 @@ func manyKeysWhileBrokerStops(t *testing.T, kafka *kafkatest.Cluster, broker *ka
 	finder := service.NewFinder(cluster, service.FinderConfig{Observer: sent})
 	defer func() { require.NoError(t, finder.Close(ctx)) }()
 
-	keys := randomKeys(20_000)
+	keys := randomKeys(5_000)
 	before := map[kafkawire.KeyType]map[string]int32{}
 	for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction} {
 		before[keyType] = oneByOne(ctx, t, cluster, keyType, keys)

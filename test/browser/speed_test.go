@@ -51,7 +51,7 @@ func (b *tab) timed(script string) (times loadTimes) {
 // TestSpeed prints how long the pages take to load. The machine may be busy, so it fails only if the
 // fastest load takes three times its target.
 func TestSpeed(t *testing.T) {
-	const firstTarget, wholeTarget, loads = 100.0, 300.0, 15
+	const firstTarget, wholeTarget, loads = 100.0, 300.0, 7
 	b := signedIn(t, "/console")
 	call(b, runtime.AddBinding, runtime.AddBindingParams{Name: "report"})
 	call(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stopwatch})

@@ -62,12 +62,18 @@ func valuesFiles(t testing.TB) map[string]string {
 	return named
 }
 
-// helm runs a command of Helm that needs no cluster.
-func helm(program string, args ...string) (stdout, stderr string, err error) {
+// helmCommand returns a command of Helm that needs no cluster.
+func helmCommand(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	// No cluster, no plugins and no settings of this machine.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "KUBECONFIG=/nonexistent"}
 	cmd.Env = append(cmd.Env, "GOGC=off") // Helm ends in a moment, and sooner without collections
+	return cmd
+}
+
+// helm runs a helmCommand.
+func helm(program string, args ...string) (stdout, stderr string, err error) {
+	cmd := helmCommand(program, args...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err = cmd.Run()

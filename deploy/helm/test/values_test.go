@@ -349,7 +349,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestLint runs helm lint on every values file, and holds rendering to a second each.
+// TestLint runs helm lint on every values file, and holds rendering to a second of CPU time each.
 func TestLint(t *testing.T) {
 	for name, path := range valuesFiles(t) {
 		for helmName, program := range helms {
@@ -358,14 +358,9 @@ func TestLint(t *testing.T) {
 				require.NoError(t, err, "%s%s", out, errs)
 				require.NotContains(t, out, "[WARNING]")
 
-				fastest := time.Hour
-				for i := 0; i < 5 && fastest >= time.Second; i++ { // other programs may slow down the machine
-					began := time.Now()
-					render(t, program, "release", "--values", path)
-					fastest = min(fastest, time.Since(began))
-				}
-				t.Logf("rendered in %v", fastest.Round(time.Millisecond))
-				require.Less(t, fastest, time.Second)
+				cmd := helmCommand(program, "template", "release", chart, "--values", path)
+				require.NoError(t, cmd.Run())
+				require.Less(t, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime(), time.Second)
 			})
 		}
 	}
