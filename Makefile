@@ -26,16 +26,19 @@ build: ## Build bin/coordsvc
 test: ## Run the tests that need nothing but Go
 	go test ./...
 
-# Without the option, each process waits a second at its end, and the tests start hundreds.
+# These tests measure memory or CPU time, or try many inputs one by one. The race detector would add minutes and no insight.
+WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|DecodingAllocatesLittle
+WITHOUT_RACE := $(WITHOUT_RACE)|DamagedFilesPrintNoSecret|SecretsInTheWrongSetting|StatusesFitTrailers|PackagedFileDocumentation|AgainstKmsg
+# Without GORACE, each process waits a second at its end, and the tests start hundreds.
 .PHONY: test-race
-test-race: ## Run the same tests under the race detector, without the test cache
-	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -timeout 20m ./...
+test-race: ## Run these tests under the race detector, without the test cache
+	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -timeout 20m -skip '^Test($(WITHOUT_RACE))$$' ./...
 
 .PHONY: test-kafka
 test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 10 min); KAFKA_VERSIONS=4.4.0,... narrows
 	@skipped=$$(mktemp); trap 'rm -f '$$skipped EXIT; \
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKATEST_SKIPPED=$$skipped KAFKA_VERSIONS=$(KAFKA_VERSIONS) \
-	  go test $(GOTESTFLAGS) -count=1 -p 1 -timeout 45m -run Kafka ./internal/kafkatest/... ./test/...; status=$$?; \
+	  go test $(GOTESTFLAGS) -count=1 -p 1 -parallel 3 -timeout 45m -run Kafka ./internal/kafkatest/... ./test/...; status=$$?; \
 	if [ -s $$skipped ]; then echo "skipped:"; cat $$skipped; else echo "nothing was skipped"; fi; exit $$status
 
 .PHONY: test-kafka-table
@@ -43,7 +46,7 @@ test-kafka-table: ## Ask all releases of Kafka, and write what came of it into d
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 go test -count=1 -timeout 30m -run '^TestKafkaLookups$$' ./test -update-releases
 
 .PHONY: bench-rest
-bench-rest: ## Compare what a call costs by REST and by gRPC (at most twice), and measure refusals and a large verdict
+bench-rest: ## Compare what a call costs by REST and by gRPC (at most twice), and measure refusals and peak memory
 	COORDSVC_TEST_COST=1 go test -count=1 -v -run '^TestCost' ./test
 
 .PHONY: test-docs-page
