@@ -25,7 +25,7 @@ type Want struct {
 	Avoid []string
 
 	yields  bool // see [Yielding]
-	recalls bool // the caller is not the pool itself, so it may take a connection from one that yields
+	recalls bool // the caller is not the pool itself, so it may take a connection from a yielding caller
 }
 
 // ErrUnknownBroker says that the cluster has never listed the broker that [Want] names.

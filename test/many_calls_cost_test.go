@@ -143,7 +143,7 @@ func TestCostOfManyCalls(t *testing.T) {
 	}
 }
 
-// peakOfCommand runs a command to its end. The peak is the last one that it saw, in bytes.
+// peakOfCommand runs a command to its end. It polls the peak memory, in bytes, until then.
 func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak int) {
 	var out, errs strings.Builder
 	cmd := command(args...)

@@ -65,7 +65,7 @@ func (c *Client) grpcPort() error {
 }
 
 func (c *Client) refusesTLS(how string) error {
-	return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give one that it trusts with --cert-file and --key-file", c.base, how)
+	return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give a trusted certificate with --cert-file and --key-file", c.base, how)
 }
 
 // connectionFailure returns the error of a call without a response.

@@ -12,7 +12,7 @@ import (
 )
 
 // A Memory limits what the inspections of all clusters read from Kafka. A response counts from the moment at which
-// the broker announces its size, so coordsvc never reads one that does not fit.
+// the broker announces its size, so coordsvc reads no response that does not fit.
 type Memory struct {
 	max int64
 
