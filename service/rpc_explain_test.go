@@ -33,6 +33,11 @@ func TestExplanationTexts(t *testing.T) {
 		"topic cannot be created": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 1},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 1.",
 			"Start more brokers, or set offsets.topic.replication.factor to 1 on every broker and restart them.", ""},
+		"stopped brokers may count": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 2, StoppedNotSeen: true},
+			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 2, " +
+				"unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
+			"If enough brokers are only stopped, start a client that uses the key. " +
+				"Otherwise start more brokers, or set offsets.topic.replication.factor to 2 on every broker and restart them.", ""},
 		"no address": {inspect.Explanation{Finding: inspect.Unreachable, Found: at(2, 0), Trouble: inspect.Trouble{Text: "unknown broker", NoAddress: true}},
 			`Broker 2 coordinates group "billing's", but coordsvc cannot ask it: unknown broker.`,
 			"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers.", ""},

@@ -25,8 +25,13 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("Kafka does not allow coordsvc to see %s.", name), ""
 	case inspect.TopicCannotBeCreated:
 		setting := inspect.FactorSetting(t)
-		return fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d.", topic, e.Factor, setting, e.Brokers),
-			fmt.Sprintf("Start more brokers, or set %s to %d on every broker and restart them.", setting, e.Brokers)
+		cause := fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d", topic, e.Factor, setting, e.Brokers)
+		remedy := fmt.Sprintf("more brokers, or set %s to %d on every broker and restart them.", setting, e.Brokers)
+		if e.StoppedNotSeen {
+			return cause + ", unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
+				"If enough brokers are only stopped, start a client that uses the key. Otherwise start " + remedy
+		}
+		return cause + ".", "Start " + remedy
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
 			return topic + " does not exist, or an ACL hides it. Kafka before 0.11 does not show which is true.",

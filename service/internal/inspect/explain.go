@@ -74,6 +74,8 @@ type Explanation struct {
 	// brokers that can get a replica, if the finding is TopicCannotBeCreated.
 	Factor  int32
 	Brokers int
+	// StoppedNotSeen says that Brokers lacks stopped brokers, although they can get a replica.
+	StoppedNotSeen bool
 	// Trouble says why the coordinator is Unreachable.
 	Trouble Trouble
 }

@@ -36,6 +36,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	type facts struct {
 		factor  int32
 		brokers int
+		kraft   bool
 	}
 	f, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (f facts, err error) {
 		setting := FactorSetting(topic.KeyType)
@@ -53,12 +54,12 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 		if len(resp.Resources) == 1 {
 			f.factor = positive(resp.Resources[0].Settings, setting)
 		}
-		f.brokers = registered(ctx, lease)
+		f.brokers, f.kraft = registered(ctx, lease), !lease.Offers(apiLeaderAndIsr)
 		return f, nil
 	})
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
 	if int(e.Factor) > e.Brokers {
-		e.Finding = TopicCannotBeCreated
+		e.Finding, e.StoppedNotSeen = TopicCannotBeCreated, f.kraft && f.brokers == 0
 	}
 	return e
 }

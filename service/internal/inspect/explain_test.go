@@ -104,6 +104,27 @@ func TestFindings(t *testing.T) {
 	}
 }
 
+// KRaft places replicas on stopped brokers too, but lists them only from Kafka 4.0 on.
+func TestStoppedBrokersMayCountForAMissingTopic(t *testing.T) {
+	for _, zooKeeper := range []bool{false, true} {
+		simulate(t, func(t *testing.T) {
+			s := newScript(t)
+			s.topics = nil
+			s.minInSync.Settings = []kafkawire.ConfigSetting{{Name: "offsets.topic.replication.factor", Value: "4"}}
+			for _, stub := range s.stubs {
+				stub.RemoveAPI(kafkawire.APIKeyDescribeCluster)
+				if stub.RemoveAPI(apiLeaderAndIsr); zooKeeper {
+					stub.SetAPI(apiLeaderAndIsr, kafkawire.VersionRange{Max: 7})
+				}
+			}
+			i, view := s.view(t)
+			e := i.explainMissing(t.Context(), view, &view.Topics[0])
+			require.Equal(t, TopicCannotBeCreated, e.Finding)
+			require.Equal(t, !zooKeeper, e.StoppedNotSeen)
+		})
+	}
+}
+
 // Kafka refuses to describe the empty transactional id. That says nothing about the other ids
 // in its partition.
 func TestEmptyTransactionalID(t *testing.T) {
