@@ -27,7 +27,7 @@ test: ## Run the tests that need nothing but Go
 	go test ./...
 
 # These tests measure memory or CPU time, or try many inputs one by one. The race detector would add minutes and no insight.
-WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|DecodingAllocatesLittle
+WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|OddBrokerAlone|DecodingAllocatesLittle
 WITHOUT_RACE := $(WITHOUT_RACE)|DamagedFilesPrintNoSecret|SecretsInTheWrongSetting|StatusesFitTrailers|PackagedFileDocumentation|AgainstKmsg
 # Without GORACE, each process waits a second at its end, and the tests start hundreds.
 .PHONY: test-race
@@ -35,7 +35,7 @@ test-race: ## Run these tests under the race detector, without the test cache
 	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -timeout 20m -skip '^Test($(WITHOUT_RACE))$$' ./...
 
 .PHONY: test-kafka
-test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 10 min); KAFKA_VERSIONS=4.4.0,... narrows
+test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VERSIONS=4.4.0,... narrows
 	@skipped=$$(mktemp); trap 'rm -f '$$skipped EXIT; \
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKATEST_SKIPPED=$$skipped KAFKA_VERSIONS=$(KAFKA_VERSIONS) \
 	  go test $(GOTESTFLAGS) -count=1 -p 1 -parallel 3 -timeout 45m -run Kafka ./internal/kafkatest/... ./test/...; status=$$?; \
