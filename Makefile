@@ -32,7 +32,7 @@ WITHOUT_RACE := $(WITHOUT_RACE)|DamagedFilesPrintNoSecret|SecretsInTheWrongSetti
 # Without GORACE, each process waits a second at its end, and the tests start hundreds.
 .PHONY: test-race
 test-race: ## Run these tests under the race detector, without the test cache
-	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -timeout 20m -skip '^Test($(WITHOUT_RACE))$$' ./...
+	GORACE=atexit_sleep_ms=0 go test $(GOTESTFLAGS) -race -vet=off -count=1 -parallel 2 -timeout 20m -skip '^Test($(WITHOUT_RACE))$$' ./...
 
 .PHONY: test-kafka
 test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VERSIONS=4.4.0,... narrows

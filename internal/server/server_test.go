@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"io"
 	"log/slog"
 	"net"
@@ -22,7 +23,10 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "5") // many tests wait for a timeout of the product; -parallel overrides this
+	goleak.VerifyTestMain(m)
+}
 
 // fakeService answers with what was asked, so that a test sees what arrived. The
 // functions, where given, stand before that.
