@@ -97,7 +97,11 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 	const from, to = "2.8.2", "3.7.2"
 	kafkatest.RequireReal(t, from, to)
 	old, newer := expectationsFor(t, from), expectationsFor(t, to)
-	cluster := kafkatest.Start(t, kafkatest.Options{Version: from, Brokers: 3, Partitions: kafkatest.FewPartitions})
+	cluster := kafkatest.Start(t, kafkatest.Options{
+		Version: from, Brokers: 3, Partitions: kafkatest.FewPartitions,
+		// With its own protocol, Kafka 2.8 sometimes logs "Failed to enqueue ISR change", and the replica never rejoins.
+		Properties: map[string]string{"inter.broker.protocol.version": "2.6"},
+	})
 	require.NoError(t, cluster.Warm(t.Context()))
 	service := serve(t, cluster.Bootstrap())
 	service.ready(t)
