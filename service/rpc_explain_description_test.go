@@ -13,12 +13,14 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // serviceOfLayout returns a service whose cluster has this layout.
 func serviceOfLayout(t *testing.T, layout democluster.Layout) *CoordinatorService {
 	t.Helper()
+	layout.Listen = kafkatest.ListenReserved(t)
 	brokers, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(brokers.Close)

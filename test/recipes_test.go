@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
 // standIns replace the programs of the recipes. They log each restart, and keep the lock in the
@@ -51,7 +52,9 @@ func TestRestartRecipes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster, err := democluster.Start(democluster.Scene(c.scene))
+			layout := democluster.Scene(c.scene)
+			layout.Listen = kafkatest.ListenReserved(t)
+			cluster, err := democluster.Start(layout)
 			require.NoError(t, err)
 			t.Cleanup(cluster.Close)
 			p := serve(t, cluster.Addrs())

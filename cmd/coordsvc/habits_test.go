@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/shell"
 )
 
@@ -119,7 +120,9 @@ func TestCommandsArePrintedUndamaged(t *testing.T) {
 
 func TestOutagesOfTheDemo(t *testing.T) {
 	t.Parallel()
-	cluster, err := democluster.Start(democluster.Scene("staging"))
+	layout := democluster.Scene("staging")
+	layout.Listen = kafkatest.ListenReserved(t)
+	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
 	defer cluster.Close()
 	s := stage{brokers: "--kafka-brokers=" + strings.Join(cluster.Addrs(), ",")}

@@ -2,17 +2,17 @@ package main
 
 import (
 	"context"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
 // TestSecurityDocs runs the steps of docs/security.md as they stand there, but for
@@ -32,12 +32,8 @@ func TestSecurityDocs(t *testing.T) {
 	}
 	script := steps.String()
 	require.Equal(t, 5, strings.Count(script, "coordsvc serve"), "each section starts the service")
-	for _, port := range []string{"8080", "8000"} {
-		script = strings.ReplaceAll(script, ":"+port, ":"+freePort(t))
-		if port == "8000" {
-			script = strings.ReplaceAll(script, "issuer 8000", "issuer "+regexp.MustCompile(`"issuer":"http://localhost:(\d+)"`).FindStringSubmatch(script)[1])
-		}
-	}
+	rest, issuer := kafkatest.ReservePort(t), kafkatest.ReservePort(t) // they must stay free between the sections
+	script = strings.NewReplacer(":8080", ":"+rest, ":8000", ":"+issuer, "issuer 8000", "issuer "+issuer).Replace(script)
 
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "bin", "coordsvc")
@@ -46,11 +42,11 @@ func TestSecurityDocs(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
-	cmd.Dir = dir
+	cmd.Dir, cmd.WaitDelay = dir, time.Second // after a failure, a service in the background holds the output open
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH"), "HOME=" + dir,
-		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=127.0.0.1:" + freePort(t),
-		"COORDSVC_HTTP_ADDRESS=127.0.0.1:" + regexp.MustCompile(`https://localhost:(\d+)`).FindStringSubmatch(script)[1],
+		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
+		"COORDSVC_HTTP_ADDRESS=127.0.0.1:" + rest,
 		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s",
 	}
 	out, err := cmd.CombinedOutput()
@@ -63,12 +59,4 @@ func TestSecurityDocs(t *testing.T) {
 	require.Contains(t, got, "refused without a certificate")
 	require.NotContains(t, got, "level=WARN msg=\"listening beyond")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }

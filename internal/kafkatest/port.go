@@ -2,6 +2,8 @@ package kafkatest
 
 import (
 	"fmt"
+	"net"
+	"strings"
 	"testing"
 )
 
@@ -15,4 +17,15 @@ func ReserveAddr(t testing.TB) string {
 	}
 	t.Cleanup(release)
 	return fmt.Sprintf("127.0.0.1:%d", port)
+}
+
+// ReservePort is ReserveAddr for a test that needs only the port.
+func ReservePort(t testing.TB) string {
+	t.Helper()
+	return strings.TrimPrefix(ReserveAddr(t), "127.0.0.1:")
+}
+
+// ListenReserved returns a Listen for package democluster. No other test gets the port of a broker that stops.
+func ListenReserved(t testing.TB) func(node int32) (net.Listener, error) {
+	return func(int32) (net.Listener, error) { return net.Listen("tcp", ReserveAddr(t)) }
 }

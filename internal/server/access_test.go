@@ -33,6 +33,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
 const (
@@ -348,10 +349,7 @@ func TestJWTOnBothProtocols(t *testing.T) {
 	require.Contains(t, r.log.String(), `"caller":"jwt:alice"`)
 	require.Equal(t, 401, r.overREST(t, "/v1/brokers", "Bearer "+token[:len(token)-4]+"AAAA").status)
 
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	address := nobody.Addr().String()
-	nobody.Close()
+	address := kafkatest.ReserveAddr(t) // nobody listens there
 	r = start(t, &fakeService{}, trust("http://"+address))
 	token, err = jwt.Signed(signer).Claims(jwt.Claims{
 		Issuer: "http://" + address, Subject: "alice", Audience: jwt.Audience{"coordsvc"}, Expiry: jwt.NewNumericDate(time.Now().Add(time.Hour)),

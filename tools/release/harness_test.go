@@ -117,12 +117,13 @@ func startDemo(t *testing.T, root, program string) string {
 	return strings.ReplaceAll(demo.line(t, `^A cluster of three brokers runs at (.*)\.$`), " ", "")
 }
 
-// ports returns settings with free ports, and the address of the REST port.
+// ports returns settings with free ports, and the address of the REST port. They are on 127.0.0.2, because other tests
+// take ports of 127.0.0.1 at any time.
 func ports(t *testing.T) (env []string, rest string) {
 	t.Helper()
 	addresses := []string{}
 	for range 3 {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		listener, err := net.Listen("tcp", "127.0.0.2:0")
 		require.NoError(t, err)
 		defer listener.Close()
 		addresses = append(addresses, listener.Addr().String())

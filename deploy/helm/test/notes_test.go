@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -119,7 +118,7 @@ func TestNotesCommands(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokers := kafkatest.Fake(t, 3).ListenAddrs()
-			ports := freePorts(t, 3)
+			ports := []string{kafkatest.ReservePort(t), kafkatest.ReservePort(t), kafkatest.ReservePort(t)}
 			args := slices.Concat(file(t, values), []string{"--set", "config.kafka.brokers={" + strings.Join(brokers, ",") + "}",
 				"--set", "config.http.address=:" + ports[0], "--set", "config.grpc.address=:" + ports[1], "--set", "config.admin.address=:" + ports[2]})
 			objects := decode(t, render(t, helms["Helm 4"], "release", args...))
@@ -140,20 +139,6 @@ func TestNotesCommands(t *testing.T) {
 			require.Contains(t, said, "FINDCOORDINATOR", "brokers")
 		})
 	}
-}
-
-func freePorts(t *testing.T, n int) []string {
-	t.Helper()
-	var ports []string
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		defer listener.Close()
-		_, port, err := net.SplitHostPort(listener.Addr().String())
-		require.NoError(t, err)
-		ports = append(ports, port)
-	}
-	return ports
 }
 
 // writeMounted writes what the Pod's volumes hold under dir instead of /etc/coordsvc.
