@@ -199,6 +199,7 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 		b := c.byAddr[endpointKey(m.Host, m.Port)]
 		if b == nil {
 			b = c.add(m.Host, m.Port)
+			b.dialer.Advertised = true
 			c.cfg.Logger.Info("discovered a broker", "broker", b.addr, "node", m.NodeID)
 		}
 		if !b.discovered {

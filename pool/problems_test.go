@@ -261,7 +261,8 @@ func TestCrashedBrokerIsNoAddressProblem(t *testing.T) {
 		c := newCluster(t, network, []string{"alias:9092"}, aliasOf(stubs[0]))
 		c.Start()
 		_, err := c.AcquireFor(t.Context(), Want{Node: new(int32(2))})
-		requireKind(t, err, Unreachable, "broker 2 is not reachable")
+		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start the broker, or correct advertised.listeners")
+		require.NotContains(t, err.Error(), "kafka.brokers", "the address does not come from that setting")
 		require.Empty(t, c.AddressProblems())
 
 		time.Sleep(listedWhileDown + 2*refreshInterval) // Kafka would have dropped a broker that does not run

@@ -57,6 +57,9 @@ type Observer interface {
 // Dialer makes connections to one address, and remembers what helps the next connection. It is safe for
 // concurrent use.
 type Dialer struct {
+	// Advertised says that the address comes from Metadata, and not from the settings. Set it before Connect.
+	Advertised bool
+
 	cfg      *Config
 	addr     string // host:port
 	target   string // where to dial: addr, unless the address map changes it
@@ -152,6 +155,10 @@ func (d *Dialer) open(ctx context.Context) (*Conn, error) {
 // explainDial names the causes that we recognize.
 func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
+	source := "kafka.brokers"
+	if d.Advertised {
+		source = "advertised.listeners of the broker"
+	}
 	var dns *net.DNSError
 	switch {
 	case Advised(err): // by Config.Dial
@@ -159,9 +166,9 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct kafka.brokers")
+		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct "+source)
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct kafka.brokers, DNS, or advertised.listeners of the broker")
+		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS or "+source)
 	default:
 		return cause
 	}
