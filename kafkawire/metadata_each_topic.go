@@ -4,15 +4,7 @@ package kafkawire
 // topics of a cluster take many times their bytes. The topic is valid only during the call.
 func (m *MetadataResponse) DecodeEachTopic(src []byte, v Version, visit func(*MetadataTopic)) error {
 	r := reader{src: src, message: "MetadataResponse", version: v}
-	r.body(APIKeyMetadata)
-	d := MetadataResponse{ControllerID: NoNode}
-	if v >= 3 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	d.decodeBrokers(&r, v)
-	if v >= 2 {
-		d.ClusterID = r.nullableString("ClusterId")
-	}
+	d := decodeMetadataHead(&r, v)
 	if v >= 1 {
 		r.int32("ControllerId")
 	}

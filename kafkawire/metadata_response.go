@@ -218,15 +218,7 @@ func (p *MetadataPartition) encode(w *writer, v Version) {
 // Decode fills the message from a body; see [Request].
 func (m *MetadataResponse) Decode(src []byte, v Version) error {
 	r := reader{src: src, message: "MetadataResponse", version: v}
-	r.body(APIKeyMetadata)
-	d := MetadataResponse{ControllerID: NoNode}
-	if v >= 3 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	d.decodeBrokers(&r, v)
-	if v >= 2 {
-		d.ClusterID = r.nullableString("ClusterId")
-	}
+	d := decodeMetadataHead(&r, v)
 	if v >= 1 {
 		d.ControllerID = r.int32("ControllerId")
 	}
@@ -242,16 +234,22 @@ func (m *MetadataResponse) Decode(src []byte, v Version) error {
 // lists all topics of the cluster, wanted or not.
 func (m *MetadataResponse) DecodeBrokers(src []byte, v Version) error {
 	r := reader{src: src, message: "MetadataResponse", version: v}
+	d := decodeMetadataHead(&r, v)
+	return decoded(m, d, r.err)
+}
+
+// decodeMetadataHead reads a body from its start to ClusterId.
+func decodeMetadataHead(r *reader, v Version) MetadataResponse {
 	r.body(APIKeyMetadata)
 	d := MetadataResponse{ControllerID: NoNode}
 	if v >= 3 {
 		d.ThrottleMillis = r.int32("ThrottleTimeMs")
 	}
-	d.decodeBrokers(&r, v)
+	d.decodeBrokers(r, v)
 	if v >= 2 {
 		d.ClusterID = r.nullableString("ClusterId")
 	}
-	return decoded(m, d, r.err)
+	return d
 }
 
 // maxBrokers is far above any cluster's.
