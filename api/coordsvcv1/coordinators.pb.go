@@ -792,7 +792,7 @@ type Explanation struct {
 	//
 	//   - `BROKER_STARTING`: the brokers have just started and do not know the cluster yet.
 	//   - `NOT_ALLOWED`: Kafka does not allow coordsvc to see the key or the internal topic.
-	//   - `TOPIC_CANNOT_BE_CREATED`: the internal topic needs more brokers than are running.
+	//   - `TOPIC_CANNOT_BE_CREATED`: the internal topic needs more brokers than the cluster has. With KRaft, stopped brokers count too.
 	//   - `TOPIC_MISSING`: the internal topic does not exist.
 	//   - `INVALID_ANSWER`: Kafka's response lacks the key, or has no usable address for it.
 	//   - `NO_LEADER`: the key's partition has no leader.
