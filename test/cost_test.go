@@ -30,9 +30,7 @@ import (
 // by gRPC: processor time of its process, kernel included, all that Kafka costs too.
 // It takes a machine that is not busy, and half a minute: make bench-rest.
 func TestCostOfREST(t *testing.T) {
-	if os.Getenv("COORDSVC_TEST_COST") == "" {
-		t.Skip("measures only with COORDSVC_TEST_COST=1 (make bench-rest)")
-	}
+	onlyIfMeasuring(t)
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())
 	service.ready(t)
@@ -86,9 +84,7 @@ func TestCostOfREST(t *testing.T) {
 // TestCostOfRefusals prints what it costs to refuse a call: processor time of the
 // process, kernel included. It asserts no time.
 func TestCostOfRefusals(t *testing.T) {
-	if os.Getenv("COORDSVC_TEST_COST") == "" {
-		t.Skip("measures only with COORDSVC_TEST_COST=1 (make bench-rest)")
-	}
+	onlyIfMeasuring(t)
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) {}) // silent
 	full := serve(t, []string{stub.Addr()}, "--limits-max-calls-in-flight", "1", "--kafka-request-timeout", "60s")

@@ -4,7 +4,6 @@ package test
 
 import (
 	"fmt"
-	"os"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,9 +19,7 @@ import (
 // TestCostOfAVerdict asks about a cluster with 200,000 partitions, in all of which a replica lags. The
 // brokers run in this process, and coordsvc in its own.
 func TestCostOfAVerdict(t *testing.T) {
-	if os.Getenv("COORDSVC_TEST_COST") == "" {
-		t.Skip("measures only with COORDSVC_TEST_COST=1 (make bench-rest)")
-	}
+	onlyIfMeasuring(t)
 	const topics, partitionsEach = 20_000, 10
 	var reads atomic.Int32
 	layout := democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
