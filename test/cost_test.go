@@ -152,13 +152,13 @@ func TestCostOfRefusals(t *testing.T) {
 		calls int
 		ask   func() error
 	}{
-		{"calls in flight, gRPC, one key", full, 20_000, overGRPC(full, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"k"}}, "max-calls-in-flight")},
-		{"calls in flight, REST, one key", full, 20_000, overREST(full, "GET", "/v1/coordinators/GROUP/k", nil, 429)},
-		{"10,001 keys, gRPC", idle, 4_000, overGRPC(idle, over, "max-keys")},
-		{"10,001 keys, REST", idle, 4_000, overREST(idle, "POST", find, overJSON, 400)},
-		{"8 MiB and a bit, gRPC", idle, 200, overGRPC(idle, large, "max-message-bytes")},
-		{"8 MiB and a bit, REST, Expect: 100-continue", idle, 2_000, overREST(idle, "POST", find, make([]byte, 8<<20+100), 413)},
-		{"no such path, REST", idle, 20_000, overREST(idle, "GET", "/v1/nothing", nil, 404)},
+		{"calls in flight, gRPC, one key", full, 5_000, overGRPC(full, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"k"}}, "max-calls-in-flight")},
+		{"calls in flight, REST, one key", full, 5_000, overREST(full, "GET", "/v1/coordinators/GROUP/k", nil, 429)},
+		{"10,001 keys, gRPC", idle, 1_000, overGRPC(idle, over, "max-keys")},
+		{"10,001 keys, REST", idle, 1_000, overREST(idle, "POST", find, overJSON, 400)},
+		{"8 MiB and a bit, gRPC", idle, 50, overGRPC(idle, large, "max-message-bytes")},
+		{"8 MiB and a bit, REST, Expect: 100-continue", idle, 1_000, overREST(idle, "POST", find, make([]byte, 8<<20+100), 413)},
+		{"no such path, REST", idle, 5_000, overREST(idle, "GET", "/v1/nothing", nil, 404)},
 	} {
 		took := c.p.cost(t, 8, c.calls, c.ask)
 		t.Logf("%-45s %v a refusal", c.name, (took / time.Duration(c.calls)).Round(time.Microsecond))

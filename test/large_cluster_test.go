@@ -19,9 +19,17 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// TestListsAndExplanationsFitASmallPod guards the rows of "Large lists" in docs/performance.md.
-func TestListsAndExplanationsFitASmallPod(t *testing.T) {
-	const groups = 100_000
+func TestLongListsAreReadOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
+
+// TestCostOfListsAndExplanations guards the rows of "Large lists" in docs/performance.md.
+func TestCostOfListsAndExplanations(t *testing.T) {
+	onlyIfMeasuring(t)
+	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)
+}
+
+// listAndExplain reads all groups of a cluster, and then lets many callers list and explain them at the same time. It
+// returns the peak memory of the service, in bytes.
+func listAndExplain(t *testing.T, groups, listers, explainers int) (peak int) {
 	var listed atomic.Int64 // groups in the responses of the brokers
 	layout := democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
 		if list, ok := resp.(*kafkawire.ListGroupsResponse); ok {
@@ -59,23 +67,20 @@ func TestListsAndExplanationsFitASmallPod(t *testing.T) {
 		seen, token = seen+len(page.Keys), page.NextPageToken
 	}
 	require.Equal(t, groups, seen)
-	require.EqualValues(t, groups, listed.Load(), "100 pages read once")
+	require.EqualValues(t, groups, listed.Load(), "all pages read once")
 
-	explain, err := json.Marshal(map[string]any{"keys": layout.Groups[:10_000], "explain": true, "timeout": "30s"})
+	explain, err := json.Marshal(map[string]any{"keys": layout.Groups[:groups/10], "explain": true, "timeout": "30s"})
 	require.NoError(t, err)
 	for _, load := range []struct {
 		name    string
 		callers int
 		call    func() (*http.Response, error)
 	}{
-		{"lists", 100, func() (*http.Response, error) { return web.Get(base + "/v1/keys?timeout=30s") }},
-		{"explanations", 64, func() (*http.Response, error) {
+		{"lists", listers, func() (*http.Response, error) { return web.Get(base + "/v1/keys?timeout=30s") }},
+		{"explanations", explainers, func() (*http.Response, error) {
 			return web.Post(base+"/v1/coordinators:find", "application/json", bytes.NewReader(explain))
 		}},
 	} {
-		if len(buildFlags) > 0 { // a few callers show a race, and the detector makes each one slow
-			load.callers /= 16
-		}
 		var answered atomic.Int32
 		var calls sync.WaitGroup
 		for range load.callers {
@@ -92,11 +97,9 @@ func TestListsAndExplanationsFitASmallPod(t *testing.T) {
 			})
 		}
 		calls.Wait()
-		peak := service.peakRSS(t)
+		peak = service.peakRSS(t)
 		t.Logf("%d of %d %s answered, at most %d MiB", answered.Load(), load.callers, load.name, peak>>20)
 		require.NotZero(t, answered.Load())
-		if len(buildFlags) == 0 { // the race detector takes memory of its own
-			require.Less(t, peak, 200<<20)
-		}
 	}
+	return peak
 }

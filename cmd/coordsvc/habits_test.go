@@ -65,6 +65,7 @@ func TestKeysSendsItsFilters(t *testing.T) {
 }
 
 func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
+	t.Parallel()
 	const (
 		gap      = `"gaps":[{"fact":"members","cause":"denied","command":"kafka-acls.sh --add"}]`
 		problems = `"problems":[{"message":"Two share one.","advice":"Fix it."}]`

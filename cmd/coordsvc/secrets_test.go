@@ -192,6 +192,7 @@ func everythingAbout(environ ...string) (string, error) {
 }
 
 func TestDamagedFilesPrintNoSecret(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "ca.pem"), kafkatest.NewAuthority(t, "ca").PEM, 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "secrets.properties"), []byte("password="+secretStart+secretEnd), 0o600))

@@ -1,6 +1,7 @@
 package kafkatest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -252,7 +253,7 @@ func (c *memConn) SetWriteDeadline(t time.Time) error {
 type stream struct {
 	mu                          sync.Mutex
 	changed                     *sync.Cond
-	buf                         []byte
+	buf                         bytes.Buffer
 	readErr, writeErr           error
 	readDeadline, writeDeadline deadline
 }
@@ -275,9 +276,8 @@ func (s *stream) read(p []byte) (int, error) {
 			return 0, os.ErrDeadlineExceeded
 		case len(p) == 0:
 			return 0, nil
-		case len(s.buf) > 0:
-			n := copy(p, s.buf)
-			s.buf = s.buf[n:]
+		case s.buf.Len() > 0:
+			n := copy(p, s.buf.Next(len(p)))
 			s.changed.Broadcast()
 			return n, nil
 		case s.readErr != nil:
@@ -300,8 +300,8 @@ func (s *stream) write(p []byte) (int, error) {
 		case len(p) == 0:
 			return written, nil
 		}
-		if room := min(socketBuffer-len(s.buf), len(p)); room > 0 {
-			s.buf = append(s.buf, p[:room]...)
+		if room := min(socketBuffer-s.buf.Len(), len(p)); room > 0 {
+			s.buf.Write(p[:room])
 			p, written = p[room:], written+room
 			s.changed.Broadcast()
 			continue
@@ -316,7 +316,7 @@ func (s *stream) closeWrite(readerSees error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if readerSees != io.EOF {
-		s.buf = nil
+		s.buf = bytes.Buffer{}
 	}
 	if s.readErr == nil || s.readErr == io.EOF {
 		s.readErr = readerSees
@@ -329,7 +329,7 @@ func (s *stream) closeWrite(readerSees error) {
 func (s *stream) closeRead(writerSees error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.buf, s.readErr = nil, net.ErrClosed
+	s.buf, s.readErr = bytes.Buffer{}, net.ErrClosed
 	if s.writeErr == nil {
 		s.writeErr = writerSees
 	}

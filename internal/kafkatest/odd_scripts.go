@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -395,14 +396,16 @@ func moving() Handler {
 // Answers that aim at memory are written in pieces, so that they cost the stub little.
 const piece = 32 << 10
 
-// many is n keys of a usual length.
-func many(n int) []string {
-	keys := make([]string, n)
+// many is n keys of a usual length, at most 2,000.
+func many(n int) []string { return slices.Clone(usualKeys()[:n]) }
+
+var usualKeys = sync.OnceValue(func() []string { // tests make the table of odd brokers hundreds of times
+	keys := make([]string, 2_000)
 	for i := range keys {
 		keys[i] = fmt.Sprintf("consumer-group-%05d", i)
 	}
 	return keys
-}
+})
 
 // manyRows answers with about as many rows as are taken (128 times the request), as
 // small as can be, none for a key that was asked.

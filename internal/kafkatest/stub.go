@@ -321,7 +321,7 @@ func (s *Stub) admit(listener net.Listener, raw net.Conn) {
 	if s.tls != nil {
 		secured = tls.Server(raw, s.tls)
 	}
-	c := &Conn{ID: s.accepted, stub: s, socket: raw, raw: secured, queue: make(chan *Request, 1<<14), done: make(chan struct{})}
+	c := &Conn{ID: s.accepted, stub: s, socket: raw, raw: secured, queue: make(chan *Request, 1<<10), done: make(chan struct{})}
 	s.conns[c] = struct{}{}
 	s.mostOpen = max(s.mostOpen, len(s.conns))
 	s.notify()

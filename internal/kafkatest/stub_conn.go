@@ -98,24 +98,24 @@ func (c *Conn) read() (*Request, error) {
 func (c *Conn) Write(b []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.pending = append(c.pending, b...)
-	if !c.corked {
-		c.flush()
+	if c.corked {
+		c.pending = append(c.pending, b...)
+		return
 	}
+	c.send(b)
 }
 
-// flush writes what is pending. c.mu is held.
-func (c *Conn) flush() {
-	for len(c.pending) > 0 {
-		n := len(c.pending)
+// send writes b, in pieces if InPieces says so. c.mu is held.
+func (c *Conn) send(b []byte) {
+	for len(b) > 0 {
+		n := len(b)
 		if c.piece > 0 {
 			n = min(n, c.piece)
 		}
-		if _, err := c.raw.Write(c.pending[:n]); err != nil {
-			c.pending = nil
+		if _, err := c.raw.Write(b[:n]); err != nil {
 			return
 		}
-		c.pending = c.pending[n:]
+		b = b[n:]
 	}
 }
 
@@ -131,8 +131,8 @@ func (c *Conn) Cork() {
 func (c *Conn) Uncork() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.corked = false
-	c.flush()
+	c.send(c.pending)
+	c.corked, c.pending = false, nil
 }
 
 // Split cuts all that is written from now on into pieces of n bytes; 0 ends it.

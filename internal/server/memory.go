@@ -21,7 +21,7 @@ const (
 
 // The memory that an inspection takes in addition. Per explained key: the facts, the sentences, the
 // description and their JSON. Per byte of such a key: its copies in the sentences. Per key of a
-// page: its row and its JSON. TestListsAndExplanationsFitASmallPod measures it.
+// page: its row and its JSON. TestCostOfListsAndExplanations measures it.
 const (
 	memoryPerInspection    = 2 << 20
 	memoryPerExplainedKey  = 2560

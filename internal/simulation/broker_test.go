@@ -85,7 +85,7 @@ func (b *broker) live() {
 }
 
 func (b *broker) connected(c *kafkatest.Conn) {
-	s := &session{conn: c, out: make(chan delivery, 1<<14)}
+	s := &session{conn: c, out: make(chan delivery, 256)} // the largest window of a plan is 32
 	b.mu.Lock()
 	b.sessions[c] = s
 	b.mu.Unlock()

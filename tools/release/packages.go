@@ -65,9 +65,10 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 				PostRemove:  filepath.Join(scripts, "postremove.sh"),
 			},
 			RPM: nfpm.RPM{
-				BuildHost: "localhost", // the real name would change the bytes
-				Group:     "Applications/Internet",
-				Summary:   "Tells which Kafka broker coordinates a consumer group",
+				BuildHost:   "localhost", // the real name would change the bytes
+				Compression: "gzip:-1",   // the default level of gzip; the highest takes several times as long
+				Group:       "Applications/Internet",
+				Summary:     "Tells which Kafka broker coordinates a consumer group",
 			},
 		},
 	})

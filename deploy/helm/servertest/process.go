@@ -13,6 +13,9 @@ import (
 	"time"
 )
 
+// fewCollections lets a Go program use more memory and less CPU time.
+const fewCollections = "GOGC=400"
+
 // process is one running program of a control plane.
 type process struct {
 	name   string
@@ -30,6 +33,7 @@ func startProcess(dir, program string, args ...string) (*process, error) {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, out, out
+	p.cmd.Env = append(os.Environ(), fewCollections)
 	// A group of its own, out of reach of a terminal's Ctrl-C, since we stop them in order. The
 	// kernel kills it when the thread that started it ends, so no way of dying of the test leaves
 	// it behind.

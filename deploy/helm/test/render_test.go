@@ -67,7 +67,7 @@ func helmCommand(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	// No cluster, no plugins and no settings of this machine.
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "KUBECONFIG=/nonexistent"}
-	cmd.Env = append(cmd.Env, "GOGC=off") // Helm ends in a moment, and sooner without collections
+	cmd.Env = append(cmd.Env, "GOGC=400") // Helm ends sooner with fewer collections
 	return cmd
 }
 

@@ -1,4 +1,4 @@
-package main
+package test
 
 import (
 	"context"
@@ -24,7 +24,7 @@ func TestSecurityDocs(t *testing.T) {
 			t.Skipf("the steps of docs/security.md need %s, which is not here", tool)
 		}
 	}
-	text, err := os.ReadFile("../../docs/security.md")
+	text, err := os.ReadFile("../docs/security.md")
 	require.NoError(t, err)
 	var steps strings.Builder
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(text, -1) {
@@ -36,18 +36,15 @@ func TestSecurityDocs(t *testing.T) {
 	script = strings.NewReplacer(":8080", ":"+rest, ":8000", ":"+issuer, "issuer 8000", "issuer "+issuer).Replace(script)
 
 	dir := t.TempDir()
-	binary := filepath.Join(dir, "bin", "coordsvc")
-	build, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", binary, ".").CombinedOutput()
-	require.NoError(t, err, "%s", build)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.WaitDelay = dir, time.Second // after a failure, a service in the background holds the output open
 	cmd.Env = []string{
-		"PATH=" + filepath.Dir(binary) + ":" + os.Getenv("PATH"), "HOME=" + dir,
+		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + dir,
 		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
 		"COORDSVC_HTTP_ADDRESS=127.0.0.1:" + rest,
-		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s",
+		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s", "GORACE=" + os.Getenv("GORACE"),
 	}
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
