@@ -89,8 +89,9 @@ const plaintext = "PLAINTEXT"
 // to 8 s on two idle cores.
 const startTimeout = 2 * time.Minute
 
-// stopGrace is how long a broker may take to hand over its partitions.
-const stopGrace = 20 * time.Second
+// stopGrace is how long a broker may take to stop. With ZooKeeper, it tries for 15 s to hand over a partition whose
+// other replica stops too.
+const stopGrace = time.Minute
 
 // Cluster is a running Apache Kafka.
 type Cluster struct {
