@@ -59,7 +59,7 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 		raw: raw, nc: raw, addr: d.addr, cfg: d.cfg, observer: d.observer, versions: &Versions{},
 		timeout: d.cfg.DialTimeout, maxFrame: maxFrameUnproven,
 	}
-	c.in.src, c.in.switchTLS = c, d.cfg.switchTLS()
+	c.in = frameReader{src: c, switchTLS: d.cfg.switchTLS(), source: d.source()}
 	c.interrupt = c.expire
 	c.peeker.init(raw)
 	return c

@@ -152,13 +152,17 @@ func (d *Dialer) open(ctx context.Context) (*Conn, error) {
 	return c, nil
 }
 
+// source returns the setting that the address comes from, for advice.
+func (d *Dialer) source() string {
+	if d.Advertised {
+		return "advertised.listeners of the broker"
+	}
+	return "kafka.brokers"
+}
+
 // explainDial names the causes that we recognize.
 func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
-	source := "kafka.brokers"
-	if d.Advertised {
-		source = "advertised.listeners of the broker"
-	}
 	var dns *net.DNSError
 	switch {
 	case Advised(err): // by Config.Dial
@@ -166,9 +170,9 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct "+source)
+		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct "+d.source())
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS or "+source)
+		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS or "+d.source())
 	default:
 		return cause
 	}
@@ -221,7 +225,7 @@ func (d *Dialer) Silent() bool { return d.silent.Load() }
 // NoResponseYet returns the error for a dial for which Silent reports true.
 func (d *Dialer) NoResponseYet() error {
 	return d.cfg.NamedError(&Error{Kind: Unreachable, Addr: d.addr, Err: Advise(errors.New("the server accepts the connection, but has not responded yet"),
-		"if this persists, check the port in kafka.brokers, and kafka.tls.*")})
+		"if this persists, check the port in "+d.source()+", and kafka.tls.*")})
 }
 
 // SpokeRecently reports whether the address has responded to ApiVersions in the last ten minutes.

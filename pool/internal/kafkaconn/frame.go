@@ -25,6 +25,7 @@ type frameReader struct {
 	src       io.Reader
 	secret    string // that we sent to the peer: errors must not show it
 	switchTLS string // advice for a listener that requires TLS
+	source    string // the setting that has the peer's address, for advice
 	buf       []byte
 	r         int // buf[r:w] has the bytes that are not used yet
 	w         int
@@ -117,13 +118,13 @@ func (f *frameReader) noFrame(size, limit int) error {
 		return Advise(frameErrorf("the listener requires TLS (it answers with a TLS alert%s)", alertName(got)), f.switchTLS)
 	case strings.HasPrefix(string(got), "HTTP"):
 		return Advise(frameErrorf("this is an HTTP server and not a Kafka broker (it answers with %q)", f.firstLine(got)),
-			"check the port in kafka.brokers")
+			"check the port in "+f.source)
 	case isText(got):
 		return Advise(frameErrorf("this is not a Kafka broker (it answers with the text %q)", f.firstLine(got)),
-			"check the host and the port in kafka.brokers")
+			"check the host and the port in "+f.source)
 	case limit == maxFrameUnproven: // MySQL, for example, sends a binary greeting
 		return Advise(frameErrorf("this is not a Kafka broker (it announces a response of %d bytes; the maximum is %d)", size, limit),
-			"check the host and the port in kafka.brokers")
+			"check the host and the port in "+f.source)
 	case size < minFrame:
 		return frameErrorf("announces a frame of %d bytes; the minimum is %d", size, minFrame)
 	default:

@@ -120,7 +120,7 @@ func (n *negotiation) ask(ctx context.Context, c *Conn, first kafkawire.Version,
 		}
 		switch {
 		case resp.ErrorCode == kafkawire.ErrNone:
-			return v, c.adopt(&resp, v)
+			return v, c.adopt(&resp, v, n.d.source())
 		case resp.ErrorCode == kafkawire.ErrUnsupportedVersion && v > 0:
 			v = lowerVersion(&resp, v)
 		default:
@@ -188,10 +188,10 @@ func (n *negotiation) verdict(err error) error {
 	switch all.CommonKind() {
 	case Timeout:
 		meaning = Advise(&printableError{all, "the server accepts connections but does not respond, so it is probably not a Kafka broker, or its listener requires " +
-			n.d.missing()}, "check "+n.d.cfg.settings())
+			n.d.missing()}, "check "+n.d.settings())
 	case Unreachable:
 		meaning = Advise(&printableError{all, "the server closes each connection instead of answering: its listener requires " +
-			n.d.missing() + ", it is a load balancer without a backend, or it is not a Kafka broker"}, "check "+n.d.cfg.settings())
+			n.d.missing() + ", it is a load balancer without a backend, or it is not a Kafka broker"}, "check "+n.d.settings())
 	default: // the last error says more
 	}
 	return &Error{Kind: last.Kind, Addr: n.d.addr, Op: "negotiate", Have: last.Have, Want: last.Want, Err: meaning}
@@ -209,8 +209,8 @@ func (d *Dialer) missing() string {
 	}
 }
 
-// adopt takes the versions from the broker's list.
-func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) error {
+// adopt takes the versions from the broker's list. source is the setting that has the broker's address.
+func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Version, source string) error {
 	c.versions = newVersions(list, answered)
 	if c.versions.FindCoordinator >= 0 {
 		return nil
@@ -218,7 +218,7 @@ func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Ver
 	ours, theirs := kafkawire.Supported(kafkawire.APIKeyFindCoordinator), c.versions.Offered(kafkawire.APIKeyFindCoordinator)
 	e := &Error{Kind: Unsupported, Addr: c.addr, Op: "negotiate", Have: theirs, Want: ours,
 		Err: Advise(errors.New("the server offers no FindCoordinator, so it is probably a KRaft controller or a proxy"),
-			"set kafka.brokers to the port of a broker")}
+			"set "+source+" to the port of a broker")}
 	if theirs != NoVersions {
 		e.Op = "negotiate FindCoordinator"
 		_, e.Err = kafkawire.Negotiate(ours, theirs)

@@ -45,9 +45,9 @@ func (cfg *Config) replaceProtocol(useTLS, useSASL bool) string {
 }
 
 // settings lists what decides how connections begin.
-func (cfg *Config) settings() string {
-	if cfg.Protocol != "" {
-		return "the protocol and the port in kafka.brokers, kafka.tls.* and kafka.sasl.*"
+func (d *Dialer) settings() string {
+	if d.cfg.Protocol != "" {
+		return "the protocol and the port in " + d.source() + ", kafka.tls.* and kafka.sasl.*"
 	}
-	return "the port in kafka.brokers, kafka.tls.* and kafka.sasl.*"
+	return "the port in " + d.source() + ", kafka.tls.* and kafka.sasl.*"
 }

@@ -33,11 +33,11 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 		return &Error{Kind: Closed, Addr: d.addr, Op: opTLS, Err: errClosed}
 	case isTimeout(err):
 		return &Error{Kind: Timeout, Addr: d.addr, Op: opTLS, Err: Advise(fmt.Errorf("the server does not respond to the TLS handshake within %s, so its listener is probably plaintext", d.cfg.DialTimeout),
-			"use its TLS port in kafka.brokers, or "+d.cfg.switchTLS())}
+			"use its TLS port in "+d.source()+", or "+d.cfg.switchTLS())}
 	case isHangUp(err) && d.spokeTLS.Load():
 		return &Error{Kind: Unreachable, Addr: d.addr, Op: opTLS, Err: fmt.Errorf("the connection was lost during the handshake: %w", ioCause(d.addr, err))}
 	default:
-		return &Error{Kind: TLSFailed, Addr: d.addr, Op: opTLS, Err: seen.explain(err, d.cfg.switchTLS())}
+		return &Error{Kind: TLSFailed, Addr: d.addr, Op: opTLS, Err: seen.explain(err, d)}
 	}
 }
 

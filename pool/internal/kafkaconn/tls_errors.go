@@ -91,9 +91,8 @@ func quoted(names [][]byte) string {
 	return strings.Join(texts, ", ")
 }
 
-// explain returns an error that says why the handshake failed and what to do. switchTLS is the advice for a plaintext
-// listener.
-func (h *handshake) explain(err error, switchTLS string) error {
+// explain returns an error that says why the handshake of d failed and what to do.
+func (h *handshake) explain(err error, d *Dialer) error {
 	var (
 		invalid x509.CertificateInvalidError
 		unknown x509.UnknownAuthorityError
@@ -109,16 +108,16 @@ func (h *handshake) explain(err error, switchTLS string) error {
 	case errors.As(err, &unknown):
 		return explainUnknownCA(unknown.Cert).of(err)
 	case errors.As(err, &name):
-		return explainName(name, h.serverName).of(err)
+		return explainName(name, h.serverName, d.source()).of(err)
 	case errors.As(err, &noTLS):
-		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "use its TLS port, or "+switchTLS)
+		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "use its TLS port, or "+d.cfg.switchTLS())
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
 		return h.noCommonVersion().of(err)
 	case isHangUp(err):
 		return Advise(errors.New("the broker closed the connection in place of an answer, as a plaintext listener does"),
-			"use its TLS port, or "+switchTLS)
+			"use its TLS port, or "+d.cfg.switchTLS())
 	default:
 		return err
 	}
@@ -181,13 +180,13 @@ func explainUnknownCA(cert *x509.Certificate) diagnosis {
 	}
 }
 
-func explainName(err x509.HostnameError, wanted string) diagnosis {
+func explainName(err x509.HostnameError, wanted, source string) diagnosis {
 	if cert := err.Certificate; cert != nil && len(cert.DNSNames)+len(cert.IPAddresses) == 0 {
 		return diagnosis{fmt.Sprintf("the broker's certificate has no host name as subject alternative name (SAN), and TLS ignores its common name %q", Excerpt(cert.Subject.CommonName)),
 			fmt.Sprintf("issue it again with the SAN %q", wanted)}
 	}
 	return diagnosis{fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", wanted, certificateNames(err.Certificate)),
-		"use a name that it has in kafka.brokers, or set kafka.tls.server-name"}
+		"use a name that it has in " + source + ", or set kafka.tls.server-name"}
 }
 
 // maxHostName is the limit of RFC 1035, section 2.3.4.
