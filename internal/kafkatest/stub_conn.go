@@ -105,7 +105,7 @@ func (c *Conn) Write(b []byte) {
 	c.send(b)
 }
 
-// send writes b, in pieces if InPieces says so. c.mu is held.
+// send writes b, in pieces if Split says so. c.mu is held.
 func (c *Conn) send(b []byte) {
 	for len(b) > 0 {
 		n := len(b)
