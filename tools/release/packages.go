@@ -17,6 +17,9 @@ import (
 // docDir is the directory of the documents in a package.
 const docDir = "usr/share/doc/coordsvc"
 
+// compression has the default level of gzip. Without it, nfpm uses level 9, which takes several times as long.
+const compression = "gzip:-1"
+
 // writePackages writes a deb and an rpm for each Linux target.
 func writePackages(dist string, src *checkout, programs []*program) error {
 	for _, p := range programs {
@@ -64,9 +67,10 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 				PreRemove:   filepath.Join(scripts, "preremove.sh"),
 				PostRemove:  filepath.Join(scripts, "postremove.sh"),
 			},
+			Deb: nfpm.Deb{Compression: compression},
 			RPM: nfpm.RPM{
 				BuildHost:   "localhost", // the real name would change the bytes
-				Compression: "gzip:-1",   // the default level of gzip; the highest takes several times as long
+				Compression: compression,
 				Group:       "Applications/Internet",
 				Summary:     "Tells which Kafka broker coordinates a consumer group",
 			},
