@@ -42,7 +42,7 @@ func TestKafkaClusters(t *testing.T) {
 	for version := range versions {
 		kafkatest.RequireReal(t, version)
 		cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Partitions: kafkatest.FewPartitions})
-		require.NoError(t, cluster.Warm(t.Context()))
+		require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
 		brokers["kafka-"+version] = cluster.Bootstrap()
 	}
 	file := clustersFile(t, brokers)

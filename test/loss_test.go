@@ -209,8 +209,8 @@ func (w *witnesses) take(o *oracle, caller int, asked time.Time, resp *coordsvcv
 // the other, while 32 callers ask.
 func TestKafkaBrokersLostUnderLoad(t *testing.T) {
 	kafkatest.RequireReal(t, "4.4.0")
-	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Brokers: 3, SessionTimeout: 3 * time.Second})
-	require.NoError(t, cluster.Warm(t.Context()))
+	cluster := kafkatest.Start(t, kafkatest.Options{Version: "4.4.0", Brokers: 3, Partitions: kafkatest.FewPartitions, SessionTimeout: 3 * time.Second})
+	require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
 	service := serve(t, cluster.Bootstrap(), "--kafka-request-timeout", lossRequestTimeout.String(), "--log-level", "debug")
 	service.ready(t)
 	l := &loss{

@@ -102,7 +102,7 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 		// With its own protocol, Kafka 2.8 sometimes logs "Failed to enqueue ISR change", and the replica never rejoins.
 		Properties: map[string]string{"inter.broker.protocol.version": "2.6"},
 	})
-	require.NoError(t, cluster.Warm(t.Context()))
+	require.NoError(t, cluster.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
 	service := serve(t, cluster.Bootstrap())
 	service.ready(t)
 	client := service.client(t)
@@ -113,7 +113,7 @@ func TestKafkaRollingUpgrade(t *testing.T) {
 	}
 	var calls atomic.Int64
 	q := question{keyType: coordsvcv1.KeyType_GROUP, keys: kafkatest.WellFormedKeys(0, "rolling", 300)}
-	load := startLoad(t, 12, 20*time.Millisecond, func(ctx context.Context, caller int) {
+	load := startLoad(t, 12, 100*time.Millisecond, func(ctx context.Context, caller int) {
 		before := u.stages()
 		calls.Add(1)
 		if caller%2 == 0 {

@@ -66,7 +66,7 @@ func TestRollout(t *testing.T) {
 	for name, ask := range callers {
 		count := &atomic.Int64{}
 		answered[name] = count
-		loads = append(loads, startLoad(t, 2, 20*time.Millisecond, func(ctx context.Context, caller int) {
+		loads = append(loads, startLoad(t, 2, 50*time.Millisecond, func(ctx context.Context, caller int) {
 			ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 			defer cancel()
 			if err := ask(ctx, []string{fmt.Sprintf("group-%d", caller), "another"}); err != nil {

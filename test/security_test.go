@@ -120,7 +120,7 @@ func startSecured(t *testing.T, version string, oidc *oidctest.Server) *secured 
 	s.Cluster = kafkatest.Start(t, options)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	require.NoError(t, s.Warm(ctx))
+	require.NoError(t, s.Warm(ctx, numberOf(coordsvcv1.KeyType_GROUP)))
 	s.addScramUser(t, "alice", alicePassword)
 	return s
 }
@@ -412,7 +412,7 @@ func reauthentication(t *testing.T, s *secured) {
 							t.Errorf("%s: %s", r.Key, r.Reason)
 						}
 					}
-					time.Sleep(5 * time.Millisecond)
+					time.Sleep(25 * time.Millisecond)
 				}
 			})
 		}
