@@ -24,6 +24,7 @@ func alterBrokers(change func(m *kafkawire.MetadataResponse)) func(int32, kafkaw
 }
 
 func TestMixedClustersGetNoVerdict(t *testing.T) {
+	t.Parallel()
 	var bootstrap []string
 	for _, id := range []string{"first", "second"} {
 		brokers, err := democluster.Start(democluster.Layout{Brokers: 3, Alter: alterBrokers(func(m *kafkawire.MetadataResponse) { m.ClusterID = id })})

@@ -162,6 +162,7 @@ func TestOneKeyNeverDecidesForAnother(t *testing.T) {
 
 // The brokers answer their first probes, and then nothing until the call has ended.
 func TestShortDeadlineIsNoFaultOfABroker(t *testing.T) {
+	t.Parallel()
 	var probes [4]atomic.Int32
 	ended := make(chan struct{})
 	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Alter: func(node int32, resp kafkawire.Response) {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -34,6 +35,7 @@ import (
 var program string
 
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "6") // many tests wait for the program; -parallel overrides this
 	os.Exit(func() int {
 		dir, err := os.MkdirTemp("", "coordsvc-test-")
 		if err != nil {

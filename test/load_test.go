@@ -14,6 +14,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
+var bothCPUs sync.Mutex
+
+// heavy runs a test that keeps the CPUs busy in parallel with the tests that mostly wait, but never with another heavy test.
+func heavy(t *testing.T) {
+	t.Helper()
+	t.Parallel()
+	bothCPUs.Lock()
+	t.Cleanup(bothCPUs.Unlock)
+}
+
 // load are callers that ask without an end, until stop.
 type load struct {
 	cancel  context.CancelFunc

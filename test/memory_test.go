@@ -29,6 +29,7 @@ import (
 // Those that do not fit are refused with the limit's name; memory stays near the
 // limit; a caller with one key is answered meanwhile; and afterwards all is free.
 func TestMemoryOfLargeCalls(t *testing.T) {
+	heavy(t)
 	const (
 		callers = 64
 		limit   = 128 << 20

@@ -18,6 +18,7 @@ import (
 
 // TestAPolicyHidesClustersAndKeys asks every RPC and every page of the console.
 func TestAPolicyHidesClustersAndKeys(t *testing.T) {
+	t.Parallel()
 	cluster, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: []string{"orders-1", "secret-group"}})
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)

@@ -17,6 +17,7 @@ import (
 // TestReadinessUnderLoad asks /readyz while callers keep the instance busy: a probe
 // that is slow gets a healthy instance taken out of service.
 func TestReadinessUnderLoad(t *testing.T) {
+	heavy(t)
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())
 	service.ready(t)

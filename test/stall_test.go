@@ -43,6 +43,7 @@ func codeOf(status int) codes.Code {
 // deadline, all others are refused at once; memory stays bounded; and once Kafka
 // answers again so does the service.
 func TestStalledKafka(t *testing.T) {
+	heavy(t)
 	const (
 		timeout = 3 * time.Second
 		mostRSS = 300 << 20

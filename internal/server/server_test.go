@@ -24,7 +24,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "5") // many tests wait for a timeout of the product; -parallel overrides this
+	_ = flag.Set("test.parallel", "10") // many tests wait for a timeout of the product; -parallel overrides this
 	goleak.VerifyTestMain(m)
 }
 

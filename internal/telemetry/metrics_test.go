@@ -242,5 +242,5 @@ func TestBrokersThatAreDownAreShown(t *testing.T) {
 	require.Eventually(t, func() bool {
 		got := r.scrape(t)
 		return got["coordsvc_brokers{reachable=\"false\"}"] > 0 && got[`coordsvc_broker_reachable{node="1"}`] == 0
-	}, 10*time.Second, 10*time.Millisecond)
+	}, 10*time.Second, 100*time.Millisecond)
 }
