@@ -152,7 +152,8 @@ func TestClientsRetry(t *testing.T) {
 		conn, err := grpc.NewClient(r.GRPCAddr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultServiceConfig(retryPolicy(t)))
 		require.NoError(t, err)
 		defer conn.Close()
-		_, err = coordsvcv1.NewCoordinatorServiceClient(conn).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+		// A new server reports NOT_SERVING for a moment. Without WaitForReady, that would use up an attempt.
+		_, err = coordsvcv1.NewCoordinatorServiceClient(conn).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"}, grpc.WaitForReady(true))
 		require.NoError(t, err)
 		require.EqualValues(t, 3, calls.Load())
 	})
