@@ -27,7 +27,7 @@ test: ## Run the tests that need nothing but Go
 	go test ./...
 
 # These tests measure memory or CPU time, or try many inputs one by one. The race detector would add minutes and no insight.
-WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|OddBrokerAlone|DecodingAllocatesLittle
+WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|OddBrokerAlone|.*AllocatesLittle
 WITHOUT_RACE := $(WITHOUT_RACE)|DamagedFilesPrintNoSecret|SecretsInTheWrongSetting|StatusesFitTrailers|PackagedFileDocumentation|AgainstKmsg
 # Without GORACE, each process waits a second at its end, and the tests start hundreds.
 .PHONY: test-race
