@@ -128,12 +128,14 @@ func TestRememberedTokensExpire(t *testing.T) {
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
 	a := i.trusting(t, nil, quickKeys)
-	a.jwts.ClockSkew = 0
-	token := key.sign(t, i.claims(map[string]any{"exp": time.Now().Add(4 * time.Second).Unix()}), nil)
+	a.jwts.ClockSkew = time.Hour
+	token := key.sign(t, i.claims(map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}), nil)
 	_, cause := ask(t.Context(), a, token)
 	require.Empty(t, cause)
 	require.Len(t, a.jwts.verified.claims, 1)
-	require.Eventually(t, func() bool { _, cause := ask(t.Context(), a, token); return cause == CauseExpiredToken }, 20*time.Second, 10*time.Millisecond)
+	a.jwts.ClockSkew = 0 // as if an hour had passed
+	_, cause = ask(t.Context(), a, token)
+	require.Equal(t, CauseExpiredToken, cause)
 
 	for n := range maxVerified + 10 {
 		_, cause := ask(t.Context(), a, key.sign(t, i.claims(map[string]any{"jti": fmt.Sprint(n)}), nil))

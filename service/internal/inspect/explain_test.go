@@ -207,15 +207,17 @@ func TestTopicExistsAlthoughItIsHidden(t *testing.T) {
 }
 
 func TestUnsupportedKeyType(t *testing.T) {
-	s := newScript(t)
-	for _, stub := range s.stubs {
-		s.offer(stub, kafkawire.APIKeyFindCoordinator, 3)
-	}
-	i := s.inspector(t)
-	_, err := i.Explain(t.Context(), question(kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0"))
-	require.ErrorIs(t, err, kafkawire.ErrKeyType)
-	_, err = i.TopicAbsent(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"})
-	require.ErrorIs(t, err, kafkawire.ErrKeyType)
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		for _, stub := range s.stubs {
+			s.offer(stub, kafkawire.APIKeyFindCoordinator, 3)
+		}
+		i := s.inspector(t)
+		_, err := i.Explain(t.Context(), question(kafkawire.KeyTypeShare, "g:nT3i4OXyR0mr0my1RZx9pQ:0"))
+		require.ErrorIs(t, err, kafkawire.ErrKeyType)
+		_, err = i.TopicAbsent(t.Context(), kafkawire.KeyTypeShare, []string{"g:nT3i4OXyR0mr0my1RZx9pQ:0"})
+		require.ErrorIs(t, err, kafkawire.ErrKeyType)
+	})
 }
 
 func TestCoordinatorWithoutAnAddress(t *testing.T) {
