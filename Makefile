@@ -136,7 +136,7 @@ release: ## Make all that a release has in dist: image, chart, archives, deb, rp
 
 .PHONY: test-release
 test-release: $(TOOLS)/helm4 ## Check the release: install, upgrade and purge the deb, run the unit's command (as root; zsh, fish, rpm, man)
-	go test -C tools/release -count=1 -v -skip '^TestImage$$' .
+	go test -C tools/release -count=1 -timeout 30m -v -skip '^TestImage$$' .
 
 .PHONY: generate
 generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README
