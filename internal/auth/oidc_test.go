@@ -130,11 +130,14 @@ func TestRememberedTokensExpire(t *testing.T) {
 	a := i.trusting(t, nil, quickKeys)
 	a.jwts.ClockSkew = time.Hour
 	token := key.sign(t, i.claims(map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}), nil)
-	_, cause := ask(t.Context(), a, token)
-	require.Empty(t, cause)
+	require.Eventually(t, func() bool { // a fetch of keys, also the first one, discards the remembered tokens
+		_, cause := ask(t.Context(), a, token)
+		_, remembered := a.jwts.verified.get(token, a.jwts.keys.current.Load())
+		return cause == "" && remembered
+	}, 20*time.Second, time.Millisecond)
 	require.Len(t, a.jwts.verified.claims, 1)
 	a.jwts.ClockSkew = 0 // as if an hour had passed
-	_, cause = ask(t.Context(), a, token)
+	_, cause := ask(t.Context(), a, token)
 	require.Equal(t, CauseExpiredToken, cause)
 
 	for n := range maxVerified + 10 {
