@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -192,7 +193,7 @@ func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
 		c.closeInUse(b, res, why)
 	} else {
-		if err := c.sendPing(cn); err != nil {
+		if err := c.sendPing(c.base, cn); err != nil {
 			c.exchangeFailed(b, cn, err)
 		}
 		c.giveBack(b, res, true)
@@ -203,11 +204,11 @@ func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	c.wake()
 }
 
-func (c *Cluster) sendPing(cn *conn) error {
+func (c *Cluster) sendPing(ctx context.Context, cn *conn) error {
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
-		return cn.AskVersions(c.base)
+		return cn.AskVersions(ctx)
 	}
-	_, err := c.id.brokers(c.base, cn.Conn)
+	_, err := c.id.brokers(ctx, cn.Conn)
 	return err
 }
 

@@ -36,6 +36,7 @@ type broker struct {
 
 	// Under mu:
 	health           health
+	lanes            map[kafkawire.APIKey]*lane
 	rack             string
 	bootstrap        bool // an address of the configuration
 	discovered       bool // Metadata lists it

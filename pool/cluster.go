@@ -22,6 +22,8 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		open:     make(map[*conn]struct{}),
 		byAddr:   make(map[string]*broker),
 		departed: make(map[int32]departure),
+
+		zooKeeper: newZooKeeperLane(),
 	}
 	c.connections = c.cfg.connections()
 	c.connections.Check, c.id.saw = c.id.check, c.sawCluster

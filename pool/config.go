@@ -49,7 +49,8 @@ type Config struct {
 	// every broker answers or rejects in a known way. Azure Event Hubs resets the connection from version 4 on.
 	MaxAPIVersions kafkawire.Version
 
-	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials. Default 4.
+	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials. Default 4. A
+	// connection that only waits for an overdue response does not count.
 	MaxConnectionsPerBroker int
 
 	// MaxIdleTime is how long a connection may be unused before the pool closes it. Default 3m, because brokers close
@@ -97,6 +98,10 @@ type Config struct {
 
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
+
+	// OneHandler keeps the pool from ever holding a second thread of the brokers while ZooKeeper is down. If a request
+	// that needs ZooKeeper loses its connection, no other follows it. By default, one follows after a pause.
+	OneHandler bool
 
 	// SettingNames changes the texts of errors, which name settings of coordsvc such as kafka.tls.ca-file. It must
 	// return its own results unchanged. Nil changes nothing.

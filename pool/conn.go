@@ -15,6 +15,7 @@ type conn struct {
 	expires        int64                   // MaxLifetime ends
 	idle           int64                   // since when it is idle
 	closeOnRelease bool                    // see [Lease.Retire]
+	awaited        bool                    // [Cluster.awaitResponse] closes it; only the holder of the lease writes this
 	session        atomic.Pointer[session] // nil: not authenticated
 	lent           atomic.Bool             // a caller holds a lease; false while the pool itself uses it
 	authorizer     presence                // of the broker; belongs to the holder of the lease

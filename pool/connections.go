@@ -198,7 +198,9 @@ func (c *Cluster) mustClose(b *broker, cn *conn, now int64) closeReason {
 // closeInUse closes a connection that is in use and frees its place.
 func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeReason) {
 	cn := res.Value()
-	cn.Close()
+	if !cn.awaited {
+		cn.Close()
+	}
 	c.count.closed[why].Add(1)
 
 	c.mu.Lock()
@@ -359,7 +361,7 @@ func (c *Cluster) drain(b *broker) {
 }
 
 func (c *Cluster) newBroker(host string, port int32) *broker {
-	b := &broker{addr: joinAddr(host, port), host: host, port: port}
+	b := &broker{addr: joinAddr(host, port), host: host, port: port, lanes: map[kafkawire.APIKey]*lane{}}
 	b.node.Store(kafkawire.NoNode)
 	b.activity = &activity{clock: c.clock, cluster: &c.respondedAt, requests: &c.count.requests}
 	b.health = newHealth(b.activity, c.cfg.RequestTimeout)

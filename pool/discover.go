@@ -290,6 +290,7 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 		}
 		if b.discovered && listed != nil {
 			b.log.Info("broker left the cluster")
+			c.forgetRequests(b)
 		}
 		b.discovered = false
 		if node := b.node.Load(); node != kafkawire.NoNode && len(c.departed) < maxBrokers {

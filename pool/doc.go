@@ -16,6 +16,7 @@
 //	discover.go     asks for Metadata, adds and removes brokers
 //	problems.go     decides which addresses do not lead to their brokers
 //	lease.go        a connection in the hands of a caller
+//	lanes.go        which requests can wait inside a broker; overdue.go keeps them from piling up
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	yield.go        the share of callers that yield to lookups
 //	connections.go  makes connections, takes them back, closes them (calls queue.go, too)

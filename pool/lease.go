@@ -19,6 +19,9 @@ type Lease struct {
 	res     *puddle.Resource[*conn]
 	conn    *conn
 	node    int32
+
+	responded        bool // the broker has responded on this lease
+	expectsZooKeeper bool
 }
 
 // Addr returns the broker's address as it was dialed, host:port.
@@ -95,18 +98,36 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // Exchange waits for each response until RequestTimeout or the end of ctx. After an error, the lease can only be
 // released, with one exception: if a request cannot be encoded, Exchange returns that error after the responses
 // to the requests before it. It has sent nothing of that request and those after it.
+//
+// Some requests can wait inside a broker, for ZooKeeper, a disk or a lock. The pool sends one of each kind at a time,
+// after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError].
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	if err := l.refuse(reqs, v); err != nil {
 		return 0, err
 	}
+	if ln := l.laneOf(reqs); ln != nil {
+		return l.exchangeIn(ctx, ln, reqs, resps, v, window)
+	}
+	return l.exchange(ctx, reqs, resps, v, window)
+}
+
+func (l *Lease) exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	done, err = l.conn.Exchange(ctx, reqs, resps, v, window)
+	l.noteResult(err)
 	if err == nil {
 		l.broker.health.lookupSucceeded()
+	}
+	return done, err
+}
+
+// noteResult notes whether the broker has responded.
+func (l *Lease) noteResult(err error) {
+	if err == nil {
+		l.responded = true
 	} else if !l.conn.Slow || KindOf(err) == Unreachable {
 		l.cluster.lookupFailed(l.broker, l.conn, err)
 	}
-	return done, err
 }
 
 // ErrLeft was the error of [Lease.Ask] for a caller that left early.

@@ -25,6 +25,7 @@ type Cluster struct {
 	dialTook      atomic.Int64                     // the duration of the last successful dial
 
 	connections *kafkaconn.Config // how to make them
+	zooKeeper   *lane
 
 	base   context.Context // of dials, pings and refreshes; ends with Close
 	cancel context.CancelFunc

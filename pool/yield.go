@@ -22,8 +22,8 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 //   - Such callers together get three quarters of MaxConnectionsPerBroker, and at least one. If they have these
 //     connections, the next one waits until its context ends.
 //   - They wait behind all other callers, and MaxWaiters counts them separately.
-//   - If another caller has waited for half a second, and a broker has no connection left for it, the pool closes a
-//     connection of a yielding caller. That caller gets an error of kind [Exhausted].
+//   - If another caller has waited for half a second, and a broker has no connection left for it, the pool takes a
+//     connection from a yielding caller. That caller gets an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -61,7 +61,7 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 
 var errRecalled = kafkaconn.Advise(errors.New("lookups needed the connection"), "raise pool.max-connections-per-broker")
 
-// recallFor closes one connection of a yielding caller, if such callers and the pool's own requests have all
+// recallFor takes one connection from a yielding caller, if such callers and the pool's own requests have all
 // connections of a broker. c.mu is held.
 func (c *Cluster) recallFor(w *waiter) {
 	if !w.want.recalls || w.want.yields || w.served {

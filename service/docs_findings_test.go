@@ -32,6 +32,7 @@ var ruleMeanings = map[string]string{
 	"MIXED_CLUSTERS":       "The addresses in `kafka.brokers` belong to different clusters. No other reason is checked.",
 	"REDPANDA":             "Redpanda assigns keys to partitions by rules of its own.",
 	"NO_CONTROLLER":        "The cluster has no controller, so no leader can move.",
+	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](operations.md#if-zookeeper-is-down).",
 	"QUORUM_SILENT":        "The KRaft quorum does not respond.",
 	"PARTITIONS_NOT_SEEN":  "An ACL or the vendor hides an internal topic.",
 	"TOPICS_NOT_SEEN":      "A request for topics or their settings failed, or, with `--strict`, ACLs hide some.",

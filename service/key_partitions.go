@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -88,13 +89,14 @@ func (w *partitionWatch) readAllowed(ctx context.Context, types []kafkawire.KeyT
 	if len(types) == 0 {
 		return nil
 	}
-	view, err := w.inspector.MetadataView(ctx, types...)
+	view, err := w.inspector.MetadataView(pool.OneHandler(ctx), types...)
 	if err != nil {
 		return nil
 	}
 	for i := range view.Topics {
 		t := &view.Topics[i]
-		if t.State == inspect.Hidden || t.State == inspect.Present && t.MinInSync == 0 {
+		lacksFacts := t.State == inspect.Hidden || t.State == inspect.Present && t.MinInSync == 0
+		if lacksFacts && !view.ZooKeeper.Failed {
 			w.denied[t.KeyType] = denial{until: time.Now().Add(w.deniedFor), onlySettings: t.State == inspect.Present}
 		}
 		counts = append(counts, countPartitions(t, view.Brokers))

@@ -84,7 +84,8 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	if e.Description != nil {
 		describe(m, t, key, e)
 	}
-	for _, gap := range slices.DeleteFunc([]*inspect.Gap{e.TopicNotSeen, e.AddressNotSeen, e.CommitsNotSeen, e.DescriptionNotSeen}, func(g *inspect.Gap) bool { return g == nil }) {
+	gaps := slices.Compact([]*inspect.Gap{e.TopicNotSeen, e.AddressNotSeen, e.CommitsNotSeen, e.SettingsNotSeen, e.DescriptionNotSeen})
+	for _, gap := range slices.DeleteFunc(gaps, func(g *inspect.Gap) bool { return g == nil }) {
 		if x.gaps[gap] == nil {
 			list, _ := x.gapsToProto([]inspect.Gap{*gap})
 			x.gaps[gap] = list[0]
@@ -93,6 +94,9 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	}
 	if e.CommitsNotSeen != nil {
 		m.Message += " coordsvc did not check whether it can store " + stored(t) + ", because it cannot see the replicas of its partition, or how many it needs."
+	}
+	if e.SettingsNotSeen != nil {
+		m.Message += " " + english.Capitalized(e.SettingsNotSeen.Cause.Text) + "."
 	}
 	m.Message = english.Capitalized(m.Message)
 	return m

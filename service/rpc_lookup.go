@@ -98,11 +98,13 @@ type lookupOptions interface {
 func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys []string, options lookupOptions) ([]Result, error) {
 	began := time.Now()
 	deadline := began.Add(s.timeout(ctx, options.GetTimeout()))
+	prepare := s.checkCreation
 	if options.GetReadOnly() || s.limits.ReadOnly {
-		if results, err := s.findTopic(ctx, deadline, t, keys); results != nil || err != nil {
-			s.adviseIAM(t, results)
-			return results, err
-		}
+		prepare = s.findTopic
+	}
+	if results, err := prepare(ctx, deadline, t, keys); results != nil || err != nil {
+		s.adviseIAM(t, results)
+		return results, err
 	}
 	results, err := s.finder.Find(timeLimit{ctx, deadline}, t, keys)
 	switch {

@@ -38,6 +38,32 @@ func (s *CoordinatorService) findTopic(ctx context.Context, deadline time.Time, 
 	return results, nil
 }
 
+// checkCreation prepares any other lookup. If the lookup would wait for ZooKeeper to create its internal topic,
+// checkCreation returns the results of all keys, and the caller must not send it. Otherwise it returns nil.
+func (s *CoordinatorService) checkCreation(ctx context.Context, deadline time.Time, t kafkawire.KeyType, keys []string) ([]Result, error) {
+	if !s.inspector.MayCreateTopic(t) {
+		return nil, nil
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	err := s.inspector.CheckCreation(ctx, t, keys, s.finder.findOnce)
+	switch {
+	case err == nil:
+		return nil, nil
+	case errors.Is(ctx.Err(), context.Canceled):
+		return nil, cancelled(ctx.Err())
+	}
+	all := &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable)}
+	all.Happened, all.Do = "coordsvc has not found %[1]s, and Kafka did not create it in time", "check ZooKeeper"
+	all.Detail = err.Error()
+	results := make([]Result, len(keys))
+	for i, key := range keys {
+		results[i] = Result{Key: key, Err: all}
+	}
+	s.finder.answered(t, results)
+	return results, nil
+}
+
 // topicAbsent returns the error of a key that coordsvc must not look up. It advises a permission only
 // if one may hide the topic.
 func (s *CoordinatorService) topicAbsent(hidden bool) *LookupError {

@@ -147,6 +147,10 @@ func inspectionFailure(err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return cancelled(err)
+	case errors.As(err, new(*pool.OverdueError)):
+		overdue := failure(ReasonDeadlineExceeded, "")
+		overdue.Happened, overdue.Do = err.Error(), "check the load and the logs of the brokers"
+		return errorStatus(overdue, wholeMessage(overdue), map[string]string{"cause": "REQUEST_OVERDUE"})
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		return statusOf(failure(ReasonDeadlineExceeded, err.Error()))
 	case errors.As(err, &e):

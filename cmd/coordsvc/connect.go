@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"log/slog"
 	"time"
 
@@ -143,7 +144,23 @@ func (t target) connect(inv *invocation) (client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &splitter{client: direct, maxKeys: t.Lookup.MaxKeys}, nil
+	return &splitter{client: directClient{direct, inv.err}, maxKeys: t.Lookup.MaxKeys}, nil
+}
+
+// A directClient asks Kafka.
+type directClient struct {
+	*app.Direct
+
+	warnings io.Writer
+}
+
+// Close warns if the command leaves a request behind, because the next run cannot know of it.
+func (c directClient) Close() {
+	if c.WaitsForZooKeeper() {
+		printWarning(c.warnings, "do not repeat this command while ZooKeeper is down: each run holds one of the few threads of a broker until it is back; "+
+			"to wait for that, run coordsvc is-whole --wait 1h once")
+	}
+	c.Direct.Close()
 }
 
 // logger returns a logger that is silent without the flag --log-level. The output shows every

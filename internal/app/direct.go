@@ -34,6 +34,9 @@ func Connect(loaded *config.Loaded, build Build, logger *slog.Logger) (*Direct, 
 // Close closes all connections.
 func (d *Direct) Close() { d.close() }
 
+// WaitsForZooKeeper reports whether a request of this command holds a thread of a broker until ZooKeeper returns.
+func (d *Direct) WaitsForZooKeeper() bool { return d.cluster.WaitsForZooKeeper() }
+
 // dialsWithinTimeout is the number of steps of a connection that may time out within the
 // timeout of the command. A broker of Kafka 0.9.0 answers only the third request. One more step
 // leaves time to report a broker that answers none.

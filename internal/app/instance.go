@@ -61,6 +61,7 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 		AddressMap:              settings.Kafka.Targets(),
 		Proxy:                   settings.Kafka.ProxyURL(),
 		MaxListBytes:            int(settings.Kafka.MaxListBytes),
+		OneHandler:              seen == nil, // a command
 		SettingNames:            settingNames,
 		LookupHost:              net.DefaultResolver.LookupHost,
 		Logger:                  logger,

@@ -112,10 +112,15 @@ func (p *Proxy) close(conns ...net.Conn) {
 
 func (p *Proxy) stop() {
 	p.listener.Close()
+	p.Cut()
+	p.work.Wait()
+}
+
+// Cut closes all connections. The proxy still accepts new ones.
+func (p *Proxy) Cut() {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	for c := range p.open {
 		c.Close()
 	}
-	p.mu.Unlock()
-	p.work.Wait()
 }

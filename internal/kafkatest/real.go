@@ -508,7 +508,8 @@ func (c *Cluster) startZooKeeper(ctx context.Context, r release) error {
 		"maxClientCnxns":     "0",
 		"admin.enableServer": "false",
 		"forceSync":          "no",
-		"tickTime":           "500", // ms; sessions last 2 to 20 ticks
+		"tickTime":           "500", // ms; sessions last at least 2 ticks
+		"maxSessionTimeout":  millis(max(10*time.Second, c.options.SessionTimeout)),
 	}); err != nil {
 		return err
 	}

@@ -29,7 +29,9 @@ func AdmitOf(ctx context.Context) Admit {
 // admit waits for the size of the next response, and makes room for it if the caller has the memory. It leaves a
 // size above limit to the frameReader.
 func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (decoded func(), err error) {
-	if err := c.in.want(sizeLength); err != nil {
+	err = c.in.want(sizeLength)
+	c.unanswered = c.in.buffered() == 0
+	if err != nil {
 		return nil, c.lost(resp.APIKey(), v, err)
 	}
 	size, _ := c.in.announced()

@@ -40,6 +40,8 @@ type Conn struct {
 	sizes  []int // memory for the next exchange
 	broken error
 
+	unanswered bool // see [Conn.Unanswered]
+
 	// Of the exchange in progress:
 	ctx      context.Context
 	waiting  bool          // since and deadline are those of the next response
@@ -51,13 +53,14 @@ type Conn struct {
 	interrupt func() // c.expire as a value, made once
 	closeOnce sync.Once
 	aborted   atomic.Pointer[Error] // see [Conn.Abort]
+	abort     chan struct{}         // closed when aborted is set
 	peeker    peeker
 }
 
 func newConn(raw net.Conn, d *Dialer) *Conn {
 	c := &Conn{
 		raw: raw, nc: raw, addr: d.addr, cfg: d.cfg, observer: d.observer, versions: &Versions{},
-		timeout: d.cfg.DialTimeout, maxFrame: maxFrameUnproven,
+		timeout: d.cfg.DialTimeout, maxFrame: maxFrameUnproven, abort: make(chan struct{}),
 	}
 	c.in = frameReader{src: c, switchTLS: d.cfg.switchTLS(), source: d.source()}
 	c.interrupt = c.expire
@@ -69,11 +72,16 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 // the peer does not read. Any goroutine may call it, also several times.
 func (c *Conn) Close() { c.closeOnce.Do(func() { c.raw.Close() }) }
 
-// Abort is Close with the error that exchanges then return.
+// Abort breaks the connection with the error that exchanges then return. It does not close the connection.
 func (c *Conn) Abort(kind ErrorKind, reason error) {
-	c.aborted.Store(&Error{Kind: kind, Err: reason})
-	c.Close()
+	if c.aborted.CompareAndSwap(nil, &Error{Kind: kind, Err: reason}) {
+		close(c.abort)
+		c.expire()
+	}
 }
+
+// Aborted returns a channel that Abort closes.
+func (c *Conn) Aborted() <-chan struct{} { return c.abort }
 
 // expire ends the reads and writes in progress. It fails only if there are none.
 func (c *Conn) expire() { _ = c.nc.SetDeadline(time.Unix(1, 0)) }

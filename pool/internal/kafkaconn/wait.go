@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -27,11 +28,14 @@ func (c *Conn) startWait() {
 	}
 }
 
-// setDeadline sets the deadline of reads and writes. If ctx has just ended, it may have replaced the deadline of
-// interrupt, so it returns the error of ctx.
+// setDeadline sets the deadline of reads and writes. If ctx has just ended, or after Abort, it may have replaced the
+// deadline of interrupt, so it returns an error.
 func (c *Conn) setDeadline(t time.Time) error {
 	if err := c.nc.SetDeadline(t); err != nil {
 		return err
+	}
+	if aborted := c.aborted.Load(); aborted != nil {
+		return aborted
 	}
 	return c.ctx.Err()
 }
@@ -52,7 +56,25 @@ func (c *Conn) write() error {
 		}
 		return err
 	}
+	c.unanswered = true
 	return c.setDeadline(c.deadline)
+}
+
+// Unanswered reports whether the last exchange has sent a request whose response has not begun.
+func (c *Conn) Unanswered() bool { return c.unanswered }
+
+// AwaitResponse waits until the response to that request begins, without a time limit. It returns an error if the
+// connection ends first. It may run while another goroutine asks whether the connection is broken, or closes it.
+func (c *Conn) AwaitResponse() error {
+	for {
+		if err := c.nc.SetDeadline(time.Time{}); err != nil {
+			return err
+		}
+		_, err := io.ReadFull(c.nc, make([]byte, 1))
+		if !errors.Is(err, os.ErrDeadlineExceeded) { // the interrupt of the exchange may come late
+			return err
+		}
+	}
 }
 
 // Read reads from the connection for the frameReader. It sets the deadline if no write has.

@@ -81,9 +81,11 @@ func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) erro
 	}
 }
 
-// isFinal reports whether the release of the broker cannot serve the request, or if the response does not fit.
+// isFinal reports whether another broker would not help: the release cannot serve the request, the response does
+// not fit, or the request needs ZooKeeper.
 func isFinal(err error) bool {
-	return errors.As(err, new(*MemoryError)) || pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
+	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
+	return unsupported || errors.As(err, new(*MemoryError)) || waitsForZooKeeper(err)
 }
 
 func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {

@@ -32,20 +32,13 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	if i.seen[t].Load() {
 		return nil, nil //nolint:nilnil // nil is the good result
 	}
-	began := time.Now()
-	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
-		types := []kafkawire.KeyType{t}
-		m, err := readInternalTopics(ctx, lease, types)
-		if err != nil {
-			return nil, err
-		}
-		view := newView(m, types)
-		return view, view.checkAuthorizer(ctx, lease, m.release.Metadata)
-	})
+	view, err := i.bareView(ctx, []kafkawire.KeyType{t})
+	if err == nil {
+		err = i.findMissing(ctx, view)
+	}
 	if err != nil {
 		return nil, err
 	}
-	view.began = began
 	i.confirmMissing(ctx, view)
 	absence, err := i.absence(ctx, view, keys)
 	if absence == nil && err == nil {

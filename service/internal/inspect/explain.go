@@ -60,6 +60,8 @@ type Explanation struct {
 	DescriptionNotSeen *Gap
 	// CommitsNotSeen is the gap because of which Serving may really be CommitsFail.
 	CommitsNotSeen *Gap
+	// SettingsNotSeen is the gap that an outage of ZooKeeper causes, whatever the finding is.
+	SettingsNotSeen *Gap
 	// TopicNotSeen is the gap because of which a topic that seems to be missing may exist.
 	TopicNotSeen *Gap
 	// AddressNotSeen is the gap because of which NotServing may really be an address that leads to another broker.
@@ -173,6 +175,9 @@ func (e *Explanation) setFinding(f Finding) {
 
 // checkCommits turns Serving into CommitsFail, or adds the gap that may hide it.
 func (e *Explanation) checkCommits(view *View) {
+	if view.ZooKeeper.Failed {
+		e.SettingsNotSeen = view.gap(GapPartitions, GapMinInSync)
+	}
 	if e.Finding != Serving {
 		return
 	}

@@ -54,7 +54,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 		if len(resp.Resources) == 1 {
 			f.factor = positive(resp.Resources[0].Settings, setting)
 		}
-		f.brokers, f.kraft = registered(ctx, lease), !lease.Offers(apiLeaderAndIsr)
+		f.brokers, f.kraft = registered(ctx, lease), !lease.UsesZooKeeper()
 		return f, nil
 	})
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)

@@ -106,6 +106,7 @@ func TestFindings(t *testing.T) {
 
 // KRaft places replicas on stopped brokers too, but lists them only from Kafka 4.0 on.
 func TestStoppedBrokersMayCountForAMissingTopic(t *testing.T) {
+	const apiLeaderAndIsr = 4
 	for _, zooKeeper := range []bool{false, true} {
 		simulate(t, func(t *testing.T) {
 			s := newScript(t)

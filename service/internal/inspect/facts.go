@@ -47,6 +47,9 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 			view = f.snapshot.view.clone()
 		}
 	}
+	if err == nil {
+		err = i.addSettings(ctx, view)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +64,7 @@ func readSmallView(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
 		return nil, nil //nolint:nilnil // the caller then takes the view of a snapshot
 	}
-	m, err := readInternalTopics(ctx, lease, AllKeyTypes)
-	if err != nil {
-		return nil, err
-	}
-	return completeView(ctx, lease, m, AllKeyTypes)
+	return readView(ctx, lease, AllKeyTypes)
 }
 
 // clone returns a view whose topics the caller may change, except for their partitions.
@@ -125,6 +124,9 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	}
 	present := f.names(Present)
 	settings := i.agreedSettings(ctx, s, append(names, present...))
+	if n := slices.IndexFunc(settings, func(s Settings) bool { return s.NotSeen != nil && s.NotSeen.ZooKeeper }); n >= 0 {
+		f.ZooKeeper = *settings[n].NotSeen
+	}
 	for n, at := range hosted {
 		f.UserTopics[at].Settings = settings[n]
 	}
@@ -142,12 +144,15 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 // agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
 func (i *Inspector) agreedSettings(ctx context.Context, s *snapshot, topics []string) []Settings {
 	list := i.settings(ctx, s, topics)
-	if n := slices.IndexFunc(list, func(s Settings) bool { return s.inherited }); n >= 0 {
-		highest := i.highestDefault(ctx, topics[n], s.running)
-		for n := range list {
-			if list[n].inherited {
-				list[n].MinInSync = max(list[n].MinInSync, highest)
-			}
+	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })
+	if first < 0 {
+		return list
+	}
+	highest, notSeen := i.highestDefault(ctx, topics[first], s.running)
+	for n := range list {
+		if list[n].inherited {
+			list[n].MinInSync = max(list[n].MinInSync, highest)
+			list[n].NotSeen = notSeen
 		}
 	}
 	return list

@@ -1,5 +1,11 @@
 package inspect
 
+import (
+	"errors"
+
+	"github.com/coordsvc/coordsvc/pool"
+)
+
 // A Gap is a fact that coordsvc could not see.
 type Gap struct {
 	Kind GapKind
@@ -39,11 +45,23 @@ type Cause struct {
 	MissingACL ACL // zero if no ACL helps
 	// Failed reports that a request failed, so another attempt may show the fact.
 	Failed bool
+	// ZooKeeper reports that the request failed because it needs ZooKeeper. If Final is true too, this process
+	// sends no other.
+	ZooKeeper, Final bool
 
 	loading bool // the broker is still loading its keys
 	tooOld  bool // the release of the broker does not list the keys
 }
 
-func failed(err error) Cause { return Cause{Text: reason(err), Failed: true} }
+func failed(err error) Cause {
+	cause := Cause{Text: reason(err), Failed: true}
+	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
+		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final
+	}
+	return cause
+}
+
+// waitsForZooKeeper reports whether a request failed because it needs ZooKeeper.
+func waitsForZooKeeper(err error) bool { return err != nil && failed(err).ZooKeeper }
 
 var stillLoading = Cause{Text: "still loading", loading: true}

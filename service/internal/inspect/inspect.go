@@ -4,6 +4,7 @@
 //	metadata.go             the requests for Metadata
 //	view.go                 the partitions behind keys, and the settings and permissions that matter for them
 //	exists.go               whether an internal topic exists, even if Metadata does not show it
+//	creation.go             keeps lookups from piling up while Kafka cannot create an internal topic
 //	keys.go                 groups and transactional ids of one broker
 //	listkeys.go, listing.go the keys of all brokers as one sorted list
 //	probe.go                whether a broker serves a key
@@ -34,6 +35,7 @@ package inspect
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/pool"
@@ -45,6 +47,7 @@ type Inspector struct {
 	cluster  *pool.Cluster
 	memory   *Memory
 	seen     seen
+	kraft    atomic.Bool // a broker does not use ZooKeeper
 	searches searches
 
 	lists     shared[listID, *keyList]

@@ -362,36 +362,29 @@ func TestConcurrentCallsShareLists(t *testing.T) {
 
 // Ten calls reach their lists at different times, because each reads the partitions first.
 func TestTenCallsCostOneList(t *testing.T) {
-	const calls = 10
-	s := newScript(t)
-	i := s.inspector(t)
-	s.lead(t, i)
-	hold, reading := kafkatest.NewGate(), make(chan struct{}, calls)
-	configure := hold.Hold(s.configure)
-	for _, stub := range s.stubs {
-		s.groups(stub, kafkawire.ErrNone, "orders")
-		stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
-			reading <- struct{}{}
-			configure(r)
-		})
-	}
-	results := make(chan error, calls)
-	for range calls {
-		go func() {
-			_, err := survey(t, i, 2)
-			results <- err
-		}()
-	}
-	for range calls {
-		<-reading
-	}
-	hold.Open()
-	for range calls {
-		require.NoError(t, <-results)
-	}
-	for _, stub := range s.stubs {
-		require.Equal(t, 1, stub.Count(kafkawire.APIKeyListGroups))
-	}
+	simulate(t, func(t *testing.T) {
+		const calls = 10
+		s := newScript(t)
+		i := s.inspector(t)
+		s.lead(t, i)
+		for _, stub := range s.stubs {
+			s.groups(stub, kafkawire.ErrNone, "orders")
+			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(4*linger, s.configure))
+		}
+		results := make(chan error, calls)
+		for range calls {
+			go func() {
+				_, err := survey(t, i, 2)
+				results <- err
+			}()
+		}
+		for range calls {
+			require.NoError(t, <-results)
+		}
+		for _, stub := range s.stubs {
+			require.Equal(t, 1, stub.Count(kafkawire.APIKeyListGroups))
+		}
+	})
 }
 
 func TestMadeUpKeys(t *testing.T) {

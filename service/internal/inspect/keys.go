@@ -152,7 +152,10 @@ func Plural(t kafkawire.KeyType) string {
 // reason returns the text of an error, without the name of the pool's operation.
 func reason(err error) string {
 	var e *pool.Error
+	var overdue *pool.OverdueError
 	switch {
+	case errors.As(err, &overdue):
+		return overdue.Error()
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		return lateText
 	case errors.As(err, &e):

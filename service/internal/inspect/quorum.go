@@ -31,8 +31,6 @@ const (
 	controllerTimeout = 5 * time.Second
 	// maxVoterLag is the default of controller.quorum.fetch.timeout.ms.
 	maxVoterLag = 2 * time.Second
-	// apiLeaderAndIsr is offered only by brokers that use ZooKeeper.
-	apiLeaderAndIsr kafkawire.APIKey = 4
 )
 
 // quorum waits for half of the remaining time at most.
@@ -56,7 +54,7 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	lease.ExpectSlow()
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
-	case pool.KindOf(err) == pool.Unsupported && (lease.Offers(apiLeaderAndIsr) || !speaks(lease, kafkawire.APIKeyMetadata, namesTopics)):
+	case pool.KindOf(err) == pool.Unsupported && lease.UsesZooKeeper():
 		return &Quorum{ZooKeeper: true}, nil
 	case pool.KindOf(err) == pool.Unsupported:
 		return &Quorum{NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil

@@ -30,10 +30,24 @@ type Settings struct {
 	deleted   bool // the topic does not exist
 }
 
-// describeSettings returns an entry for each topic, unless the request fails.
-func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
+// describeAtAny is describeSettings at any broker.
+func (i *Inspector) describeAtAny(ctx context.Context, topics []string) (map[string]Settings, error) {
 	if len(topics) == 0 {
 		return nil, nil
+	}
+	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+		return describeSettings(ctx, lease, topics)
+	})
+}
+
+// describeSettings returns an entry for each topic, unless the request fails. It waits for ZooKeeper for half of
+// the remaining time at most.
+func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
+	lease.ExpectSlow()
+	if lease.UsesZooKeeper() {
+		var cancel context.CancelFunc
+		ctx, cancel = halfOf(ctx)
+		defer cancel()
 	}
 	var req kafkawire.DescribeConfigsRequest
 	names := []string{minInSyncSetting, uncleanSetting}
@@ -96,6 +110,8 @@ func positive(settings []kafkawire.ConfigSetting, name string) int32 {
 const (
 	// topicsPerRequest keeps a request for settings near a tenth of a second of a broker's time.
 	topicsPerRequest = 1000
+	// topicsFromZooKeeper does the same if the broker reads each topic from ZooKeeper.
+	topicsFromZooKeeper = 100
 	// requestsInFlight is the maximum number of such requests of one snapshot.
 	requestsInFlight = 3
 )
@@ -115,7 +131,7 @@ func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) 
 		}
 	}
 	var failure *Cause
-	if err := i.readSettings(ctx, s.settings, unread); err != nil {
+	if err := i.readSettings(ctx, s, unread); err != nil {
 		failure = new(failed(err))
 	}
 	for n, topic := range topics {
@@ -127,19 +143,21 @@ func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) 
 	return list
 }
 
-func (i *Inspector) readSettings(ctx context.Context, into map[string]Settings, topics []string) error {
+// readSettings adds the settings of topics to the snapshot, whose lock is held. It ends at the first error.
+func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []string) error {
+	perRequest := topicsPerRequest
+	if s.zooKeeper {
+		perRequest = topicsFromZooKeeper
+	}
 	var mu sync.Mutex
-	var requests errgroup.Group
+	requests, ctx := errgroup.WithContext(ctx)
 	requests.SetLimit(requestsInFlight)
-	for some := range slices.Chunk(topics, topicsPerRequest) {
+	for some := range slices.Chunk(topics, perRequest) {
 		requests.Go(func() error {
-			read, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
-				lease.ExpectSlow()
-				return describeSettings(ctx, lease, some)
-			})
+			read, err := i.describeAtAny(ctx, some)
 			mu.Lock()
 			defer mu.Unlock()
-			maps.Copy(into, read)
+			maps.Copy(s.settings, read)
 			return err
 		})
 	}
@@ -148,23 +166,28 @@ func (i *Inspector) readSettings(ctx context.Context, into map[string]Settings, 
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
 // a value of its own. The leader's value counts, and brokers disagree while a rolling restart changes
-// it. A broker that does not respond is left to the survey.
-func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) int32 {
+// it. A broker that does not respond is left to the survey, unless it waits for ZooKeeper. notSeen then says so.
+func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen *Cause) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	values := make([]int32, len(brokers))
+	var mu sync.Mutex
 	var wait sync.WaitGroup
-	for n, node := range brokers {
+	for _, node := range brokers {
 		wait.Go(func() {
 			lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 			if err != nil {
 				return
 			}
 			defer lease.Release()
-			settings, _ := describeSettings(ctx, lease, []string{topic})
-			values[n] = settings[topic].MinInSync
+			settings, err := describeSettings(ctx, lease, []string{topic})
+			mu.Lock()
+			defer mu.Unlock()
+			highest = max(highest, settings[topic].MinInSync)
+			if waitsForZooKeeper(err) {
+				notSeen = new(failed(err))
+			}
 		})
 	}
 	wait.Wait()
-	return slices.Max(append(values, 0))
+	return highest, notSeen
 }

@@ -16,8 +16,9 @@ import (
 type snapshot struct {
 	*metadata
 
-	view       *View // of all key types
+	view       *View // of all key types, without settings
 	authorizer bool  // ACLs may hide topics
+	zooKeeper  bool
 
 	locked   chan struct{} // guards the fields below, which calls fill as they need them
 	settings map[string]Settings
@@ -67,7 +68,7 @@ func (i *Inspector) readSnapshot(ctx context.Context, a *account) (*snapshot, er
 
 func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
 	lease.ExpectSlow()
-	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}}
+	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}, zooKeeper: lease.UsesZooKeeper()}
 	if s.authorizer, err = lease.HasAuthorizer(ctx); err != nil {
 		return nil, err
 	}
@@ -81,8 +82,8 @@ func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error
 			return nil, err
 		}
 	}
-	s.view, err = completeView(ctx, lease, internal, AllKeyTypes)
-	return s, err
+	s.view = newView(internal, AllKeyTypes)
+	return s, s.view.checkAuthorizer(ctx, lease)
 }
 
 // has reports whether Metadata lists a topic.

@@ -25,6 +25,8 @@ type View struct {
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool
+	// ZooKeeper is not zero if a request failed because it needs ZooKeeper.
+	ZooKeeper Cause
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
 	// rules of its own.
 	Redpanda bool
@@ -33,6 +35,7 @@ type View struct {
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
+	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
 }
 
 // A Topic is one internal topic.
@@ -99,13 +102,18 @@ func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View
 
 // MetadataView is like View, but lists no keys. So a topic that it calls Missing may be Unlisted.
 func (i *Inspector) MetadataView(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
+	view, err := i.bareView(ctx, types)
+	if err != nil {
+		return nil, err
+	}
+	return view, i.addSettings(ctx, view)
+}
+
+// bareView returns a view without settings. It never needs ZooKeeper.
+func (i *Inspector) bareView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
-		m, err := readInternalTopics(ctx, lease, types)
-		if err != nil {
-			return nil, err
-		}
-		return completeView(ctx, lease, m, types)
+		return readView(ctx, lease, types)
 	})
 	if err != nil {
 		return nil, err
@@ -114,20 +122,13 @@ func (i *Inspector) MetadataView(ctx context.Context, types ...kafkawire.KeyType
 	return view, nil
 }
 
-// completeView adds to Metadata what other requests show.
-func completeView(ctx context.Context, lease *pool.Lease, m *metadata, types []kafkawire.KeyType) (*View, error) {
+func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType) (*View, error) {
+	m, err := readInternalTopics(ctx, lease, types)
+	if err != nil {
+		return nil, err
+	}
 	view := newView(m, types)
-	if view.Redpanda {
-		return view, nil
-	}
-	if err := view.checkAuthorizer(ctx, lease, m.release.Metadata); err != nil {
-		return nil, err
-	}
-	if err := view.readMinInSync(ctx, lease); err != nil {
-		return nil, err
-	}
-	view.reportHidden()
-	return view, nil
+	return view, view.checkAuthorizer(ctx, lease)
 }
 
 // Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
@@ -180,12 +181,11 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	return view
 }
 
-// checkAuthorizer finds out whether ACLs can hide anything, if Metadata of version v has
-// not shown it.
-func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease, v kafkawire.Version) error {
+// checkAuthorizer finds out whether ACLs can hide anything, if Metadata has not shown it.
+func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
-	unclear := v < namesTopics && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
-	if !unclear && v >= withPermissions {
+	unclear := view.version < namesTopics && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
+	if view.Redpanda || !unclear && view.version >= withPermissions {
 		return nil
 	}
 	var acls kafkawire.DescribeACLsResponse
@@ -197,7 +197,8 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease, v kafk
 		return err
 	}
 	if acls.ErrorCode != kafkawire.ErrSecurityDisabled {
-		return view.findMissing(ctx, lease, v)
+		view.unclear = unclear
+		return nil
 	}
 	view.SeesAllGroups = true
 	for i := range view.Topics {
@@ -208,19 +209,30 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease, v kafk
 	return nil
 }
 
-// findMissing tells missing topics from hidden ones if Metadata of version v does not. DescribeConfigs
-// checks the permission first, and never creates a topic.
-func (view *View) findMissing(ctx context.Context, lease *pool.Lease, v kafkawire.Version) error {
-	if v >= namesTopics {
+// findMissing tells missing topics from hidden ones if Metadata does not. DescribeConfigs checks the
+// permission first, and never creates a topic.
+func (i *Inspector) findMissing(ctx context.Context, view *View) error {
+	if !view.unclear {
 		return nil
 	}
-	settings, err := describeSettings(ctx, lease, view.names(Hidden))
-	for i := range view.Topics {
-		if settings[view.Topics[i].Name].deleted {
-			view.Topics[i].State = Missing
+	settings, err := i.internalSettings(ctx, view, Hidden)
+	for n := range view.Topics {
+		if settings[view.Topics[n].Name].deleted {
+			view.Topics[n].State = Missing
 		}
 	}
 	return err
+}
+
+// internalSettings returns the settings of the topics in a state. If ZooKeeper is down, that is a fact of the
+// view and not an error.
+func (i *Inspector) internalSettings(ctx context.Context, view *View, state TopicState) (map[string]Settings, error) {
+	settings, err := i.describeAtAny(ctx, view.names(state))
+	if waitsForZooKeeper(err) {
+		view.ZooKeeper = failed(err)
+		return settings, nil
+	}
+	return settings, err
 }
 
 // names returns the names of the topics in a state.
@@ -233,17 +245,29 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-func (view *View) readMinInSync(ctx context.Context, lease *pool.Lease) error {
-	settings, err := describeSettings(ctx, lease, view.names(Present))
-	for i := range view.Topics {
-		t := &view.Topics[i]
+// addSettings completes a bare view. It must get the context of a call, so that the call has time to report
+// an outage of ZooKeeper.
+func (i *Inspector) addSettings(ctx context.Context, view *View) error {
+	if view.Redpanda {
+		return nil
+	}
+	if err := i.findMissing(ctx, view); err != nil {
+		return err
+	}
+	settings, err := i.internalSettings(ctx, view, Present)
+	if err != nil {
+		return err
+	}
+	for n := range view.Topics {
+		t := &view.Topics[n]
 		s := settings[t.Name]
-		t.MinInSync, t.noMinInSync = s.MinInSync, *cmp.Or(s.NotSeen, notReturned)
+		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.ZooKeeper, *cmp.Or(s.NotSeen, notReturned))
 		if s.NotSeen == settingsDenied {
 			t.noMinInSync = missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
 		}
 	}
-	return err
+	view.reportHidden()
+	return nil
 }
 
 // reportHidden names what the view lacks.
@@ -253,6 +277,9 @@ func (view *View) reportHidden() {
 		switch {
 		case t.State == Hidden:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
+			if view.unclear && view.ZooKeeper.Failed { // the topic may only be missing
+				cause = view.ZooKeeper
+			}
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})
 		case t.State == Present && t.MinInSync == 0:
 			view.Gaps = append(view.Gaps, Gap{Kind: GapMinInSync, Fact: minInSyncSetting + " of " + t.Name, Cause: t.noMinInSync, Topic: t})

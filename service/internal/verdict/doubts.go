@@ -82,7 +82,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 }
 
 func topicsNotSeen(s *Stop) *Reason {
-	deciding := filter(s.topicDoubts(), func(d doubt) bool { return d.decides })
+	deciding := filter(s.topicDoubts(), func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
 	if deciding == nil {
 		return nil
 	}
@@ -154,11 +154,11 @@ func (s *Stop) gaps() []inspect.Gap {
 }
 
 // topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind
-// of fact. The advice has the causes.
+// of fact. The advice has the causes. An outage of ZooKeeper has a rule of its own.
 func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string) {
 	var causes []string
 	for _, gap := range s.facts.Gaps {
-		if gap.Kind != kind || gap.Topic == nil || !s.readsTopics() || s.ignored[gap.Topic.Name] {
+		if gap.Kind != kind || gap.Topic == nil || gap.Cause.ZooKeeper || !s.readsTopics() || s.ignored[gap.Topic.Name] {
 			continue
 		}
 		cause := english.Capitalized(gap.Cause.Text) + "."

@@ -48,6 +48,7 @@ var mixedRules = []rule{{"MIXED_CLUSTERS", Unknown, mixedClusters}}
 var commonRules = []rule{
 	{"REDPANDA", Unknown, redpanda},
 	{"NO_CONTROLLER", Unknown, noController},
+	{"ZOOKEEPER_SILENT", Unknown, zooKeeperSilent},
 	{"QUORUM_SILENT", Unknown, quorumSilent},
 	{"PARTITIONS_NOT_SEEN", Unknown, partitionsNotSeen},
 	{"TOPICS_NOT_SEEN", Unknown, topicsNotSeen},
@@ -111,6 +112,17 @@ func noController(s *Stop) *Reason {
 		Message:      "the cluster has no controller now, so no leader can move",
 		Advice:       "Wait until the cluster has elected a controller.",
 		WaitingHelps: true,
+	}
+}
+
+func zooKeeperSilent(s *Stop) *Reason {
+	switch cause := s.facts.ZooKeeper; {
+	case !cause.Failed:
+		return nil
+	case cause.Final:
+		return &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back. Then run this command again."}
+	default:
+		return &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: true}
 	}
 }
 

@@ -1,0 +1,214 @@
+package pool
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// This file keeps requests from piling up at a sick broker. A broker has a few threads for all clients, its handlers.
+// If a request waits for ZooKeeper, a disk or a lock, it holds its handler, even after its connection has closed.
+//
+//  1. Each request that may wait passes a lane, which lets one request pass at a time. lanes.go chooses the lane.
+//  2. If the caller leaves before the response, the request keeps its lane. Its connection leaves the pool and
+//     waits for the response, without a time limit. The next callers get an [OverdueError].
+//  3. If that connection is lost, the request may still hold its handler. So the lane pauses, longer after each loss.
+
+const (
+	// slowAfter is the age from which a request without a response probably waits for something.
+	slowAfter = 300 * time.Millisecond
+	// overdueAfter is the age from which callers no longer wait for a request whose own caller has left.
+	overdueAfter = time.Second
+	// The pause after a lost connection begins with firstPause, and grows by pauseFactor until a request succeeds.
+	// So even an outage of a day costs fewer handlers than the eight of one broker.
+	firstPause  = 30 * time.Second
+	pauseFactor = 4
+)
+
+// An OverdueError says that a broker owes the response to a request, so the pool sends no other of its kind. The
+// [Error] around it has the kind [Timeout].
+type OverdueError struct {
+	// ZooKeeper reports that the request needs ZooKeeper.
+	ZooKeeper bool
+	// Final reports that the pool will not send such a request for this caller, see [Config.OneHandler].
+	Final bool
+
+	text string
+}
+
+func (e *OverdueError) Error() string { return e.text }
+
+// A lane lets one request pass at a time.
+type lane struct {
+	zooKeeper bool
+	stuck     string        // says that the open request is overdue
+	turn      chan struct{} // has an element while a request is open
+
+	mu      sync.Mutex
+	broker  *broker       // of the last request; nil if it has left the cluster since
+	sent    time.Time     // of the open request; zero if there is none
+	overdue chan struct{} // closed while the open request is overdue
+	abandon func()        // closes the connection of the open request if its caller has left; else nil
+
+	// Since the last success:
+	lost    bool          // a connection was lost before its response
+	pause   time.Duration // after the last loss of a slow request
+	retryAt time.Time
+}
+
+func newLane(stuck string) *lane {
+	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
+}
+
+// enter waits for the turn of a lease. If once is true, no request may follow a lost one. Unless enter returns an
+// error, the caller must call leave or [Cluster.awaitResponse].
+func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
+	ln.mu.Lock()
+	overdue := ln.overdue
+	ln.mu.Unlock()
+	select {
+	case ln.turn <- struct{}{}:
+	case <-overdue:
+		return ln.overdueError(ln.stuck)
+	case <-l.conn.Aborted():
+		return l.conn.Break(Exhausted, "exchange", errRecalled)
+	case <-ctx.Done():
+		return ln.explain(canceledWait(ctx.Err()))
+	}
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	if err := ln.refusal(once); err != nil {
+		<-ln.turn
+		return err
+	}
+	ln.broker = l.broker
+	ln.sent = time.Now()
+	return nil
+}
+
+// refusal returns an error if a lost request keeps the lane closed. ln.mu is held.
+func (ln *lane) refusal(once bool) error {
+	switch {
+	case once && ln.pause > 0:
+		return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: true, Final: true, text: ln.stuck + ", and its connection was lost"}}
+	case once && ln.lost: // most likely the broker has stopped, and forget will follow
+		return ln.overdueError("a connection was lost during a request that needs ZooKeeper")
+	case time.Now().Before(ln.retryAt):
+		return ln.overdueError(ln.stuck + ", and its connection was lost; coordsvc asks again after " + ln.retryAt.UTC().Format(time.DateTime) + " UTC")
+	default:
+		return nil
+	}
+}
+
+func (ln *lane) overdueError(text string) error {
+	return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: ln.zooKeeper, text: text}}
+}
+
+// explain replaces a timeout if ZooKeeper is its likely cause. It returns other errors unchanged.
+func (ln *lane) explain(err error) error {
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	if ln.zooKeeper && KindOf(err) == Timeout && ln.isSlow() {
+		return ln.overdueError(ln.stuck)
+	}
+	return err
+}
+
+// isSlow reports whether a request has been open for slowAfter. ln.mu is held.
+func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter }
+
+// leave ends the open request. If it has succeeded, earlier losses no longer count.
+func (ln *lane) leave(succeeded bool) {
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	if succeeded {
+		ln.clearLosses()
+	}
+	ln.sent = time.Time{}
+	ln.abandon = nil
+	<-ln.turn
+}
+
+// clearLosses needs ln.mu.
+func (ln *lane) clearLosses() {
+	ln.lost = false
+	ln.pause = 0
+	ln.retryAt = time.Time{}
+}
+
+// noteLoss notes that the open request has lost its connection. It returns the pause that follows. A request that was
+// not slow yet causes none, because every restart of a broker loses some.
+func (ln *lane) noteLoss() time.Duration {
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	ln.lost = true
+	if !ln.isSlow() {
+		return 0
+	}
+	ln.pause = max(firstPause, pauseFactor*ln.pause)
+	ln.retryAt = time.Now().Add(ln.pause)
+	return ln.pause
+}
+
+// forget is for a broker that has left the cluster. Its handlers no longer matter, and ZooKeeper has just worked.
+func (ln *lane) forget(b *broker) {
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	if ln.broker != b {
+		return
+	}
+	ln.broker = nil
+	ln.clearLosses()
+	if ln.abandon != nil {
+		ln.abandon()
+	}
+}
+
+// awaitResponse keeps the lane and the connection of a request whose caller has left, until the broker responds.
+func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn) {
+	ctx, abandon := context.WithCancel(c.base)
+	cn.awaited = true
+	ln.mu.Lock()
+	ln.abandon = abandon
+	if ln.broker == nil {
+		abandon()
+	}
+	overdueAt := ln.sent.Add(overdueAfter)
+	ln.mu.Unlock()
+
+	ended := make(chan error, 1)
+	context.AfterFunc(ctx, cn.Close)
+	c.work.Go(func() { ended <- cn.AwaitResponse() })
+	c.work.Go(func() {
+		defer abandon()
+		var err error
+		var wasOverdue bool
+		select {
+		case err = <-ended:
+		case <-time.After(time.Until(overdueAt)):
+			b.log.Warn("a request is overdue, so coordsvc sends no other of its kind", "cause", ln.stuck)
+			wasOverdue = true
+			err = ln.refuseUntil(ended)
+		}
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			if pause := ln.noteLoss(); pause > 0 {
+				b.log.Warn("an overdue request lost its connection, and may still hold a thread of the broker", "cause", ln.stuck, "pause", pause.String())
+			}
+		case wasOverdue:
+			b.log.Info("the broker has responded to the overdue request")
+		}
+		ln.leave(wasOverdue && err == nil)
+	})
+}
+
+// refuseUntil refuses callers until the open request has ended, and returns its error.
+func (ln *lane) refuseUntil(ended <-chan error) error {
+	close(ln.overdue) // only the holder of the turn writes this field
+	err := <-ended
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	ln.overdue = make(chan struct{})
+	return err
+}

@@ -1,0 +1,215 @@
+package pool
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// An outage has three brokers with ZooKeeper. Their requests for settings and log directories wait until it ends.
+type outage struct {
+	*Cluster
+
+	stubs []*kafkatest.Stub
+	end   *kafkatest.Gate
+	held  atomic.Int32 // requests so far
+}
+
+func inOutage(t *testing.T, test func(*testing.T, *outage), adjust ...func(*Config)) {
+	t.Helper()
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		o := &outage{stubs: kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network}), end: kafkatest.NewGate()}
+		for _, stub := range o.stubs {
+			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
+			o.hold(stub, &kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{{Name: "orders"}}})
+			o.hold(stub, new(kafkawire.DescribeLogDirsResponse))
+		}
+		o.Cluster = newCluster(t, network, kafkatest.Addrs(o.stubs...), adjust...)
+		o.Start()
+		time.Sleep(time.Second)
+		test(t, o)
+	})
+}
+
+func (o *outage) hold(stub *kafkatest.Stub, resp kafkawire.Response) {
+	reply := o.end.Hold(func(r *kafkatest.Request) { r.Reply(resp) })
+	stub.SetAPI(resp.APIKey(), kafkawire.Supported(resp.APIKey()))
+	stub.On(resp.APIKey(), func(r *kafkatest.Request) {
+		o.held.Add(1)
+		reply(r)
+	})
+}
+
+// send gives one broker two seconds for a request.
+func (o *outage) send(ctx context.Context, broker int, req kafkawire.Request, resp kafkawire.Response) error {
+	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 2*time.Second)
+	defer cancel()
+	lease, err := o.AcquireFor(ctx, Want{Addr: o.stubs[broker].Addr()})
+	if err != nil {
+		return err
+	}
+	defer lease.Release()
+	return lease.Do(ctx, req, resp)
+}
+
+func (o *outage) settings(ctx context.Context, broker int) error {
+	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{{Type: kafkawire.ConfigResourceTopic, Name: "orders"}}}
+	return o.send(ctx, broker, req, new(kafkawire.DescribeConfigsResponse))
+}
+
+func (o *outage) logDirs(ctx context.Context, broker int) error {
+	return o.send(ctx, broker, new(kafkawire.DescribeLogDirsRequest), new(kafkawire.DescribeLogDirsResponse))
+}
+
+// cut closes all connections, and waits until the pool has new ones.
+func (o *outage) cut() {
+	for _, stub := range o.stubs {
+		stub.Disconnect()
+	}
+	time.Sleep(pingInterval + time.Second)
+}
+
+func requireOverdue(t *testing.T, err error, text string) *OverdueError {
+	t.Helper()
+	requireKind(t, err, Timeout, text)
+	var overdue *OverdueError
+	require.ErrorAs(t, err, &overdue)
+	return overdue
+}
+
+func TestOneRequestWaitsForZooKeeper(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		var callers sync.WaitGroup
+		for n := range 9 {
+			callers.Go(func() { assert.ErrorContains(t, o.settings(t.Context(), n%3), "ZooKeeper is probably down") })
+		}
+		callers.Wait()
+		time.Sleep(2 * time.Hour) // longer than any connection lives
+		began := time.Now()
+		require.True(t, requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down").ZooKeeper)
+		require.Less(t, time.Since(began), slowAfter)
+		require.EqualValues(t, 1, o.held.Load())
+		require.True(t, o.WaitsForZooKeeper())
+
+		o.end.Open()
+		synctest.Wait()
+		require.NoError(t, o.settings(OneHandler(t.Context()), 1))
+		require.False(t, o.WaitsForZooKeeper())
+	})
+}
+
+func TestEveryOtherAPIHasALaneAtEachBroker(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		requireKind(t, o.logDirs(t.Context(), 0), Timeout)
+		require.False(t, requireOverdue(t, o.logDirs(t.Context(), 0), "an earlier request (DescribeLogDirs)").ZooKeeper)
+		require.EqualValues(t, 1, o.held.Load())
+		requireKind(t, o.logDirs(t.Context(), 1), Timeout)
+		require.EqualValues(t, 2, o.held.Load())
+
+		o.end.Open()
+		synctest.Wait()
+		require.NoError(t, o.logDirs(t.Context(), 0))
+	})
+}
+
+func TestOverdueRequestLeavesItsPlaceToLookups(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		recalled := make(chan error, 2)
+		for broker := range 2 { // the first one has the turn, and the second one waits for it
+			go func() { recalled <- o.settings(t.Context(), broker) }()
+			o.stubs[0].Await(kafkawire.APIKeyDescribeConfigs, 1)
+			synctest.Wait()
+		}
+		for _, broker := range []int{1, 0} {
+			lease, err := o.AcquireFor(t.Context(), Want{Addr: o.stubs[broker].Addr()})
+			require.NoError(t, err)
+			lease.Release()
+			requireKind(t, <-recalled, Exhausted)
+		}
+		requireOverdue(t, o.settings(t.Context(), 2), "ZooKeeper is probably down")
+		require.EqualValues(t, 1, o.held.Load())
+
+		o.end.Open()
+		synctest.Wait()
+		require.NoError(t, o.settings(t.Context(), 2), "the recall must not lose the request")
+	}, oneConnection)
+}
+
+func TestLostRequestsAreRepeatedLessAndLess(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
+			requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+			time.Sleep(10 * time.Minute)
+			o.cut()
+			requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down")
+		}
+		require.EqualValues(t, 7, o.held.Load())
+	}, withoutDiscovery, func(cfg *Config) { cfg.Bootstrap = cfg.Bootstrap[:2] })
+}
+
+func TestBackgroundWaitsForACallerAfterALoss(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		background := OneHandler(t.Context())
+		requireOverdue(t, o.settings(background, 0), "ZooKeeper is probably down")
+		o.cut()
+		requireOverdue(t, o.settings(t.Context(), 1), "coordsvc asks again after 2000-01-01 00:00:33 UTC")
+		o.end.Open()
+		time.Sleep(firstPause)
+		require.True(t, requireOverdue(t, o.settings(background, 1), "its connection was lost").Final)
+		require.EqualValues(t, 1, o.held.Load())
+
+		require.NoError(t, o.settings(t.Context(), 1))
+		require.NoError(t, o.settings(background, 1))
+	})
+}
+
+func TestCommandNeverRepeatsALostRequest(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+		o.cut()
+		time.Sleep(time.Hour)
+		require.True(t, requireOverdue(t, o.settings(t.Context(), 1), "its connection was lost").Final)
+		require.EqualValues(t, 1, o.held.Load())
+	}, func(cfg *Config) { cfg.OneHandler = true })
+}
+
+func TestRestartOfABrokerCausesNoPause(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		o.end.Open()
+		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Hangup)
+		requireKind(t, o.settings(t.Context(), 0), Unreachable)
+		require.False(t, requireOverdue(t, o.settings(OneHandler(t.Context()), 1), "a connection was lost").Final)
+		require.NoError(t, o.settings(t.Context(), 1))
+	})
+}
+
+func TestFrozenBrokerDoesNotKeepTheLane(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		o.end.Open()
+		o.stubs[0].Pause()
+		require.NotContains(t, o.settings(t.Context(), 0).Error(), "ZooKeeper")
+		require.NoError(t, o.settings(t.Context(), 1))
+	})
+}
+
+func TestBrokerThatLeavesFreesTheLane(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+		o.stubs[0].Pause()
+		o.end.Open()
+		for _, stub := range o.stubs[1:] {
+			stub.SetBrokers(o.stubs[1].Broker(), o.stubs[2].Broker())
+		}
+		time.Sleep(time.Minute)
+		require.NoError(t, o.settings(OneHandler(t.Context()), 1))
+	})
+}

@@ -1,0 +1,77 @@
+package inspect
+
+import (
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// If an internal topic is missing, the broker that gets a lookup creates it in ZooKeeper, on a request handler. The
+// Finder retries and hedges, so it would soon hold all handlers while ZooKeeper is down. Therefore one key goes
+// ahead of each call until the topic is known to exist. The pool sends one such request at a time.
+
+// aheadTimeout is how long the key that goes ahead may take before we read Metadata, which can have megabytes.
+const aheadTimeout = 500 * time.Millisecond
+
+// MayCreateTopic reports whether a lookup needs [Inspector.CheckCreation] first. It sends no request.
+func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
+	return t != kafkawire.KeyTypeShare && !i.kraft.Load() && !i.seen[t].Load()
+}
+
+// CheckCreation returns an error if the lookup of the keys may hold a handler until ZooKeeper returns. It leaves all
+// other trouble to the lookup.
+func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
+	var cause error
+	for absent := false; ; {
+		harmless, err := i.tryAhead(ctx, t, keys[0], lookUp)
+		if harmless {
+			return nil
+		}
+		if cause == nil || waitsForZooKeeper(err) {
+			cause = err
+		}
+		if !absent {
+			half, cancel := halfOf(ctx)
+			absence, err := i.TopicAbsent(half, t, keys)
+			cancel()
+			if absence == nil && (err == nil || !i.cluster.WaitsForZooKeeper()) {
+				return nil
+			}
+			absent = absence != nil
+		}
+		if pause(ctx, aheadTimeout/2) != nil { // the creation may only be slow
+			return cause
+		}
+	}
+}
+
+// tryAhead looks up one key, unless that is no longer needed. It reports whether the other keys may follow, and if
+// not, why. It takes half of the remaining time at most.
+func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, key string, lookUp LookUp) (harmless bool, err error) {
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{})
+	if err != nil {
+		return !i.cluster.WaitsForZooKeeper(), err
+	}
+	defer lease.Release()
+	if !lease.UsesZooKeeper() {
+		i.kraft.Store(true)
+	}
+	if !i.MayCreateTopic(t) {
+		return true, nil
+	}
+	ctx, cancelSoon := context.WithTimeout(ctx, aheadTimeout)
+	defer cancelSoon()
+	lease.ExpectZooKeeper()
+	found, err := lookUp(ctx, lease, t, []string{key})
+	if err != nil {
+		return !timedOut(err) && !i.cluster.WaitsForZooKeeper(), err
+	}
+	if found[0].Err == nil {
+		i.seen[t].Store(true)
+	}
+	return true, nil
+}

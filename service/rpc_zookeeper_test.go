@@ -1,0 +1,124 @@
+package service
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A zooKeeperOutage holds the requests of a trio that need ZooKeeper. Only the topic of groups exists.
+type zooKeeperOutage struct {
+	*trio
+
+	end  *kafkatest.Gate
+	held atomic.Int32
+}
+
+func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute) // until shared reads have ended
+		o := &zooKeeperOutage{trio: startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}}}), end: kafkatest.NewGate()}
+		hold := func(h kafkatest.Handler, r *kafkatest.Request) {
+			o.held.Add(1)
+			o.end.Hold(h)(r)
+		}
+		for _, stub := range o.stubs {
+			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
+			stub.SetCoordinator(func(_ kafkawire.KeyType, key string) kafkawire.Coordinator {
+				leader := o.stubs[0].Broker()
+				return kafkawire.Coordinator{Key: key, NodeID: leader.NodeID, Host: leader.Host, Port: leader.Port}
+			})
+			stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
+				if r.DefaultAnswer() != nil { // the settings of a broker
+					kafkatest.Default(r)
+				} else {
+					hold(o.settings, r)
+				}
+			})
+			stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+				var req kafkawire.FindCoordinatorRequest
+				if req.Decode(r.Body, r.Version) == nil && req.KeyType == kafkawire.KeyTypeTransaction {
+					hold(kafkatest.Default, r)
+				} else {
+					kafkatest.Default(r)
+				}
+			})
+			stub.Disconnect() // the pool learns the APIs again
+		}
+		time.Sleep(10 * time.Second)
+		o.finder = NewFinder(o.cluster, FinderConfig{})
+		t.Cleanup(func() { o.finder.Close(context.Background()) })
+		test(t, o)
+	})
+}
+
+func (o *zooKeeperOutage) lookUp(t *testing.T, keyType coordsvcv1.KeyType) *coordsvcv1.LookupError {
+	resp, err := o.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{KeyType: keyType, Keys: []string{"a"}})
+	require.NoError(t, err)
+	return resp.GetResults()[0].GetError()
+}
+
+func TestWatchWithoutZooKeeper(t *testing.T) {
+	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
+		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
+		time.Sleep(20 * time.Minute)
+		require.EqualValues(t, 1, o.held.Load())
+		require.False(t, o.KeyPartitions()[0].CommitsKnown)
+		require.Equal(t, 1, o.KeyPartitions()[0].Led[1], "Metadata needs no ZooKeeper")
+
+		o.end.Open()
+		time.Sleep(31 * time.Second)
+		require.True(t, o.KeyPartitions()[0].CommitsKnown)
+	})
+}
+
+func TestWatchDoesNotRepeatALostRequest(t *testing.T) {
+	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
+		go o.WatchKeyPartitions(t.Context(), 30*time.Second)
+		for range 5 {
+			time.Sleep(10 * time.Minute)
+			for _, stub := range o.stubs {
+				stub.Disconnect()
+			}
+		}
+		require.EqualValues(t, 1, o.held.Load())
+	})
+}
+
+func TestVerdictWithoutZooKeeper(t *testing.T) {
+	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
+		for range 3 {
+			began := time.Now()
+			resp, err := o.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
+			require.NoError(t, err)
+			require.Less(t, time.Since(began), 3*time.Second)
+			require.Equal(t, "ZOOKEEPER_SILENT", resp.GetReasons()[0].GetName())
+			require.Equal(t, "Check ZooKeeper, and stop no broker until it is back.", resp.GetAdvice())
+			require.True(t, resp.GetWaitingHelps())
+		}
+		require.EqualValues(t, 1, o.held.Load())
+	})
+}
+
+func TestLookupsWithoutZooKeeper(t *testing.T) {
+	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
+		for range 3 {
+			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION)
+			require.Equal(t, "COORDINATOR_NOT_AVAILABLE", failure.GetReason())
+			require.Contains(t, failure.GetMessage(), "ZooKeeper is probably down")
+		}
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_GROUP), "its topic exists")
+		require.EqualValues(t, 1, o.held.Load())
+
+		time.AfterFunc(3*time.Second, o.end.Open)
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION), "a slow creation is no error")
+	})
+}

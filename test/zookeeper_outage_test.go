@@ -1,0 +1,164 @@
+package test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+const zooKeeperDown = "ZooKeeper is probably down"
+
+// Kafka keeps writing without ZooKeeper, unless requests for ZooKeeper hold all handlers of a broker. Before 2.8,
+// verdicts share their Metadata, and each lookup for a missing topic waits for ZooKeeper.
+func TestKafkaWithoutZooKeeper(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"2.7.2", "2.8.2"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			kafkatest.RequireReal(t, version)
+			// An expired session would move the leaders, and fail writes without coordsvc.
+			cluster := kafkatest.Start(t, kafkatest.Options{
+				Version: version, Brokers: 2, Partitions: 2, SessionTimeout: 10 * time.Minute, Properties: map[string]string{"num.io.threads": "4"},
+			})
+			surviveOutage(t, newOperator(t, cluster))
+		})
+	}
+}
+
+func surviveOutage(t *testing.T, o operator) {
+	o.placeTopic("orders", []int32{1, 2})
+	o.await(func() bool { return o.tryCommit("billing") == nil })
+	o.expect("SAFE", "2")
+	var proxies []*kafkatest.Proxy
+	var routes []string
+	for _, addr := range o.cluster.Bootstrap() {
+		proxy := kafkatest.NewProxy(t, addr)
+		proxies = append(proxies, proxy)
+		routes = append(routes, addr+"="+proxy.Addr())
+	}
+	heldHandlers := func() int {
+		held, err := o.cluster.HandlersInZooKeeper(t.Context())
+		require.NoError(t, err)
+		return held
+	}
+	// awaitReads returns when the service has read Metadata for some more intervals.
+	awaitReads := func() {
+		reads := func() int {
+			return proxies[0].Requests(kafkawire.APIKeyMetadata) + proxies[1].Requests(kafkawire.APIKeyMetadata)
+		}
+		enough := reads() + 16
+		o.await(func() bool { return reads() >= enough })
+	}
+	stopWriting := keepWriting(t, o)
+	require.NoError(t, o.cluster.PauseZooKeeper())
+
+	service := serve(t, o.cluster.Bootstrap(), "--admin-key-partitions-interval", "1s", "--kafka-address-map", strings.Join(routes, ","))
+	service.ready(t)
+	o.await(func() bool { return heldHandlers() > 0 })
+	awaitReads()
+	assert.Equal(t, 1, heldHandlers(), "for an idle service")
+
+	var progress bytes.Buffer
+	loop := command(append([]string{"ok-to-stop", "2", "--strict", "--wait", "10m", "--stable-for", "1s"}, o.on("PLAINTEXT", "--timeout", "2s").flags...)...)
+	loop.Stderr = &progress
+	require.NoError(t, loop.Start())
+	t.Cleanup(func() { loop.Process.Kill() })
+	askEverything(t, service)
+	o.await(func() bool { return heldHandlers() > 1 })
+	awaitReads()
+	assert.Equal(t, 2, heldHandlers(), "one more for the loop, and none for the calls")
+
+	for _, proxy := range proxies {
+		proxy.Cut()
+	}
+	awaitReads()
+	askEverything(t, service)
+	assert.LessOrEqual(t, heldHandlers(), 3, "one more if the pause after the loss has ended")
+
+	require.NoError(t, o.cluster.ResumeZooKeeper())
+	require.NoError(t, loop.Wait(), "%s", &progress)
+	require.Contains(t, progress.String(), zooKeeperDown)
+	out, err := command("is-whole", "--wait", "3m", "--stable-for", "0s", "--server", "http://"+service.addresses["REST"]).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	stopWriting()
+}
+
+// askEverything sends 50 calls of every question.
+func askEverything(t *testing.T, service *process) {
+	var calls sync.WaitGroup
+	for path, want := range map[string]string{
+		"brokers:okToStop?nodeIds=2&": `"ZOOKEEPER_SILENT"`,
+		"cluster:isWhole?":            `"ZOOKEEPER_SILENT"`,
+		"partitions?":                 zooKeeperDown,
+		"keys?":                       zooKeeperDown,
+		"coordinators/GROUP/billing?explain=true&":  zooKeeperDown,
+		"coordinators/GROUP/billing?":               `"nodeId"`,
+		"coordinators/GROUP/billing?readOnly=true&": `"nodeId"`,
+		"coordinators?keyType=TRANSACTION&keys=a&":  zooKeeperDown, // their topic does not exist
+	} {
+		ask := func() {
+			const timeout = 5 * time.Second
+			url := fmt.Sprintf("http://%s/v1/%stimeout=%s", service.addresses["REST"], path, timeout)
+			resp, err := (&http.Client{Timeout: timeout + time.Second}).Get(url)
+			if !assert.NoError(t, err) {
+				return
+			}
+			defer resp.Body.Close()
+			body, _ := io.ReadAll(resp.Body)
+			assert.Contains(t, string(body), want, path)
+			assert.NotContains(t, string(body), "longer", path)
+		}
+		callers := 2
+		if strings.Contains(path, "TRANSACTION") { // these calls take all of their time
+			callers = 25
+		}
+		for range callers {
+			calls.Go(func() {
+				for range 50 / callers {
+					ask()
+				}
+			})
+		}
+	}
+	calls.Wait()
+}
+
+// keepWriting writes ten records a second with acks=all. The test fails if Kafka does not take one at the first attempt.
+func keepWriting(t *testing.T, o operator) (stop func()) {
+	producer, err := kgo.NewClient(kgo.SeedBrokers(o.cluster.Bootstrap()...), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0),
+		kgo.RecordDeliveryTimeout(10*time.Second))
+	require.NoError(t, err)
+	write := func() error {
+		return producer.ProduceSync(context.Background(), &kgo.Record{Topic: "orders"}).FirstErr()
+	}
+	require.NoError(t, write())
+	ctx, cancel := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		written := 0
+		for pace := time.Tick(100 * time.Millisecond); ctx.Err() == nil && assert.NoError(t, write(), "a write failed"); <-pace {
+			written++
+		}
+		t.Logf("%d writes", written)
+	})
+	stop = sync.OnceFunc(func() {
+		cancel()
+		writer.Wait()
+		producer.Close()
+	})
+	t.Cleanup(stop)
+	return stop
+}
