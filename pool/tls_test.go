@@ -79,10 +79,10 @@ func TestTLSRefusals(t *testing.T) {
 func TestTLSToPlaintext(t *testing.T) {
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
 	_, err := newCluster(t, nil, kafkatest.Addrs(stub), secured(&tls.Config{})).Acquire(t.Context(), 0)
-	requireKind(t, err, TLSFailed, "a plaintext listener does", "unset kafka.tls.enabled")
+	requireKind(t, err, TLSFailed, "a plaintext listener", "kafka.brokers has the port of a TLS listener")
 	stub.OnConnect(func(c *kafkatest.Conn) { c.Write([]byte("HTTP/1.1 400 Bad Request\r\n\r\n")) })
 	_, err = newCluster(t, nil, kafkatest.Addrs(stub), secured(&tls.Config{})).Acquire(t.Context(), 0)
-	requireKind(t, err, TLSFailed, "does not speak TLS", "unset kafka.tls.enabled")
+	requireKind(t, err, TLSFailed, "does not speak TLS", "; check the host and the port in kafka.brokers")
 }
 
 // Silence in the handshake costs one dial timeout.
@@ -101,7 +101,7 @@ func TestTLSSilence(t *testing.T) {
 		c := newCluster(t, network, []string{"mute:9092"}, secured(&tls.Config{}), func(cfg *Config) { cfg.AcquireTimeout = time.Minute })
 		begin := time.Now()
 		_, err = c.Acquire(t.Context(), 0)
-		requireKind(t, err, Timeout, "does not respond to the TLS handshake within 5s", "its listener is probably plaintext")
+		requireKind(t, err, Timeout, "does not respond to the TLS handshake within 5s", "a plaintext listener")
 		require.Equal(t, 5*time.Second, time.Since(begin))
 	})
 }

@@ -315,7 +315,7 @@ func refusedLookups(t *testing.T, s *secured) {
 			"--kafka-tls-key-file", s.write(t, "stranger-key.pem", stranger.KeyPEM)),
 			[]string{"we sent no client certificate", "another authority", "only", "coordsvc test authority"}},
 		{"plaintext to TLS", "TLS", nil, []string{"TLS"}},
-		{"TLS to plaintext", "PLAINTEXT", tls, []string{"plaintext listener", "unset kafka.tls.enabled"}},
+		{"TLS to plaintext", "PLAINTEXT", tls, []string{"plaintext listener", "has the port of a TLS listener"}},
 		{"wrong password, PLAIN", "SASL", as("PLAIN", "alice", wrongPassword), []string{"refused the credentials (PLAIN)"}},
 		{"wrong password, SCRAM", "SASL", as("SCRAM-SHA-256", "alice", wrongPassword), []string{"refused the credentials (SCRAM-SHA-256)"}},
 		{"unknown user", "SASL", as("SCRAM-SHA-512", "mallory", wrongPassword), []string{"refused the credentials (SCRAM-SHA-512)"}},

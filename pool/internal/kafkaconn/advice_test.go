@@ -3,7 +3,10 @@ package kafkaconn
 import (
 	"context"
 	"crypto/tls"
+	"io"
 	"net"
+	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -58,4 +61,69 @@ func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A broker at a connection limit looks like a listener with another protocol.
+func TestAdviceAtAConnectionLimit(t *testing.T) {
+	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {
+		for _, protocol := range []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"} {
+			for history, hasWorked := range map[string]bool{"new": false, "known": true} {
+				t.Run(fault+"/"+protocol+"/"+history, func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						err := connectAtLimit(t, fault, protocol, hasWorked)
+						require.ErrorContains(t, err, limit)
+						require.NotRegexp(t, `unset|instead of \w+://`, err.Error())
+					})
+				})
+			}
+		}
+	}
+}
+
+// connectAtLimit returns the error of a connection to a broker that has reached a limit.
+func connectAtLimit(t *testing.T, fault, protocol string, hasWorked bool) error {
+	t.Helper()
+	network := kafkatest.NewNetwork()
+	cfg, stubConfig := testConfig(), kafkatest.StubConfig{Network: network, Addr: "broker:9092"}
+	cfg.Protocol = protocol
+	if strings.HasSuffix(protocol, "SSL") {
+		ca := kafkatest.NewAuthority(t, "root")
+		stubConfig.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Issue("broker", "broker").Pair(t)}}
+		cfg.TLS = func() *tls.Config { return &tls.Config{RootCAs: ca.Pool()} }
+	}
+	stub := kafkatest.NewStub(t, stubConfig)
+	if strings.HasPrefix(protocol, "SASL") {
+		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ada": "secret"}})
+		cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
+	}
+	cfg.Dial = network.DialContext
+	d := NewDialer(cfg, stub.Addr(), &observed{})
+	if hasWorked {
+		c, err := d.Connect(t.Context())
+		require.NoError(t, err)
+		c.Close()
+	}
+	cfg.Dial = func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		t.Cleanup(func() { server.Close() })
+		go io.Copy(io.Discard, server)
+		return limitedConn{client, map[string]error{"closes": io.EOF, "resets": syscall.ECONNRESET}[fault]}, nil
+	}
+	_, err := d.Connect(t.Context())
+	require.ErrorContains(t, d.NoResponseYet(), "max.connections")
+	return err
+}
+
+// A limitedConn fails each read with err. If err is nil, it stays silent.
+type limitedConn struct {
+	net.Conn
+
+	err error
+}
+
+func (c limitedConn) Read(p []byte) (int, error) {
+	if c.err != nil {
+		return 0, c.err
+	}
+	return c.Conn.Read(p)
 }

@@ -160,6 +160,24 @@ func (d *Dialer) source() string {
 	return "kafka.brokers"
 }
 
+// Kafka enforces its connection limits before it reads a byte, so also before TLS. It closes a connection that exceeds
+// a limit of the client's address. At a limit of the broker or the listener, it lets the connection wait.
+const (
+	limitThatCloses = "a connection limit of the broker (max.connections.per.ip, or the quota connection_creation_rate)"
+	limitThatDelays = "a connection limit of the broker (max.connections or max.connection.creation.rate)"
+	// restartOrLimit explains why an address that has worked closes a new connection.
+	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
+)
+
+// orLimit returns a limit as the first of several causes. After a TLS handshake it returns "", because the
+// connection has passed the limits.
+func (d *Dialer) orLimit(limit string) string {
+	if d.cfg.TLS != nil {
+		return ""
+	}
+	return limit + ", "
+}
+
 // explainDial names the causes that we recognize.
 func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
@@ -225,7 +243,7 @@ func (d *Dialer) Silent() bool { return d.silent.Load() }
 // NoResponseYet returns the error for a dial for which Silent reports true.
 func (d *Dialer) NoResponseYet() error {
 	return d.cfg.NamedError(&Error{Kind: Unreachable, Addr: d.addr, Err: Advise(errors.New("the server accepts the connection, but has not responded yet"),
-		"if this persists, check the port in "+d.source()+", and kafka.tls.*")})
+		"if this persists, check the port in "+d.source()+" and kafka.tls.*, and look for "+limitThatDelays)})
 }
 
 // SpokeRecently reports whether the address has responded to ApiVersions in the last ten minutes.

@@ -70,7 +70,7 @@ func (n *negotiation) run(ctx context.Context) (*Conn, error) {
 				n.d.learned.forget()
 			}
 			c.Close()
-			return nil, n.verdict(err)
+			return nil, n.verdict(err, again)
 		}
 		n.met = append(n.met, err)
 		if first > 0 { // without a response to v0 we stay at this address: another may know ApiVersions
@@ -155,7 +155,8 @@ func (n *negotiation) assume(ctx context.Context, c *Conn, known bool) error {
 	}
 	for _, silent := range n.silent {
 		if silent.respondsLate() {
-			return &Error{Kind: Timeout, Addr: c.addr, Op: "ApiVersions", Err: Advise(fmt.Errorf("the broker is slow: it responded only after %s", c.cfg.DialTimeout), "check its load, or raise kafka.dial-timeout")}
+			return &Error{Kind: Timeout, Addr: c.addr, Op: "ApiVersions", Err: Advise(fmt.Errorf("the broker is slow: it responded only after %s", c.cfg.DialTimeout),
+				"check its load, look for "+limitThatDelays+", or raise kafka.dial-timeout")}
 		}
 	}
 	return nil
@@ -177,24 +178,44 @@ func (n *negotiation) closeSilent() {
 	}
 }
 
-// verdict returns the error of the last connection, and says what the errors of all of them mean.
-func (n *negotiation) verdict(err error) error {
+// verdict returns the error of the last connection, and says what the errors of all of them mean. unanswered
+// means that the server closed this connection or was silent.
+func (n *negotiation) verdict(err error, unanswered bool) error {
 	var last *Error
-	if len(n.met) == 0 || Advised(err) || !errors.As(err, &last) {
+	if Advised(err) || !errors.As(err, &last) {
+		return err
+	}
+	if len(n.met) == 0 {
+		if unanswered && n.d.cfg.TLS == nil {
+			return withLimit(last)
+		}
 		return err
 	}
 	all := Causes(append(n.met, err))
-	meaning := fmt.Errorf("%w (likely causes: the listener requires %s, the load balancer has no backend, or the server is not a Kafka broker)", all, n.d.missing())
+	requires := "a listener that requires " + n.d.missing()
+	closes := n.d.orLimit(limitThatCloses) + requires + ", a load balancer without a backend, or a server that is not a Kafka broker"
+	advice := "check " + n.d.settings() + ", and read the broker's log"
+	meaning := fmt.Errorf("%w (likely causes: %s)", all, closes)
 	switch all.CommonKind() {
 	case Timeout:
-		meaning = Advise(&printableError{all, "the server accepts connections but does not respond, so it is probably not a Kafka broker, or its listener requires " +
-			n.d.missing()}, "check "+n.d.settings())
+		meaning = Advise(&printableError{all, "the server accepts connections but does not respond; likely causes: " +
+			n.d.orLimit(limitThatDelays) + "an overloaded broker, " + requires + ", or a server that is not a Kafka broker"}, advice)
 	case Unreachable:
-		meaning = Advise(&printableError{all, "the server closes each connection instead of answering: its listener requires " +
-			n.d.missing() + ", it is a load balancer without a backend, or it is not a Kafka broker"}, "check "+n.d.settings())
+		meaning = Advise(&printableError{all, "the server closes each connection instead of answering; likely causes: " + closes}, advice)
 	default: // the last error says more
 	}
 	return &Error{Kind: last.Kind, Addr: n.d.addr, Op: "negotiate", Have: last.Have, Want: last.Want, Err: meaning}
+}
+
+// withLimit names the limit that can make a known address close a connection or stay silent.
+func withLimit(e *Error) error {
+	causes := restartOrLimit
+	if e.Kind == Timeout {
+		causes = " (likely causes: an overloaded broker, or " + limitThatDelays + ")"
+	}
+	explained := *e
+	explained.Err = fmt.Errorf("%w%s", e.Err, causes)
+	return &explained
 }
 
 // missing names what the listener may require and the Dialer does not have.

@@ -8,16 +8,13 @@ import (
 // TLS and SASL are settings, but the protocol in kafka.brokers can decide about them, too. This file gives advice for
 // the one that the user wrote.
 
-// switchTLS says how to use TLS, or how to stop if the configuration has it.
+// switchTLS says how to use TLS. We never advise turning it off, because no failed handshake proves that a
+// listener is plaintext. A TLS listener at a connection limit fails in the same ways.
 func (cfg *Config) switchTLS() string {
-	switch useTLS := cfg.TLS == nil; {
-	case cfg.Protocol != "":
-		return cfg.replaceProtocol(useTLS, strings.HasPrefix(cfg.Protocol, "SASL_"))
-	case useTLS:
+	if cfg.Protocol == "" {
 		return "set kafka.tls.enabled"
-	default:
-		return "unset kafka.tls.enabled"
 	}
+	return cfg.replaceProtocol(true, strings.HasPrefix(cfg.Protocol, "SASL_"))
 }
 
 // switchSASL says how to authenticate, or how to stop if the configuration has SASL.

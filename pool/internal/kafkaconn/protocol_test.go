@@ -13,8 +13,8 @@ func TestAdviceAboutTheProtocol(t *testing.T) {
 		"":               {"set kafka.tls.enabled", "set kafka.sasl.mechanism"},
 		"PLAINTEXT":      {"write SSL:// instead of PLAINTEXT:// in kafka.brokers", "set kafka.sasl.mechanism and write SASL_PLAINTEXT:// instead of PLAINTEXT:// in kafka.brokers"},
 		"SASL_PLAINTEXT": {"write SASL_SSL:// instead of SASL_PLAINTEXT:// in kafka.brokers", "unset kafka.sasl.mechanism and write PLAINTEXT:// instead of SASL_PLAINTEXT:// in kafka.brokers"},
-		"SSL":            {"write PLAINTEXT:// instead of SSL:// in kafka.brokers", "set kafka.sasl.mechanism and write SASL_SSL:// instead of SSL:// in kafka.brokers"},
-		"SASL_SSL":       {"write SASL_PLAINTEXT:// instead of SASL_SSL:// in kafka.brokers", "unset kafka.sasl.mechanism and write SSL:// instead of SASL_SSL:// in kafka.brokers"},
+		"SSL":            {"", "set kafka.sasl.mechanism and write SASL_SSL:// instead of SSL:// in kafka.brokers"},
+		"SASL_SSL":       {"", "unset kafka.sasl.mechanism and write SSL:// instead of SASL_SSL:// in kafka.brokers"},
 	} {
 		cfg := &Config{Protocol: protocol}
 		if protocol == "SSL" || protocol == "SASL_SSL" {
@@ -23,10 +23,11 @@ func TestAdviceAboutTheProtocol(t *testing.T) {
 		if protocol == "SASL_PLAINTEXT" || protocol == "SASL_SSL" {
 			cfg.SASL = &SASL{}
 		}
-		require.Equal(t, want.tls, cfg.switchTLS(), protocol)
+		if cfg.TLS == nil {
+			require.Equal(t, want.tls, cfg.switchTLS(), protocol)
+		}
 		require.Equal(t, want.sasl, cfg.switchSASL(), protocol)
 	}
 	cfg := &Config{TLS: func() *tls.Config { return nil }, SASL: &SASL{}}
-	require.Equal(t, "unset kafka.tls.enabled", cfg.switchTLS())
 	require.Equal(t, "unset kafka.sasl.mechanism", cfg.switchSASL())
 }

@@ -32,13 +32,19 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 	case errors.Is(ctx.Err(), context.Canceled), errors.Is(err, net.ErrClosed) && ctx.Err() != nil:
 		return &Error{Kind: Closed, Addr: d.addr, Op: opTLS, Err: errClosed}
 	case isTimeout(err):
-		return &Error{Kind: Timeout, Addr: d.addr, Op: opTLS, Err: Advise(fmt.Errorf("the server does not respond to the TLS handshake within %s, so its listener is probably plaintext", d.cfg.DialTimeout),
-			"use its TLS port in "+d.source()+", or "+d.cfg.switchTLS())}
+		return &Error{Kind: Timeout, Addr: d.addr, Op: opTLS, Err: Advise(
+			fmt.Errorf("the server does not respond to the TLS handshake within %s; likely causes: %s, an overloaded broker, or a plaintext listener", d.cfg.DialTimeout, limitThatDelays),
+			d.checkTLSPort())}
 	case isHangUp(err) && d.spokeTLS.Load():
-		return &Error{Kind: Unreachable, Addr: d.addr, Op: opTLS, Err: fmt.Errorf("the connection was lost during the handshake: %w", ioCause(d.addr, err))}
+		return &Error{Kind: Unreachable, Addr: d.addr, Op: opTLS, Err: fmt.Errorf("the connection was lost during the handshake: %w%s", ioCause(d.addr, err), restartOrLimit)}
 	default:
 		return &Error{Kind: TLSFailed, Addr: d.addr, Op: opTLS, Err: seen.explain(err, d)}
 	}
+}
+
+// checkTLSPort returns the advice for a handshake that gets no response.
+func (d *Dialer) checkTLSPort() string {
+	return "check the broker's log and its number of connections, and that " + d.source() + " has the port of a TLS listener"
 }
 
 const opTLS = "TLS handshake"

@@ -110,14 +110,14 @@ func (h *handshake) explain(err error, d *Dialer) error {
 	case errors.As(err, &name):
 		return explainName(name, h.serverName, d.source()).of(err)
 	case errors.As(err, &noTLS):
-		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "use its TLS port, or "+d.cfg.switchTLS())
+		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "check the host and the port in "+d.source())
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
 		return h.noCommonVersion().of(err)
 	case isHangUp(err):
-		return Advise(errors.New("the broker closed the connection in place of an answer, as a plaintext listener does"),
-			"use its TLS port, or "+d.cfg.switchTLS())
+		return Advise(errors.New("the server closed the connection during the TLS handshake; likely causes: "+
+			limitThatCloses+", a plaintext listener, or a load balancer without a backend"), d.checkTLSPort())
 	default:
 		return err
 	}
