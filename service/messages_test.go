@@ -61,7 +61,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		{"requires SASL", func(s *kafkatest.Stub, _ *pool.Config) { s.RequireSASL(sasl) }, service.ReasonBrokerUnreachable,
 			"broker-0:9092: the listener probably requires SASL", "; set kafka.sasl.mechanism", networkAdvice},
 		{"silent", both(kafkatest.Silent), service.ReasonDeadlineExceeded,
-			"broker-0:9092: the server accepts connections but does not respond, so it is probably not a Kafka broker", "; check the port in kafka.brokers", waitAdvice},
+			"broker-0:9092: the server accepts connections but does not respond; likely causes: ", "; check the port in kafka.brokers", waitAdvice},
 		{"wrong password", func(s *kafkatest.Stub, cfg *pool.Config) { s.RequireSASL(sasl); cfg.SASL = password("wrong") }, service.ReasonSASLFailed,
 			"broker-0:9092: the broker refused the credentials", "; check the user and the password in kafka.sasl.*", "SASL authentication with the broker failed"},
 		{"web server", on(kafkawire.APIKeyAPIVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))), service.ReasonNotAKafkaBroker,
@@ -76,8 +76,8 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		{"plaintext listener behind SSL://", func(_ *kafkatest.Stub, cfg *pool.Config) {
 			cfg.TLS, cfg.Protocol = func() *tls.Config { return &tls.Config{} }, "SSL"
 		}, service.ReasonTLSFailed,
-			"broker-0:9092: the broker closed the connection in place of an answer, as a plaintext listener does",
-			"; use its TLS port, or write PLAINTEXT:// instead of SSL:// in kafka.brokers", "kafka.tls.enabled"},
+			"broker-0:9092: the server closed the connection during the TLS handshake",
+			"kafka.brokers has the port of a TLS listener", "kafka.tls.enabled"},
 		{"certificate has expired", secured("broker-0", -time.Minute), service.ReasonTLSFailed,
 			"broker-0:9092: the broker's certificate has expired on", "; renew it on the broker", "kafka.tls.enabled"},
 		{"certificate for another host", secured("broker-9", time.Hour), service.ReasonTLSFailed,
