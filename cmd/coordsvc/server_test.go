@@ -98,7 +98,7 @@ func TestBadInputForAService(t *testing.T) {
 		{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
 		{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
 		{"keys --server=http://" + secure, "", 3, "write https://"},
-		{"keys --server=https://" + plain, "", 3, "write http://"},
+		{"keys --server=https://" + plain, "", 3, "write http:// only if the service runs without TLS"},
 		{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},
 		{"keys" + trusted + secureGRPC, "", 3, "is a gRPC port"},
 		{"keys --server=http://" + plain + "/v1", "", 3, "without /v1 or /console"},

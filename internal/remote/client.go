@@ -23,11 +23,13 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // A Client asks one service about one of its Kafka clusters.
 type Client struct {
 	base      *url.URL
+	route     string // names the proxy from the environment, or is ""
 	cluster   string
 	timeout   time.Duration
 	userAgent string
@@ -46,7 +48,7 @@ func New(settings *config.Terminal, timeout time.Duration, userAgent string) (*C
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{base: base, cluster: settings.Cluster.Value, timeout: timeout, userAgent: userAgent}
+	c := &Client{base: base, route: envproxy.Route(base.String()), cluster: settings.Cluster.Value, timeout: timeout, userAgent: userAgent}
 	if c.token, err = newToken(settings); err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // Reasons in the ErrorInfo of the errors that this package makes.
@@ -65,38 +66,49 @@ func (c *Client) grpcPort() error {
 }
 
 func (c *Client) refusesTLS(how string) error {
-	return c.mismatch("%s refuses the TLS connection (%s); if it needs a client certificate, give a trusted certificate with --cert-file and --key-file", c.base, how)
+	return c.mismatch("%s%s refuses the TLS connection (%s); if it needs a client certificate, give a trusted certificate with --cert-file and --key-file", c.base, c.route, how)
 }
 
 // connectionFailure returns the error of a call without a response.
 func (c *Client) connectionFailure(ctx context.Context, err error) error {
+	proxy := envproxy.Fault(err)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err // without the query
 	}
 	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
 	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	plainHTTP := errors.Is(err, http.ErrSchemeMismatch)
 	network, _ := errors.AsType[net.Error](err)
+	timedOut := network != nil && network.Timeout()
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case c.sawHTTP2.Load():
+	case proxy != nil && proxy.Lasting:
+		return c.mismatch("%s", proxy)
+	case proxy != nil:
+		return outage("%s", proxy)
+	case c.sawHTTP2.Load() && c.route == "":
 		return c.grpcPort()
 	case unknownCA:
-		return c.mismatch("the certificate of %s is from a CA that this machine does not trust; give the CA with --ca-file", c.base)
+		return c.mismatch("the certificate of %s%s is from a CA that this machine does not trust; give the CA with --ca-file", c.base, c.route)
 	case untrusted != nil:
-		return c.mismatch("the certificate of %s is not valid: %s", c.base, untrusted.Err)
-	case notTLS || errors.Is(err, http.ErrSchemeMismatch):
-		return c.mismatch("%s does not use TLS; write http:// instead of https://", c.base)
+		return c.mismatch("the certificate of %s%s is not valid: %s", c.base, c.route, untrusted.Err)
+	case plainHTTP && c.route == "":
+		return c.mismatch("%s responds without TLS; check the host and the port, and write http:// only if the service runs without TLS", c.base)
+	case plainHTTP || notTLS:
+		return c.mismatch("the response from %s%s is not TLS; check the host and the port", c.base, c.route)
 	case strings.Contains(err.Error(), "remote error: tls:"): // the type of an alert is private, and HTTP/2 keeps only its text
 		_, alert, _ := strings.Cut(err.Error(), "remote error: tls: ")
 		return c.refusesTLS(alert)
-	case network != nil && network.Timeout():
+	case timedOut && c.route != "":
+		return outage("no response from %s%s in time; check the proxy and the service, or raise --timeout", c.base, c.route)
+	case timedOut:
 		return outage("the service at %s does not respond in time; check the network, or raise --timeout", c.base)
 	case c.wantsCertificate.Load() && !c.answered.Load(): // with TLS 1.3, our first write can fail before we read the alert
 		return c.refusesTLS("it closed the connection after the handshake")
 	default:
-		return outage("cannot reach the service at %s: %s", c.base, err)
+		return outage("cannot reach the service at %s%s: %s", c.base, c.route, err)
 	}
 }
 
@@ -108,16 +120,20 @@ func (c *Client) foreignResponse(response *http.Response, body []byte) error {
 	if strings.Contains(contentType, "html") || bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) {
 		what = "an HTML page (" + what + ")"
 	}
+	doubt := envproxy.Doubt(c.base.String(), code)
+	mayPass := code >= http.StatusInternalServerError || code == http.StatusTooManyRequests
 	switch target, err := response.Location(); {
 	case strings.HasPrefix(contentType, "application/grpc"):
 		return c.grpcPort()
-	case err == nil && code/100 == 3:
-		return c.mismatch("%s redirects to %s://%s, and coordsvc does not follow; give the URL at which the API itself responds", c.base, target.Scheme, target.Host)
 	case code == http.StatusBadRequest && c.base.Scheme == "http" && bytes.Contains(body, []byte("HTTPS")):
 		return c.mismatch("%s uses TLS; write https:// instead of http://", c.base)
 	case code == http.StatusRequestEntityTooLarge:
-		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s refuses the size of the request with %s; raise its limit", c.base, what)
-	case code >= http.StatusInternalServerError || code == http.StatusTooManyRequests:
+		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s%s refuses the size of the request with %s; raise its limit", c.base, c.route, what)
+	case doubt != "":
+		return failure(codes.Unavailable, ReasonUnreachable, mayPass || c.answered.Load(), "the call to %s got %s; %s", c.base, what, doubt)
+	case err == nil && code/100 == 3:
+		return c.mismatch("%s redirects to %s://%s, and coordsvc does not follow; give the URL at which the API itself responds", c.base, target.Scheme, target.Host)
+	case mayPass:
 		return outage("a proxy at %s returns %s instead of a response of coordsvc; check that the service runs", c.base, what)
 	default:
 		return c.notTheService("returns " + what)

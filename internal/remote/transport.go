@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 const (
@@ -27,21 +29,23 @@ func (c *Client) newHTTPClient(secure *tls.Config) *http.Client {
 			return &own, nil
 		}
 	}
-	return &http.Client{
-		Timeout: c.timeout + transferTime, CheckRedirect: c.checkRedirect,
-		Transport: &http.Transport{
-			Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, ForceAttemptHTTP2: true,
-			TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + responseSlack,
-			HTTP2: &http.HTTP2Config{SendPingTimeout: step, PingTimeout: step}, // watch must not keep a dead connection
-			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-				conn, err := dialer.DialContext(ctx, network, address)
-				if err != nil {
-					return nil, err
-				}
-				return &watchedConn{Conn: conn, client: c}, nil
-			},
+	transport := &http.Transport{
+		TLSClientConfig: secure, ForceAttemptHTTP2: true,
+		TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + responseSlack,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: step, PingTimeout: step}, // watch must not keep a dead connection
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dialer.DialContext(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			if c.route != "" && c.base.Scheme == "https" { // net/http would wait a minute for the tunnel
+				_ = conn.SetReadDeadline(time.Now().Add(step)) // fails only if conn is closed
+			}
+			return &watchedConn{Conn: conn, client: c}, nil
 		},
 	}
+	envproxy.Use(transport)
+	return &http.Client{Timeout: c.timeout + transferTime, CheckRedirect: c.checkRedirect, Transport: transport}
 }
 
 // checkRedirect follows a redirect only on the same port of the same host. net/http would also give
@@ -67,6 +71,9 @@ func (c *watchedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	first := !c.begun
 	c.begun = true
+	if first {
+		_ = c.SetReadDeadline(time.Time{}) // the proxy has responded
+	}
 	if first && n > 3 && p[0] == 0 && p[1] == 0 && p[3] == settingsFrame {
 		c.client.sawHTTP2.Store(true)
 		return 0, errors.New("the server speaks only HTTP/2")
