@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // keySet keeps the public keys of an issuer. It fetches them in the background: at the start,
@@ -193,10 +195,10 @@ func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.times.timeout)
 	defer cancel()
 	transport := &http.Transport{
-		Proxy:             http.ProxyFromEnvironment,
 		DisableKeepAlives: true, // two requests every few minutes
 		TLSClientConfig:   &tls.Config{MinVersion: tls.VersionTLS12},
 	}
+	envproxy.Use(transport)
 	if s.roots != nil {
 		transport.TLSClientConfig.RootCAs = s.roots()
 	}
@@ -235,11 +237,13 @@ func getJSON(ctx context.Context, client *http.Client, url string, into any) err
 	}
 	response, err := client.Do(request)
 	var unknownCA x509.UnknownAuthorityError
-	switch {
+	switch proxy := envproxy.Fault(err); {
+	case proxy != nil:
+		return proxy
 	case errors.As(err, &unknownCA):
-		return fmt.Errorf("the issuer's certificate is from a CA that is not trusted here; add the CA to auth.oidc.ca-file: %w", err)
+		return fmt.Errorf("the issuer's certificate is from a CA that is not trusted here; add the CA to auth.oidc.ca-file: %w%s", err, envproxy.Route(url))
 	case err != nil:
-		return err // names method, URL and cause
+		return fmt.Errorf("%w%s", err, envproxy.Route(url)) // err names method, URL and cause
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

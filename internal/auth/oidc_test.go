@@ -21,6 +21,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
 var quickKeys = keyTimes{refresh: time.Hour, cooldown: time.Millisecond, retry: 10 * time.Millisecond, timeout: 5 * time.Second}
@@ -284,6 +286,12 @@ func TestIssuerCertificateIsChecked(t *testing.T) {
 	_, err := keys.fetch(t.Context())
 	require.ErrorContains(t, err, "add the CA to auth.oidc.ca-file")
 	require.Zero(t, i.fetches.Load())
+}
+
+func TestProxyRefusesTheIssuer(t *testing.T) {
+	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
+	_, err := newKeySet(kafkatest.BehindProxy(t, "https"), nil, quickKeys).fetch(t.Context())
+	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")
 }
 
 func TestOIDCSettings(t *testing.T) {

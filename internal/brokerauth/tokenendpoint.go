@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/redact"
 	"github.com/coordsvc/coordsvc/internal/reload"
 )
@@ -80,11 +81,12 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 
 // failed names the endpoint in an error. The query of its URL may be a secret.
 func (e *tokenEndpoint) failed(err error) error {
-	return fmt.Errorf("token endpoint %s: %w", redact.Text(e.settings.TokenEndpointURL), err)
+	return fmt.Errorf("token endpoint %s%s: %w", redact.Text(e.settings.TokenEndpointURL), envproxy.Route(e.settings.TokenEndpointURL), err)
 }
 
 func (e *tokenEndpoint) client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	envproxy.Use(transport)
 	transport.DisableKeepAlives = true // a token lives much longer than a connection
 	if e.roots != nil {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: e.roots()}

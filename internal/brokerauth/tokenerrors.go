@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"golang.org/x/oauth2"
+
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // explain returns the error without the secrets of the request, which the endpoint may have
@@ -20,7 +22,9 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 	var refused *oauth2.RetrieveError
 	var unknownCA x509.UnknownAuthorityError
 	var failed *url.Error
-	switch {
+	switch proxy := envproxy.Fault(err); {
+	case proxy != nil:
+		return proxy
 	case errors.As(err, &refused):
 		text := hide.Replace(refused.Response.Status)
 		for _, part := range []string{refused.ErrorCode, refused.ErrorDescription} {
@@ -28,6 +32,9 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 				part = strings.ToValidUTF8(hide.Replace(part), "?")
 				text += fmt.Sprintf(", %q", strings.ToValidUTF8(part[:min(len(part), maxText)], ""))
 			}
+		}
+		if doubt := envproxy.Doubt(e.settings.TokenEndpointURL, refused.Response.StatusCode); doubt != "" && refused.ErrorCode == "" {
+			return errors.New("the request got " + text + "; " + doubt)
 		}
 		return errors.New("it answered " + text + "; check kafka.sasl.oauth.*")
 	case errors.As(err, &unknownCA):

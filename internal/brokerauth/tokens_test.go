@@ -276,6 +276,18 @@ func TestCAOfTheTokenEndpoint(t *testing.T) {
 	require.ErrorContains(t, err, "kafka.sasl.oauth.ca-file: "+settings.CAFile+": cannot be read")
 }
 
+func TestProxyRefusesTheTokenEndpoint(t *testing.T) {
+	for scheme, says := range map[string]string{"https": "in https_proxy does not connect to", "http": "this response may come from the proxy"} {
+		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
+		settings := oauthSettings(kafkatest.BehindProxy(t, scheme), oidctest.ClientSecret).OAuth
+		endpoint, err := newTokenEndpoint(&config.Kafka{SASL: config.KafkaSASL{OAuth: settings}}, slog.New(slog.DiscardHandler))
+		require.NoError(t, err)
+		_, err = endpoint.fetch(t.Context())
+		require.ErrorContains(t, err, says)
+		require.NotContains(t, err.Error(), "check kafka.sasl.oauth.*")
+	}
+}
+
 // Without expires_in, the token itself says how long it lives.
 func TestLifetimeInTheToken(t *testing.T) {
 	expiry := time.Now().Add(time.Hour).Truncate(time.Second)

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
+	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -20,6 +23,7 @@ import (
 	"github.com/aws/smithy-go/logging"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // source finds credentials where AWS's own tools do: in the environment, in the settings files of the AWS CLI, and from
@@ -28,6 +32,7 @@ type source struct {
 	settings config.KafkaAWS
 	secrets  RoleSecrets
 	logger   *slog.Logger
+	lastURL  atomic.Pointer[url.URL] // of the last request to AWS
 
 	mu     sync.Mutex // held only to read files, never during a request
 	loaded inputs
@@ -76,7 +81,7 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 	cfg, err := awsconfig.LoadDefaultConfig(ctx,
 		awsconfig.WithDefaultRegion(region),
 		awsconfig.WithSharedConfigProfile(s.settings.Profile),
-		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout)),
+		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
 		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // the mode "auto" would send a request here
 		awsconfig.WithLogger(logging.LoggerFunc(s.log)),
 		awsconfig.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
@@ -99,6 +104,23 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		cfg.Credentials = aws.NewCredentialsCache(role)
 	}
 	return &cfg, nil
+}
+
+// useProxy also notes the URL of each request, because the SDK's error for a timeout has none.
+func (s *source) useProxy(transport *http.Transport) {
+	envproxy.Use(transport)
+	transport.Proxy = func(request *http.Request) (*url.URL, error) {
+		s.lastURL.Store(request.URL)
+		return envproxy.URL(request)
+	}
+}
+
+// route names the proxy of the last request, or returns "".
+func (s *source) route() string {
+	if last := s.lastURL.Load(); last != nil {
+		return envproxy.Route(last.String())
+	}
+	return ""
 }
 
 // forRole applies the settings for the request that assumes the role.
@@ -127,11 +149,11 @@ func (s *source) explainLoad(err error) error {
 }
 
 // retrieve returns credentials that are valid now.
-func retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
+func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
 	credentials, err := provider.Retrieve(ctx)
 	switch {
 	case err != nil:
-		return aws.Credentials{}, explain(err)
+		return aws.Credentials{}, explain(err, s.route())
 	case credentials.Expired():
 		return aws.Credentials{}, fmt.Errorf("the AWS credentials expired at %s; renew them at their source: %s",
 			credentials.Expires.UTC().Format(time.RFC3339), credentials.Source)
@@ -140,21 +162,23 @@ func retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Creden
 }
 
 // explain puts the cause and the fix before the text of the SDK.
-func explain(err error) error {
+func explain(err error, route string) error {
 	var process *processcreds.ProviderError
 	var refused smithy.APIError
 	var request *smithy.OperationError
-	switch {
+	switch proxy := envproxy.Fault(err); {
 	case errors.As(err, &process):
 		return fmt.Errorf("the credential_process of the AWS profile failed; run it to see why: %w", innermost(process))
 	case errors.As(err, &refused):
 		return fmt.Errorf("AWS refused to issue credentials; check the IAM role and its trust policy: %s: %s", refused.ErrorCode(), refused.ErrorMessage())
 	case errors.As(err, &request) && request.Service() == imds.ServiceID: // the last place that the SDK searches
 		return fmt.Errorf("found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: %w", err)
+	case proxy != nil:
+		return fmt.Errorf("cannot get AWS credentials: %w", proxy)
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches the AWS endpoint: %w", err)
+		return fmt.Errorf("AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches the AWS endpoint%s: %w", route, err)
 	default:
-		return fmt.Errorf("cannot get AWS credentials: %w", err)
+		return fmt.Errorf("cannot get AWS credentials%s: %w", route, err)
 	}
 }
 

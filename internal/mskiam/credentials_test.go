@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 )
 
 // profile makes a settings file for AWS the only one, and returns a function that replaces its content.
@@ -245,7 +246,7 @@ func TestSilentAWS(t *testing.T) {
 // This is the SDK's error after a search without success. No test searches as far as the metadata address.
 func TestNoCredentials(t *testing.T) {
 	sdk := fmt.Errorf("no EC2 IMDS role found, %w", &smithy.OperationError{ServiceID: imds.ServiceID, OperationName: "GetMetadata", Err: errors.New("connection refused")})
-	require.ErrorContains(t, explain(sdk), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
+	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
 
 func TestHugeFilesOfAWS(t *testing.T) {
@@ -260,4 +261,31 @@ func TestHugeFilesOfAWS(t *testing.T) {
 			require.EqualError(t, err, "kafka.sasl.aws.profile: the settings of AWS cannot be used: "+huge+" is larger than 4 MiB")
 		})
 	}
+}
+
+func TestSilentProxyToAWS(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		cancel()
+		<-t.Context().Done()
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	t.Cleanup(proxy.Close)
+	t.Setenv("HTTPS_PROXY", proxy.URL)
+	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = s.Message(ctx, mskHost)
+	require.ErrorContains(t, err, "(through the proxy "+proxy.URL+" in HTTPS_PROXY)")
+}
+
+func TestProxyRefusesAWS(t *testing.T) {
+	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
+	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = s.Message(t.Context(), mskHost)
+	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")
 }

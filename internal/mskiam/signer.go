@@ -53,7 +53,7 @@ func (s *Signer) Message(ctx context.Context, host string) (string, error) {
 	if region = cmp.Or(region, cfg.Region); region == "" {
 		return "", errors.New("the host name of the broker has no AWS region; set kafka.sasl.aws.region or AWS_REGION")
 	}
-	credentials, err := retrieve(ctx, cfg.Credentials)
+	credentials, err := s.credentials.retrieve(ctx, cfg.Credentials)
 	if err != nil {
 		return "", err
 	}

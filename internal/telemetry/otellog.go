@@ -21,6 +21,8 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // OpenTelemetry reports its errors through two global hooks. Its texts can contain the
@@ -100,14 +102,22 @@ func (e *deliveryErrors) Handle(err error) {
 
 // quietExporter replaces the errors of an exporter, so that no log shows what the collector
 // sent.
-type quietExporter struct{ sdktrace.SpanExporter }
+type quietExporter struct {
+	sdktrace.SpanExporter
+
+	route string // names the proxy from the environment, or is ""
+}
 
 // ExportSpans implements [sdktrace.SpanExporter].
 func (q quietExporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) error {
-	if err := q.SpanExporter.ExportSpans(ctx, spans); err != nil {
-		return deliveryError(err)
+	err := q.SpanExporter.ExportSpans(ctx, spans)
+	if err == nil {
+		return nil
 	}
-	return nil
+	if proxy := envproxy.Fault(err); proxy != nil {
+		return safeError(proxy.Error())
+	}
+	return safeError(deliveryError(err).Error() + q.route)
 }
 
 // refusedStatus finds the HTTP status in an error of the exporter.

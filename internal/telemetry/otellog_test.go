@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 
@@ -87,6 +88,17 @@ func TestCredentialIsNeverLogged(t *testing.T) {
 		_, err := deliver(t, endpoint)
 		require.ErrorContains(t, err, says)
 	}
+}
+
+func TestProxyToTheCollector(t *testing.T) {
+	for _, scheme := range []string{"http", "https"} {
+		kafkatest.RefusingProxy(t, scheme+"_proxy", http.StatusForbidden)
+		_, err := deliver(t, kafkatest.BehindProxy(t, scheme))
+		require.ErrorContains(t, err, " in "+scheme+"_proxy)")
+	}
+	kafkatest.SetProxy(t, "HTTP_PROXY", "ada:"+credential+"@"+kafkatest.ReserveAddr(t))
+	_, err := deliver(t, kafkatest.BehindProxy(t, "http"))
+	require.ErrorContains(t, err, "in HTTP_PROXY cannot be used")
 }
 
 // People write headers for the collector as in HTTP. OpenTelemetry alone would drop them, and

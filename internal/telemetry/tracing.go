@@ -21,6 +21,8 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/code"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
+
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // TracingConfig configures the export of spans.
@@ -68,7 +70,7 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 		if err != nil {
 			return nil, err
 		}
-		options := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(to), otlptracehttp.WithTimeout(deliveryTimeout)}
+		options := []otlptracehttp.Option{otlptracehttp.WithEndpointURL(to), otlptracehttp.WithTimeout(deliveryTimeout), otlptracehttp.WithProxy(envproxy.URL)}
 		if headers := readHeaders(cfg.Logger); headers != nil {
 			options = append(options, otlptracehttp.WithHeaders(headers))
 		}
@@ -77,7 +79,7 @@ func NewTracing(cfg TracingConfig) (*Tracing, error) {
 			return nil, fmt.Errorf("tracing.endpoint is %s, which contradicts a variable OTEL_EXPORTER_OTLP_*: %w", to, err)
 		}
 	}
-	exporter = quietExporter{exporter}
+	exporter = quietExporter{exporter, envproxy.Route(cfg.Endpoint)}
 	about, err := resource.New(context.Background(),
 		resource.WithTelemetrySDK(), resource.WithHost(),
 		resource.WithAttributes(semconv.ServiceName("coordsvc"), semconv.ServiceVersion(cfg.Version)),
