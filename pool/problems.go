@@ -149,7 +149,7 @@ func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
 	p := AddressProblem{
 		Kind: WrongBroker, Nodes: []int32{node},
 		Message: fmt.Sprintf("broker %d advertises %s, but this address leads to broker %d", node, addr, found),
-		Advice:  fmt.Sprintf("Correct advertised.listeners of broker %d, or the DNS name, load balancer or tunnel behind this address.", node),
+		Advice:  fmt.Sprintf("Check the DNS name, load balancer or tunnel behind this address. Correct advertised.listeners of broker %d only if other clients reach the wrong broker too.", node),
 	}
 	if target, mapped := c.cfg.AddressMap[strings.ToLower(addr)]; mapped {
 		p.Advice = fmt.Sprintf("Correct the entry %s=%s of kafka.address-map, or the tunnel behind it.", addr, target)
@@ -240,8 +240,8 @@ func (c *Cluster) tunnelAdvice(failing, entrances []*broker) string {
 	for _, addr := range slices.Sorted(maps.Keys(targets)) {
 		entries = append(entries, addr+"="+targets[addr])
 	}
-	advice := "If clients connect from here, correct advertised.listeners. Behind Docker, a port-forward or a tunnel, set kafka.address-map: " +
-		"--kafka-address-map " + shell.Quote(strings.Join(entries, ","))
+	advice := "Change advertised.listeners only if the other clients of this listener fail too. " +
+		"Behind Docker, a port-forward or a tunnel, set kafka.address-map: --kafka-address-map " + shell.Quote(strings.Join(entries, ","))
 	if unknown != nil {
 		advice += fmt.Sprintf(" (replace HOST:PORT with an address that leads to this broker only; node ids: %s)", someNodes(unknown))
 	}

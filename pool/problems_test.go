@@ -2,6 +2,7 @@ package pool
 
 import (
 	"crypto/tls"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -184,7 +185,7 @@ func TestWrongBroker(t *testing.T) {
 			require.Zero(t, s.Count(kafkawire.APIKeyDescribeConfigs), "lookups do not ask for ids")
 		}
 		require.Equal(t, "broker 1 advertises broker-2:9092, but this address leads to broker 2", problemAt(t, c, 1).Message)
-		onlyProblem(t, c, WrongBroker, 1)
+		require.Contains(t, onlyProblem(t, c, WrongBroker, 1).Advice, "only if other clients reach the wrong broker too")
 		c.CheckAddresses(t.Context())
 		require.Len(t, c.AddressProblems(), 2)
 		for _, b := range c.Brokers() {
@@ -228,9 +229,13 @@ func TestAdvertisedUnreachable(t *testing.T) {
 		addresses := map[string]string{}
 		mapped := func(cfg *Config) { cfg.AddressMap = addresses }
 
-		p := problemAt(t, newCluster(t, network, kafkatest.Addrs(stubs[1])), 1)
+		outside := newCluster(t, network, kafkatest.Addrs(stubs[1]))
+		p := problemAt(t, outside, 1)
+		require.True(t, slices.ContainsFunc(outside.Brokers(), func(b BrokerStatus) bool {
+			return b.LastError != nil && strings.HasSuffix(b.LastError.Advice, "advertised.listeners if other clients fail too")
+		}))
 		require.Contains(t, p.Message, "the bootstrap address broker-2:9092 works, but coordsvc cannot reach the addresses that brokers 1 and 2 advertise")
-		require.Contains(t, p.Advice, "advertised.listeners")
+		require.Contains(t, p.Advice, "advertised.listeners only if the other clients of this listener fail too")
 		require.Contains(t, p.Advice, "--kafka-address-map kafka-1:9092=HOST:PORT,kafka-2:9092=broker-2:9092 ")
 
 		addresses["KAFKA-2:9092"] = "broker-2:9092"
@@ -261,7 +266,7 @@ func TestCrashedBrokerIsNoAddressProblem(t *testing.T) {
 		c := newCluster(t, network, []string{"alias:9092"}, aliasOf(stubs[0]))
 		c.Start()
 		_, err := c.AcquireFor(t.Context(), Want{Node: new(int32(2))})
-		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start the broker, or correct advertised.listeners")
+		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start the broker, or set kafka.address-map if its address in advertised.listeners works only for other clients")
 		require.NotContains(t, err.Error(), "kafka.brokers", "the address does not come from that setting")
 		require.Empty(t, c.AddressProblems())
 

@@ -118,7 +118,7 @@ func (c *Cluster) showProblem(s *BrokerStatus) {
 		s.State, s.Reachable = BrokerSuspect, false
 	case p.Kind == AdvertisedUnreachable && s.LastError != nil:
 		e := *s.LastError
-		e.Advice = "correct advertised.listeners, or set " + c.connections.Named("kafka.address-map")
+		e.Advice = c.connections.Named("set kafka.address-map, or correct advertised.listeners if other clients fail too")
 		e.Message = joinAddr(s.Host, s.Port) + ": " + e.Cause + "; " + e.Advice
 		s.LastError = &e
 	}

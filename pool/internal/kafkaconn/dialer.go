@@ -160,6 +160,15 @@ func (d *Dialer) source() string {
 	return "kafka.brokers"
 }
 
+// correctAddress returns the advice for an address that does not work from here. A change of
+// advertised.listeners moves all clients, and they may have a route that we lack.
+func (d *Dialer) correctAddress() string {
+	if d.Advertised {
+		return "set kafka.address-map if its address in advertised.listeners works only for other clients"
+	}
+	return "correct kafka.brokers"
+}
+
 // Kafka enforces its connection limits before it reads a byte, so also before TLS. It closes a connection that exceeds
 // a limit of the client's address. At a limit of the broker or the listener, it lets the connection wait.
 const (
@@ -188,9 +197,9 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or correct "+d.source())
+		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or "+d.correctAddress())
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS or "+d.source())
+		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS, or "+d.correctAddress())
 	default:
 		return cause
 	}
