@@ -42,7 +42,9 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 		"expired certificate": {server(root.IssueUntil(past, "broker", "127.0.0.1").Pair(t)), trusting(root),
 			[]string{"the broker's certificate has expired on", "renew it on the broker"}, "ca-file"},
 		"self-signed": {server(good), trusting(clients),
-			[]string{`self-signed certificate that is not trusted here ("CN=root")`, "kafka.tls.ca-file"}, ""},
+			[]string{`self-signed certificate that is not trusted here ("CN=root")`, "confirms this certificate, add it to kafka.tls.ca-file"}, ""},
+		"another name": {server(root.Issue("broker", "elsewhere").Pair(t)), trusting(root),
+			[]string{"check that the address in kafka.brokers leads to your broker; if it does", "kafka.tls.server-name"}, ""},
 		"CA certificate between is missing": {server(func() tls.Certificate {
 			c := subordinate.Issue("broker", "127.0.0.1").Pair(t)
 			c.Certificate = c.Certificate[:1]

@@ -173,7 +173,7 @@ func explainUnknownCA(cert *x509.Certificate) diagnosis {
 		return diagnosis{"the broker's certificate is signed by a CA that is not trusted here", "add the CA to kafka.tls.ca-file"}
 	case bytes.Equal(cert.RawIssuer, cert.RawSubject):
 		return diagnosis{fmt.Sprintf("the broker's certificate ends in a self-signed certificate that is not trusted here (%q)", Excerpt(cert.Subject.String())),
-			"add that to kafka.tls.ca-file"}
+			"if the operator of the cluster confirms this certificate, add it to kafka.tls.ca-file"}
 	default:
 		return diagnosis{fmt.Sprintf("the broker's certificate is signed by a CA that is not trusted here (%q)", Excerpt(cert.Issuer.String())),
 			"add the CA to kafka.tls.ca-file, or let the broker send the certificates between"}
@@ -186,7 +186,7 @@ func explainName(err x509.HostnameError, wanted, source string) diagnosis {
 			fmt.Sprintf("issue it again with the SAN %q", wanted)}
 	}
 	return diagnosis{fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", wanted, certificateNames(err.Certificate)),
-		"use a name that it has in " + source + ", or set kafka.tls.server-name"}
+		"check that the address in " + source + " leads to your broker; if it does, connect with a name of the certificate, or set kafka.tls.server-name"}
 }
 
 // maxHostName is the limit of RFC 1035, section 2.3.4.
