@@ -157,6 +157,7 @@ func TestMistakes(t *testing.T) {
 			_, _, mistakes := read(t, text)
 			require.Len(t, mistakes, 1)
 			require.Contains(t, mistakes[0], want)
+			require.NotContains(t, mistakes[0], "accept any host name", "a typo is no reason to turn off a check")
 		})
 	}
 }

@@ -55,7 +55,7 @@ func (t *translator) checks() {
 		case "", "none":
 			t.give("kafka.tls.skip-host-name-check", "true", written)
 		default:
-			t.fail(e, "%s is not supported; use https, or an empty value to accept any host name", quoted(e.value))
+			t.fail(e, "%s is not supported; use https", quoted(e.value))
 		}
 	}
 	switch e, ok := t.find("enable.ssl.certificate.verification"); {
