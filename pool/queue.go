@@ -181,7 +181,7 @@ func (c *Cluster) exhausted(what error) error {
 	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being made, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
 	if c.resting > 0 {
 		err = kafkaconn.Advise(fmt.Errorf("a quota of the brokers throttles coordsvc (%w)", what),
-			fmt.Sprintf("raise the quota of its user or of client id %q", c.cfg.ClientID))
+			fmt.Sprintf("raise the quota of its user or of client id %q only if the brokers have spare capacity, or send fewer calls", c.cfg.ClientID))
 	}
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }

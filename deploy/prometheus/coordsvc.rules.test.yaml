@@ -275,14 +275,14 @@ tests:
           - exp_labels: {severity: warning, job: c, outcome: sasl_failed}
             exp_annotations:
               summary: Connections of c to brokers end with sasl_failed
-              description: This does not heal by itself. A certificate, a password, a listener or a version does not fit; the log names the broker.
+              description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
       - eval_time: 20m
         alertname: CoordsvcConnectionsExhausted
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
               summary: a has no free connection 1 times a second
-              description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low.
+              description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
       - {eval_time: 59m, alertname: CoordsvcCertificateEnds}
       - eval_time: 60m
         alertname: CoordsvcCertificateEnds

@@ -141,7 +141,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Connections of {{ $labels.job }} to brokers end with {{ $labels.outcome }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: This does not heal by itself. A certificate, a password, a listener or a version does not fit; the log names the broker.
+          description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
 
       - alert: CoordsvcConnectionsExhausted
         expr: sum by (job, instance, cluster) (rate(coordsvc_pool_exhausted_total[5m])) > 0.1
@@ -149,7 +149,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has no free connection{{ with $labels.cluster }} (cluster {{ . }}){{ end }} {{ $value | humanize }} times a second"
-          description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low.
+          description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
 
       - alert: CoordsvcCertificateEnds
         expr: min by (job, instance, cluster, certificate) (coordsvc_certificate_not_after_seconds) - time() < 7 * 24 * 3600

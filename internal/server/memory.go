@@ -92,7 +92,7 @@ func (m *memory) limitFor(call int64) int64 {
 // full returns OVERLOADED.
 func (m *memory) full(what string) error {
 	return overloaded(LimitMemory, m.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
-		"retry in a second, or send fewer keys per call; if this persists, add instances or memory", what, m.max, LimitMemory))
+		"retry in a second, or send fewer keys per call; if this persists although Kafka responds quickly, add instances or memory", what, m.max, LimitMemory))
 }
 
 // reservation is the part of the memory that one call holds. It must be released.

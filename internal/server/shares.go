@@ -181,7 +181,7 @@ func (s *shares) wait(ctx context.Context, c *clusterShare, weight, request int6
 func (s *shares) noPlace() error {
 	most := s.limits.inFlight.max
 	return overloaded(LimitCallsInFlight, int64(most), fmt.Sprintf("lists, verdicts and explanations use their share of the %d calls in flight (setting %s), "+
-		"and the rest is for lookups; retry in a second; if this persists, call less often, or add instances", most, LimitCallsInFlight))
+		"and the rest is for lookups; retry in a second; if this persists, call less often, or add instances if Kafka responds quickly", most, LimitCallsInFlight))
 }
 
 func (s *shares) noMemory() error {

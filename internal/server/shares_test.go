@@ -90,6 +90,7 @@ func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
 	require.Contains(t, refusal.Message(), "the calls to this cluster use their share")
+	require.Contains(t, refusal.Message(), "although Kafka responds quickly, add instances")
 	small, _ := s.fill(t, request("stalled", 400, false))
 	require.InDelta(t, s.memory.max/2, s.memory.used.Load(), 1<<20)
 	require.NoError(t, s.call(t, request("healthy", 1, false)))
@@ -103,6 +104,7 @@ func TestInspectionsLeavePlacesForLookups(t *testing.T) {
 	admitted, refusal := s.fill(t, request("stalled", 1, true))
 	require.Equal(t, 2, admitted)
 	require.Equal(t, LimitCallsInFlight, errorInfoOf(refusal).GetMetadata()["setting"])
+	require.Contains(t, refusal.Message(), "add instances if Kafka responds quickly")
 	for _, path := range []string{"/v1/partitions?", "/v1/keys?", "/v1/coordinator?key=a&explain=true&"} {
 		requireStatus(t, s.do(t, "GET", path+"cluster=stalled", ""), "OVERLOADED")
 	}
