@@ -11,6 +11,10 @@ import (
 // maxNamedKeys is the number of keys that a command or a policy rule lists one by one.
 const maxNamedKeys = 5
 
+// lockout precedes a command that adds an ACL for many resources.
+const lockout = "If the brokers have allow.everyone.if.no.acl.found=true, grant single names only: " +
+	"an ACL for a prefix or for * locks other clients out of the resources that had no ACL."
+
 // commonPrefix returns the longest start of all keys that ends in a separator, or "".
 func commonPrefix(keys []string) string {
 	first, last, n := slices.Min(keys), slices.Max(keys), 0
@@ -35,7 +39,7 @@ func (p *page) grantFor(kind *keyKind, results []*result) (advice, command strin
 		advice = results[0].GetExplanation().GetAdvice()
 	case len(commands) > maxNamedKeys && len(keys) == len(results) && commonPrefix(keys) != "":
 		prefix := commonPrefix(keys)
-		return fmt.Sprintf("Grant it DESCRIBE on all %ss that start with %s:", kind.Noun, shortName(prefix)),
+		return fmt.Sprintf("%s Otherwise grant it DESCRIBE on all %ss that start with %s:", lockout, kind.Noun, shortName(prefix)),
 			p.grant("Describe", kind.aclOption, prefix, "--resource-pattern-type", "prefixed")
 	case len(commands) > maxNamedKeys || len(keys) < len(results):
 		commands = commands[:min(len(commands), maxNamedKeys)]

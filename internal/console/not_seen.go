@@ -28,10 +28,15 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 		if n.Command != "" {
 			n.Tone = locked
 		}
+		if n.Command != "" && slices.ContainsFunc(same, needsWildcard) {
+			n.Text += " " + lockout
+		}
 		notices = append(notices, n)
 	}
 	return notices
 }
+
+func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }
 
 // commandsOf returns the commands of the service, one per line.
 func commandsOf(gaps []*coordsvcv1.Gap) string {

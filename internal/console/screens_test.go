@@ -28,7 +28,7 @@ func TestScreens(t *testing.T) {
 			"not allowed to see 1 group", "--operation Describe --group audit-trail",
 			"1 group cannot commit. The partition has 1 in-sync replica and needs 2. Start broker 2.",
 			"2 groups do not exist.", "checkout 1 kafka-1.outage.example:9093 18 Does not exist orders 3"},
-		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
+		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"allow.everyone.if.no.acl.found=true", "that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
 		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers 5 of them", "--group audit4", "--group audit5 Copy"},
 
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
