@@ -70,6 +70,12 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 	default:
 		advice = "Grant coordsvc's principal " + shown.Permission(false) + "."
 	}
+	if acl.Operation == "CLUSTER_ACTION" {
+		advice += " This lets the principal act as a broker and read every topic. To look up a share group, use the key type GROUP instead."
+	}
+	if a.principal == "User:ANONYMOUS" {
+		advice += " Every client without a login gets this permission too."
+	}
 	if acl.ResourceName == "*" || !toolReads(acl) {
 		return advice + " kafka-acls.sh would read this name as another one, so grant a prefix of it, or rename the key.", ""
 	}

@@ -22,6 +22,13 @@ func TestGrant(t *testing.T) {
 	}
 }
 
+func TestGrantNamesWhatElseItAllows(t *testing.T) {
+	anonymous := adviser{server: "kafka-1:9092", principal: "User:ANONYMOUS"}
+	advice, _ := anonymous.grant(inspect.KeyACL(kafkawire.KeyTypeShare, ""))
+	require.Contains(t, advice, "act as a broker")
+	require.Contains(t, advice, "Every client without a login")
+}
+
 func TestAdviceWithIAM(t *testing.T) {
 	s := &CoordinatorService{login: Login{IAM: true}}
 	msk := adviser{Login: s.login, server: "b-1:9098"}
