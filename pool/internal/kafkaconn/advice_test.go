@@ -63,6 +63,18 @@ func TestAdviceNamesTheSourceOfTheAddress(t *testing.T) {
 	}
 }
 
+// A pause of this process ends a session too, however long it lasts.
+func TestAdviceAfterTheEndOfASession(t *testing.T) {
+	stub := kafkatest.NewStub(t, kafkatest.StubConfig{}) // it responds to SaslHandshake with ILLEGAL_SASL_STATE
+	cfg := testConfig()
+	c, err := NewDialer(cfg, stub.Addr(), &observed{}).Connect(t.Context())
+	require.NoError(t, err)
+	defer c.Close()
+	cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
+	c.session.Mechanism = MechanismPlain
+	require.ErrorContains(t, c.Authenticate(t.Context()), "look for pauses of coordsvc")
+}
+
 // A broker at a connection limit looks like a listener with another protocol.
 func TestAdviceAtAConnectionLimit(t *testing.T) {
 	for fault, limit := range map[string]string{"closes": "max.connections.per.ip", "resets": "connection_creation_rate", "waits": "max.connections or"} {

@@ -181,7 +181,7 @@ func (s *saslExchange) handshake() error {
 	case kafkawire.ErrIllegalSaslState:
 		if c.session.Mechanism != "" {
 			return c.refused(Advise(errors.New("the session ended before coordsvc could renew it"),
-				"make sessions (connections.max.reauth.ms) and tokens last longer"))
+				"if this repeats, look for pauses of coordsvc, and for sessions (connections.max.reauth.ms) or tokens that last only seconds"))
 		}
 		return c.refused(Advise(fmt.Errorf("the listener does not authenticate by SASL, or not now (%s)", resp.ErrorCode.Name()),
 			"use its SASL port, or "+c.cfg.switchSASL()))
