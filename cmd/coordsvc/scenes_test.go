@@ -30,7 +30,7 @@ var scenes = map[string][]sceneRow{
 	"staging": {
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups in 51 partitions", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
-		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "at the same time, or accept the risk with --ignore-topic orders --ignore-topic __consumer_offsets,__transaction_state,__share_group_state --ignore-quorum. Waiting", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop fewer brokers at the same time. Waiting does not help.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},

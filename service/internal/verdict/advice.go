@@ -6,22 +6,39 @@ import (
 	"github.com/coordsvc/coordsvc/internal/english"
 )
 
-// A choice is the advice to remove a risk, or to accept it with flags.
+// A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.
 type choice struct{ remedy, flags string }
 
-const stopFewerBrokers = "Stop fewer brokers at the same time"
+var (
+	stopFewerBrokers = choice{remedy: "Stop fewer brokers at the same time"}
+	stopFewerVoters  = choice{remedy: "Stop fewer voters at the same time"}
+)
 
-func (c choice) String() string { return c.remedy + ", or accept the risk with " + c.flags + "." }
+func (c choice) String() string {
+	if c.flags == "" {
+		return c.remedy + "."
+	}
+	return c.remedy + ", or accept the risk with " + c.flags + "."
+}
 
 // reason returns a reason that has the choice as its advice.
 func (c choice) reason(message string) *Reason {
 	return &Reason{Message: message, Advice: c.String(), choice: c}
 }
 
-// adviceAmong returns the advice of r, with the flags of all reasons that have the same remedy.
+// stopsTooMany reports whether the reason goes away if fewer nodes stop.
+func (r Reason) stopsTooMany() bool {
+	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
+}
+
+// adviceAmong returns the advice of r, with the flags of all reasons that have the same remedy. It offers no flags
+// while too many nodes stop.
 func (r *Reason) adviceAmong(reasons []Reason) string {
 	if r.choice.remedy == "" {
 		return r.Advice
+	}
+	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
+		return choice{remedy: r.choice.remedy}.String()
 	}
 	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
 	return choice{r.choice.remedy, join(alike, " ", func(other Reason) string { return other.choice.flags })}.String()
@@ -64,11 +81,13 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 
 // choice is for a tally with an obstacle.
 func (t *tally) choice() choice {
+	if t.obstacle == tooManyStop {
+		return stopFewerBrokers
+	}
 	topics := t.lasting.String()
 	remedy := map[obstacle]string{
 		oneReplica:         "Give " + topics + " more replicas",
-		tooFewReplicas:     "Give " + topics + " more replicas or a lower min.insync.replicas",
-		tooManyStop:        stopFewerBrokers,
+		tooFewReplicas:     "Give " + topics + " more replicas than its min.insync.replicas",
 		needsIgnoredBroker: "Move the replicas of " + topics + " away from the ignored brokers",
 	}[t.obstacle]
 	patterns := "PATTERN"

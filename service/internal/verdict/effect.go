@@ -102,26 +102,27 @@ type obstacle int
 const (
 	noObstacle obstacle = iota
 	needsIgnoredBroker
-	tooManyStop
 	tooFewReplicas
 	oneReplica
+	tooManyStop
 )
 
 func (s *Stop) obstacleOf(p *placement) obstacle {
 	final := *p // after the reassignment
 	final.Replicas = filter(p.Replicas, func(node int32) bool { return !slices.Contains(p.move.Removing, node) })
-	switch left := s.remaining(final.Replicas); {
-	case len(left) == len(final.Replicas):
+	usable := filter(final.Replicas, func(node int32) bool { return !s.gone(p, node) })
+	switch {
+	case !slices.ContainsFunc(final.Replicas, s.stops):
 		return noObstacle
 	case len(final.Replicas) == 1:
 		return oneReplica
 	case len(final.Replicas) <= final.needed():
 		return tooFewReplicas
-	case len(left) < final.needed():
-		return tooManyStop
-	case len(filter(left, func(node int32) bool { return !s.gone(p, node) })) < final.needed():
-		return needsIgnoredBroker
-	default:
+	case len(s.remaining(usable)) >= final.needed():
 		return noObstacle
+	case len(usable) > final.needed():
+		return tooManyStop
+	default:
+		return needsIgnoredBroker
 	}
 }

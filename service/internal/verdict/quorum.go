@@ -30,20 +30,22 @@ func noMajority(s *Stop) *Reason {
 		return nil
 	}
 	message := fmt.Sprintf("the quorum of the controllers would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)
-	var remedy string
-	switch awaited := s.awaitedVoters(); {
-	case len(left) < majority && len(voters) == majority:
-		remedy = "Give the quorum three voters"
-	case len(left) < majority && s.Controllers == nil:
-		remedy = stopFewerBrokers
-	case len(left) < majority:
-		remedy = "Stop fewer voters at the same time"
-	case len(current)+len(awaited) < majority:
-		remedy = "Replace the ignored voters"
-	default:
+	usable := filter(voters, func(node int32) bool {
+		return !slices.Contains(lagging, node) || !slices.Contains(s.IgnoreBrokers, node)
+	})
+	switch {
+	case len(s.remaining(usable)) >= majority:
+		awaited := s.awaitedVoters()
 		return &Reason{Message: message, Advice: waitForVoters(awaited), Brokers: awaited, WaitingHelps: true}
+	case len(usable) > majority && s.Controllers == nil:
+		return stopFewerBrokers.reason(message)
+	case len(usable) > majority:
+		return stopFewerVoters.reason(message)
+	case len(voters) == majority && len(left) < majority:
+		return choice{"Give the quorum three voters", "--ignore-quorum"}.reason(message)
+	default:
+		return choice{"Replace the ignored voters", "--ignore-quorum"}.reason(message)
 	}
-	return choice{remedy, "--ignore-quorum"}.reason(message)
 }
 
 // awaitedVoters returns the lagging voters that may catch up and do not stop.

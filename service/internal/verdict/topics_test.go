@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -93,7 +94,7 @@ func TestRulesForTopics(t *testing.T) {
 			"Wait until replicas on brokers 1 and 2 are back in sync."},
 		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, "Give topic a more replicas" + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
-			"Give topic a more replicas or a lower min.insync.replicas" + accept},
+			"Give topic a more replicas than its min.insync.replicas" + accept},
 		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
 			notSafe + "1 partition of topic a would lose acknowledged records in an unclean election.", waitForOne},
 		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
@@ -158,13 +159,30 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"Not safe to stop controllers 8 and 9: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time" + accept},
+			"Not safe to stop controllers 8 and 9: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(timedOut)), Unknown, "QUORUM_SILENT", true,
 			unknown + "the quorum of the controllers does not respond, so perhaps no leader can move.",
 			"Check that a majority of the controllers runs, and wait until they have elected a leader."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
 			asFarAs + "whether controller 9 runs (Kafka before 3.3 does not show it).", ""},
 	})
+}
+
+// Pasted flags would also accept the damage that a smaller stop avoids.
+func TestNoFlagsWhileTooManyStop(t *testing.T) {
+	const fewer = "Stop fewer brokers at the same time."
+	roomy := []change{noTopic, voters("189", ""), func(c *cluster) { c.view.Brokers = nodes("1235") }}
+	for name, c := range map[string]struct {
+		changes []change
+		want    string
+	}{
+		"one topic has one replica": {[]change{topic("a", "2", "2", 1), topic("b", "23", "23", 1)}, fewer},
+		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, "Give topic a more replicas. " + fewer},
+		"a broker is ignored":       {[]change{topic("a", "1234", "123", 2), ignoreFour}, fewer},
+		"a voter is ignored":        {[]change{voters("123459", "4"), ignoreFour}, fewer},
+	} {
+		require.Equal(t, c.want+" Waiting does not help.", judge(nodes("23"), slices.Concat(roomy, c.changes)...).Advice, name)
+	}
 }
 
 func TestWhole(t *testing.T) {
