@@ -5,10 +5,16 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
+// lockoutWarning follows the advice to grant an ACL for all resources of a type.
+const lockoutWarning = ", unless the brokers have allow.everyone.if.no.acl.found=true: an ACL for * then locks other clients out"
+
 // gapsToProto returns the fields gaps and not_seen of a response.
 func (a *adviser) gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {
 	for _, g := range gaps {
 		g.Cause = g.Cause.For(a.IAM)
+		if g.Cause.MissingACL.ResourceName == "*" && !a.IAM {
+			g.Cause.Text += lockoutWarning
+		}
 		m := &coordsvcv1.Gap{Kind: string(g.Kind), Fact: g.Fact, Cause: g.Cause.Text, Brokers: g.Brokers}
 		if g.Topic != nil {
 			m.KeyType = keyTypeToProto(g.Topic.KeyType)

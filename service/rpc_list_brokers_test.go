@@ -168,7 +168,7 @@ func TestBrokersThatAreDownAtTheStart(t *testing.T) {
 	}{
 		"before Kafka 4.0":         {false, nil, []string{"1 broker-1 UP", "2  DOWN"}},
 		"Kafka 4.0":                {false, fenced, []string{"1 broker-1 UP", "2 broker-2 DOWN"}},
-		"denied, before Kafka 4.0": {true, nil, []string{"1 broker-1 UP", "grant coordsvc DESCRIBE on TOPIC *"}},
+		"denied, before Kafka 4.0": {true, nil, []string{"1 broker-1 UP", "grant coordsvc DESCRIBE on TOPIC *" + lockoutWarning}},
 		"denied, Kafka 4.0":        {true, fenced, []string{"1 broker-1 UP", "2 broker-2 DOWN", "3 broker-3 DOWN"}},
 	} {
 		t.Run(name, func(t *testing.T) {

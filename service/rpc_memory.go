@@ -41,7 +41,7 @@ func noMemory(e *inspect.MemoryError) error {
 	const setting = "limits.max-calls-memory"
 	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
 	if e.Need <= e.Max {
-		return errorStatus(failure(ReasonOverloaded, ""), message+"retry in a second; if this persists, add instances or memory", metadata)
+		return errorStatus(failure(ReasonOverloaded, ""), message+"retry in a second; if this persists although the brokers respond quickly, add instances or memory", metadata)
 	}
 	metadata["retriable"] = "false"
 	return newStatus(codes.ResourceExhausted, message+"give coordsvc more memory, or raise the setting if it has enough",

@@ -24,12 +24,12 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
 		if n.Command = commandsOf(same); remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
+			if slices.ContainsFunc(same, needsWildcard) { // other remedies have the warning of the service
+				n.Text += " " + lockout
+			}
 		}
 		if n.Command != "" {
 			n.Tone = locked
-		}
-		if n.Command != "" && slices.ContainsFunc(same, needsWildcard) {
-			n.Text += " " + lockout
 		}
 		notices = append(notices, n)
 	}
