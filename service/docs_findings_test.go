@@ -26,6 +26,7 @@ var ruleMeanings = map[string]string{
 	"NO_COORDINATOR":       "Keys would have no coordinator.",
 	"COMMITS_FAIL":         "An internal topic would have too few in-sync replicas for commits.",
 	"NO_MAJORITY":          "The KRaft quorum would have no majority.",
+	"PARTITIONS_CHANGED":   "The number of partitions of an internal topic has probably changed, so [a restart loses offsets](rolling-restart.md#if-partitions-were-added-to-an-internal-topic).",
 	"MIN_IN_SYNC_NOT_SEEN": "`min.insync.replicas` of an internal topic is not visible.",
 	"BROKER_DOWN":          "A broker is not running.",
 	"VOTERS_LAGGING":       "A KRaft voter is down or behind.",
@@ -137,7 +138,7 @@ func ruleRows(t *testing.T) string {
 			rows[verdict] += fmt.Sprintf("| `%s` | `%s` | %s | %s |\n", name, verdict, commands[spec.Names[0].Name], ruleMeanings[name])
 		}
 	}
-	require.ElementsMatch(t, names, slices.Collect(maps.Keys(ruleMeanings)), "ruleMeanings needs one entry for each rule")
+	require.Equal(t, slices.Compact(slices.Sorted(slices.Values(names))), slices.Sorted(maps.Keys(ruleMeanings)), "ruleMeanings needs one entry for each rule")
 	return rows["NOT_SAFE"] + rows["UNKNOWN"] + rows["WAIT"]
 }
 

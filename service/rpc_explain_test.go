@@ -32,12 +32,14 @@ func TestExplanationTexts(t *testing.T) {
 			`kafka-acls.sh --bootstrap-server kafka-1.example:9092 --add --allow-principal User:coordsvc --operation Describe --group 'billing'\''s'`},
 		"topic cannot be created": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 1},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 1.",
-			"Start more brokers, or set offsets.topic.replication.factor to 1 on every broker and restart them.", ""},
+			"Start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 1 on every broker and restart them, " +
+				"because the topic keeps its number of replicas.", ""},
 		"stopped brokers may count": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 2, StoppedNotSeen: true},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 2, " +
 				"unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
 			"If enough brokers are only stopped, start a client that uses the key. " +
-				"Otherwise start more brokers, or set offsets.topic.replication.factor to 2 on every broker and restart them.", ""},
+				"Otherwise start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 2 on every broker and restart them, " +
+				"because the topic keeps its number of replicas.", ""},
 		"no address": {inspect.Explanation{Finding: inspect.Unreachable, Found: at(2, 0), Trouble: inspect.Trouble{Text: "unknown broker", NoAddress: true}},
 			`Broker 2 coordinates group "billing's", but coordsvc cannot ask it: unknown broker.`,
 			"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers.", ""},
@@ -84,7 +86,7 @@ func TestCommitsFailAdvice(t *testing.T) {
 	require.Equal(t, "Start broker 3.", commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
 	require.Equal(t, "Wait until brokers 1 and 3 are back in sync, or start them if they are down.",
 		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
-	require.Equal(t, "Give the topic more replicas, or lower its min.insync.replicas.",
+	require.Equal(t, "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
 		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 

@@ -3,6 +3,7 @@ package service
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -26,7 +27,8 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	case inspect.TopicCannotBeCreated:
 		setting := inspect.FactorSetting(t)
 		cause := fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d", topic, e.Factor, setting, e.Brokers)
-		remedy := fmt.Sprintf("more brokers, or set %s to %d on every broker and restart them.", setting, e.Brokers)
+		remedy := fmt.Sprintf("more brokers. Only if the cluster is meant to be this small, set %s to %d on every broker and restart them, "+
+			"because the topic keeps its number of replicas.", setting, e.Brokers)
 		if e.StoppedNotSeen {
 			return cause + ", unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
 				"If enough brokers are only stopped, start a client that uses the key. Otherwise start " + remedy
@@ -48,12 +50,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name),
 			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(e.Partition.ToStart()))
 	case inspect.PartitionsChanged:
-		returned := "no coordinator"
-		if e.Found.ErrorCode == kafkawire.ErrNone {
-			returned = broker
-		}
-		return fmt.Sprintf("Kafka returns %s for %s, but broker %d leads its partition. Somebody created %s or changed its number of partitions after the brokers started.", returned, name, e.Partition.Leader, topic),
-			"Restart the brokers one by one. They read the number of partitions only when they start."
+		return partitionsChangedWords(t, name, e)
 	case inspect.Unreachable:
 		if p := e.Trouble.Problem; p != nil {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, p.Message), p.Advice
@@ -73,7 +70,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
 		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
-			"Try again in some seconds, because the coordinator may be moving. If this persists, the broker could not load the partition: check its log and restart it."
+			"Try again in some seconds, because the coordinator may be moving. If this persists, check its log. If it could not load the partition, restart it when coordsvc ok-to-stop allows that."
 	case inspect.CommitsFail:
 		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
 			commitsFailAdvice(e.Partition)
@@ -84,6 +81,22 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
+}
+
+func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
+	switch node := e.Found.NodeID; {
+	case e.Found.Err != nil:
+		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
+	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
+		message = fmt.Sprintf("broker %d coordinates %s and serves it, but", node, name)
+	case e.AtCoordinator == inspect.NotServing:
+		message = fmt.Sprintf("broker %d should coordinate %s and refuses it, and", node, name)
+	default:
+		message = fmt.Sprintf("Kafka returns broker %d for %s, but", node, name)
+	}
+	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
+		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
+	return message, strings.Join([]string{partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.
@@ -122,7 +135,7 @@ func codeAdvice(t kafkawire.KeyType, code kafkawire.ErrorCode) string {
 func commitsFailAdvice(p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give the topic more replicas, or lower its min.insync.replicas."
+		return "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
 	}
 	if down := slices.DeleteFunc(slices.Clone(lagging), func(n int32) bool { return !slices.Contains(p.Offline, n) }); len(down) > 0 {
 		return "Start " + english.Brokers(down) + "."

@@ -30,7 +30,7 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 			absent = append(absent, quoteKey(host))
 		}
 	}
-	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) []int32 { return nil })
+	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) []int32 { return nil }, s.finder.findOnce)
 	r := verdict.NewJudge(facts, options).Whole(nodes, absent)
 	resp := &coordsvcv1.IsWholeResponse{
 		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,

@@ -34,7 +34,7 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
-	s.inspector.Complete(ctx, facts, facts.Brokers, (*inspect.Topic).Leaders)
+	s.inspector.Complete(ctx, facts, facts.Brokers, (*inspect.Topic).Leaders, s.finder.findOnce)
 	adviser := s.adviser()
 	resp, judge := adviser.listPartitions(facts.View, facts.Survey), verdict.NewJudge(facts, options)
 	for _, node := range facts.Brokers {

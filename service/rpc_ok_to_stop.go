@@ -44,7 +44,7 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 		bad.cause = verdict.NoBrokerRemains
 		return nil, bad.status()
 	}
-	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers))
+	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers), s.finder.findOnce)
 	options.ByRack = len(racks) > 0
 	return s.adviser().reportToProto(verdict.NewJudge(facts, options).Stop(nodes), facts), nil
 }

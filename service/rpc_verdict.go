@@ -29,13 +29,14 @@ type verdictRequest interface {
 	GetIgnoreTopics() []string
 	GetIgnoreBrokers() []int32
 	GetIgnoreQuorum() bool
+	GetIgnorePartitionCount() bool
 }
 
 // verdictOptions checks the fields of a verdictRequest.
 func (s *CoordinatorService) verdictOptions(ctx context.Context, req verdictRequest, bad *violations) verdict.Options {
 	bad.checkTimeout(req.GetTimeout())
 	o := verdict.Options{
-		Cluster: s.name, Strict: req.GetStrict(), IgnoreQuorum: req.GetIgnoreQuorum(), IAM: s.login.IAM,
+		Cluster: s.name, Strict: req.GetStrict(), IgnoreQuorum: req.GetIgnoreQuorum(), IgnorePartitionCount: req.GetIgnorePartitionCount(), IAM: s.login.IAM,
 		IgnoreTopics: bad.checkNames("ignore_topics", req.GetIgnoreTopics()), IgnoreBrokers: limited(bad, "ignore_brokers", req.GetIgnoreBrokers()),
 	}
 	o.MaySee, _ = ctx.Value(topicFilterKey{}).(func(string) bool)
@@ -91,5 +92,7 @@ func reasonsToProto(reasons []verdict.Reason) (list []*coordsvcv1.StopReason) {
 }
 
 func ignoredToProto(i verdict.Ignored) *coordsvcv1.Ignored {
-	return &coordsvcv1.Ignored{Topics: i.Topics.Names, TopicCount: uint32(i.Topics.Count), Brokers: i.Brokers, Quorum: i.Quorum, Summary: i.String()}
+	return &coordsvcv1.Ignored{
+		Topics: i.Topics.Names, TopicCount: uint32(i.Topics.Count), Brokers: i.Brokers, Quorum: i.Quorum, PartitionCount: i.PartitionCount, Summary: i.String(),
+	}
 }

@@ -91,12 +91,20 @@ const workloadGroup = "workload"
 
 // commit may fail while the coordinator moves.
 func (w *workload) commit(ctx context.Context, offset int64) {
-	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group, request.Generation = workloadGroup, -1
-	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: w.topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
-	if resp, err := request.RequestWith(ctx, w.o.kafka); err == nil && resp.Topics[0].Partitions[0].ErrorCode == 0 {
+	if w.o.commitTo(ctx, w.topic, workloadGroup, offset) == nil {
 		w.committed = offset
 	}
+}
+
+func (o operator) commitTo(ctx context.Context, topic, group string, offset int64) error {
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Generation = group, -1
+	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}}}}
+	resp, err := request.RequestWith(ctx, o.kafka)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
 // verify reads back every acknowledged record, and the last acknowledged offset.

@@ -290,11 +290,11 @@ const (
 	// The stop breaks nothing, but a replica is not in sync, a partition fails already, or a
 	// coordinator is loading.
 	OkToStopResponse_WAIT OkToStopResponse_Verdict = 2
-	// A partition would go offline, lose records or refuse writes, or the quorum would lose its
-	// majority.
+	// A partition would go offline, lose records or refuse writes, the quorum would lose its
+	// majority, or a restart would lose offsets.
 	OkToStopResponse_NOT_SAFE OkToStopResponse_Verdict = 3
-	// coordsvc could not see a fact that decides, or the quorum or a broker that matters did not
-	// respond: see `not_seen`.
+	// coordsvc could not see a fact that decides, or the quorum, ZooKeeper or a broker that matters
+	// did not respond: see `not_seen`.
 	OkToStopResponse_UNKNOWN OkToStopResponse_Verdict = 4
 )
 
@@ -797,7 +797,8 @@ type Explanation struct {
 	//   - `INVALID_ANSWER`: Kafka's response lacks the key, or has no usable address for it.
 	//   - `NO_LEADER`: the key's partition has no leader.
 	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
-	//   - `PARTITIONS_CHANGED`: the brokers use an outdated number of partitions.
+	//   - `PARTITIONS_CHANGED`: the coordinator does not lead the key's partition. Either the number of
+	//     partitions has changed, and a restart of the brokers loses offsets, or a proxy changes the keys.
 	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc cannot use its address.
 	//   - `NOT_CHECKED`: the call ran out of time before coordsvc could ask the coordinator.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
@@ -2046,6 +2047,8 @@ type ListPartitionsRequest struct {
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
 	// As in OkToStopRequest.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
+	// As in OkToStopRequest.
+	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -2121,6 +2124,13 @@ func (x *ListPartitionsRequest) GetIgnoreBrokers() []int32 {
 func (x *ListPartitionsRequest) GetIgnoreQuorum() bool {
 	if x != nil {
 		return x.IgnoreQuorum
+	}
+	return false
+}
+
+func (x *ListPartitionsRequest) GetIgnorePartitionCount() bool {
+	if x != nil {
+		return x.IgnorePartitionCount
 	}
 	return false
 }
@@ -2670,6 +2680,9 @@ type OkToStopRequest struct {
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	// All running brokers of these racks. Example: `["eu-west-1a"]`.
 	Racks []string `protobuf:"bytes,9,rep,name=racks,proto3" json:"racks,omitempty"`
+	// Do not check whether the number of partitions of an internal topic has changed. If it has, a
+	// restart makes groups lose their offsets, so save them first.
+	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
 	// the only one. ListClusters has the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -2761,6 +2774,13 @@ func (x *OkToStopRequest) GetRacks() []string {
 		return x.Racks
 	}
 	return nil
+}
+
+func (x *OkToStopRequest) GetIgnorePartitionCount() bool {
+	if x != nil {
+		return x.IgnorePartitionCount
+	}
+	return false
 }
 
 func (x *OkToStopRequest) GetCluster() string {
@@ -3317,9 +3337,11 @@ type Ignored struct {
 	// Whether the quorum was ignored.
 	Quorum bool `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
 	// The same for people. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
-	Summary       string `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Summary string `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
+	// Whether the number of partitions of internal topics was ignored.
+	PartitionCount bool `protobuf:"varint,6,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Ignored) Reset() {
@@ -3387,6 +3409,13 @@ func (x *Ignored) GetSummary() string {
 	return ""
 }
 
+func (x *Ignored) GetPartitionCount() bool {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return false
+}
+
 // IsWholeRequest selects a cluster. Each list has at most 256 entries.
 type IsWholeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3403,6 +3432,8 @@ type IsWholeRequest struct {
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
 	// As in OkToStopRequest.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
+	// As in OkToStopRequest.
+	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
 	// Nodes that must run, by host, as in OkToStopRequest. Example: `["kafka-2.example"]`.
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
@@ -3480,6 +3511,13 @@ func (x *IsWholeRequest) GetIgnoreBrokers() []int32 {
 func (x *IsWholeRequest) GetIgnoreQuorum() bool {
 	if x != nil {
 		return x.IgnoreQuorum
+	}
+	return false
+}
+
+func (x *IsWholeRequest) GetIgnorePartitionCount() bool {
+	if x != nil {
+		return x.IgnorePartitionCount
 	}
 	return false
 }
@@ -3826,6 +3864,7 @@ type Gap struct {
 	//
 	//   - `PARTITIONS`: the partitions of an internal topic.
 	//   - `MIN_IN_SYNC`: `min.insync.replicas` of an internal topic.
+	//   - `PARTITION_COUNT`: whether the number of partitions of an internal topic has changed.
 	//   - `NEXT_LEADERS`: which brokers would take over.
 	//   - `KEYS`: some keys, or their partitions. Lists and numbers of keys may be incomplete.
 	//   - `BROKER`: whether a broker works.
@@ -4301,14 +4340,16 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x11BrokerConnections\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x05R\x04open\x12\x12\n" +
 	"\x04idle\x18\x02 \x01(\x05R\x04idle\x12\x15\n" +
-	"\x06in_use\x18\x03 \x01(\x05R\x05inUse\"\xa0\x02\n" +
+	"\x06in_use\x18\x03 \x01(\x05R\x05inUse\"\xd6\x02\n" +
 	"\x15ListPartitionsRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
 	"\x06strict\x18\x04 \x01(\bR\x06strict\x12#\n" +
 	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
 	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
-	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x18\n" +
+	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x124\n" +
+	"\x16ignore_partition_count\x18\n" +
+	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\"\xea\x01\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
@@ -4364,7 +4405,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"\xb0\x02\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xe6\x02\n" +
 	"\x0fOkToStopRequest\x12\x19\n" +
 	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
@@ -4373,7 +4414,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
 	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x14\n" +
-	"\x05racks\x18\t \x03(\tR\x05racks\x12\x18\n" +
+	"\x05racks\x18\t \x03(\tR\x05racks\x124\n" +
+	"\x16ignore_partition_count\x18\n" +
+	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\"\x93\a\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
@@ -4435,21 +4478,24 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x11_required_in_sync\":\n" +
 	"\x06Quorum\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\x05R\x06voters\x12\x18\n" +
-	"\alagging\x18\x02 \x03(\x05R\alagging\"\x8e\x01\n" +
+	"\alagging\x18\x02 \x03(\x05R\alagging\"\xb7\x01\n" +
 	"\aIgnored\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x1f\n" +
 	"\vtopic_count\x18\x02 \x01(\rR\n" +
 	"topicCount\x12\x18\n" +
 	"\abrokers\x18\x03 \x03(\x05R\abrokers\x12\x16\n" +
 	"\x06quorum\x18\x04 \x01(\bR\x06quorum\x12\x18\n" +
-	"\asummary\x18\x05 \x01(\tR\asummary\"\x99\x02\n" +
+	"\asummary\x18\x05 \x01(\tR\asummary\x12'\n" +
+	"\x0fpartition_count\x18\x06 \x01(\bR\x0epartitionCount\"\xcf\x02\n" +
 	"\x0eIsWholeRequest\x12\x19\n" +
 	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
 	"\x06strict\x18\x04 \x01(\bR\x06strict\x12#\n" +
 	"\rignore_topics\x18\x05 \x03(\tR\fignoreTopics\x12%\n" +
 	"\x0eignore_brokers\x18\x06 \x03(\x05R\rignoreBrokers\x12#\n" +
-	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x12\x14\n" +
+	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x124\n" +
+	"\x16ignore_partition_count\x18\n" +
+	" \x01(\bR\x14ignorePartitionCount\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\"\xf1\x02\n" +
 	"\x0fIsWholeResponse\x12\x14\n" +

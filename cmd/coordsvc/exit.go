@@ -116,6 +116,8 @@ func lookupFailure(err error) error {
 var flagsOfFields = map[string]string{
 	"node_ids": "", "hosts": "", "racks": "--rack: ", "ignore_topics": "--ignore-topic: ", "ignore_brokers": "--ignore-broker: ",
 	"ignore_quorum": "--ignore-quorum: ", "strict": "--strict: ", "key_type": "--type: ", "timeout": "--timeout: ",
+	"ignore_partition_count": "--ignore-partition-count: ",
+
 	"partitions": "--partition: ", "contains": "--contains: ", "states": "--state: ", "cluster": "--cluster or the current cluster: ",
 }
 

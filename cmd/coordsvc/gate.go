@@ -21,6 +21,8 @@ type gateFlags struct {
 	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Accept that these topics fail. * stands for any text. For an internal topic, begin with __."`
 	IgnoreBroker []int32        `placeholder:"ID" help:"Do not wait for the replicas of a broker that will not return."`
 	IgnoreQuorum bool           `help:"Do not check the KRaft quorum."`
+
+	IgnorePartitionCount bool `help:"Accept that a restart loses offsets if partitions were added to an internal topic. Save the offsets first."`
 }
 
 const (

@@ -35,7 +35,9 @@ func (c *isWholeCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	req := &coordsvcv1.IsWholeRequest{Strict: c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum}
+	req := &coordsvcv1.IsWholeRequest{
+		Strict: c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum, IgnorePartitionCount: c.IgnorePartitionCount,
+	}
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err
 	}

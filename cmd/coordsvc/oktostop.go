@@ -47,7 +47,10 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	req := &coordsvcv1.OkToStopRequest{Racks: c.Rack, Strict: c.Strict, IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum}
+	req := &coordsvcv1.OkToStopRequest{
+		Racks: c.Rack, Strict: c.Strict,
+		IgnoreTopics: c.IgnoreTopic, IgnoreBrokers: c.IgnoreBroker, IgnoreQuorum: c.IgnoreQuorum, IgnorePartitionCount: c.IgnorePartitionCount,
+	}
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err
 	}

@@ -68,6 +68,11 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 9", "SAFE", exitOK, "the quorum keeps its majority", "SAFE to stop controller 9"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
 	},
+	"resized": {
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "save the offsets of all groups", "no longer fences old producers"},
+		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "A proxy that adds a prefix"},
+	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
 	},
@@ -226,6 +231,7 @@ var questions = map[string]question{
 // parameters has the flags that REST and the console take, too.
 var parameters = map[string]string{
 	"--timeout": "timeout", "--strict": "strict", "--ignore-topic": "ignoreTopics", "--ignore-broker": "ignoreBrokers", "--ignore-quorum": "ignoreQuorum",
+	"--ignore-partition-count": "ignorePartitionCount",
 }
 
 func (q question) query(args []string) url.Values {

@@ -37,7 +37,7 @@ var findings = []finding{
 	{notAllowed, mark{locked, "Not allowed"}, "coordsvc is not allowed to see ", "", ""},
 	{unreachable, mark{bad, "No response"}, "coordsvc cannot reach the coordinator of ", "", ""},
 	{"INVALID_ANSWER", mark{bad, "Invalid response"}, "Kafka sends an invalid response for ", "", ""},
-	{"PARTITIONS_CHANGED", mark{bad, "Wrong broker"}, "Kafka names the wrong coordinator for ", "", ""},
+	{"PARTITIONS_CHANGED", mark{bad, "Other broker"}, "Kafka names an unexpected coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},
 	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but also a problem", " have a coordinator, but also a problem"},

@@ -26,6 +26,9 @@ type stopScreen struct {
 // IgnoresQuorum returns the state of the checkbox.
 func (s *stopScreen) IgnoresQuorum() bool { return s.req.GetIgnoreQuorum() }
 
+// IgnoresPartitionCount returns the state of the checkbox.
+func (s *stopScreen) IgnoresPartitionCount() bool { return s.req.GetIgnorePartitionCount() }
+
 // HasExceptions reports whether the form must show them.
 func (s *stopScreen) HasExceptions() bool { return s.exceptionFlags() != nil }
 
@@ -39,6 +42,9 @@ func (s *stopScreen) exceptionFlags() (flags []string) {
 	}
 	if s.req.GetIgnoreQuorum() {
 		flags = append(flags, "--ignore-quorum")
+	}
+	if s.req.GetIgnorePartitionCount() {
+		flags = append(flags, "--ignore-partition-count")
 	}
 	return flags
 }
@@ -165,6 +171,9 @@ func (s *stopScreen) query(p *page) url.Values {
 	params["hosts"], params["racks"], params["ignoreTopics"] = s.req.GetHosts(), s.req.GetRacks(), s.req.GetIgnoreTopics()
 	if s.req.GetIgnoreQuorum() {
 		params.Set("ignoreQuorum", "true")
+	}
+	if s.req.GetIgnorePartitionCount() {
+		params.Set("ignorePartitionCount", "true")
 	}
 	return params
 }

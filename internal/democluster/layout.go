@@ -1,6 +1,7 @@
 package democluster
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ type Layout struct {
 	OpenSince map[string]time.Time
 	// Unused means that no client has used a key yet, so the internal topics do not exist.
 	Unused bool
+	// OldPartitions is the number of partitions that the brokers read at their start. Default: the current 50.
+	OldPartitions int32
 	// Down are the brokers and controllers that do not run.
 	Down []int32
 	// Crashed are the brokers that refuse connections, although the others still list them.
@@ -112,12 +115,12 @@ func (l *Layout) elect(index int32, replicas, lagging []int32) kafkawire.Metadat
 }
 
 // partitionOf returns the partition in which Kafka stores a key.
-func partitionOf(key string) int32 {
+func (l *Layout) partitionOf(key string) int32 {
 	var hash int32
 	for _, unit := range utf16.Encode([]rune(key)) {
 		hash = 31*hash + int32(unit)
 	}
-	return max(hash, -hash, 0) % partitionCount
+	return max(hash, -hash, 0) % cmp.Or(l.OldPartitions, partitionCount)
 }
 
 // Names returns n different names for groups or transactional ids.

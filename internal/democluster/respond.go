@@ -93,7 +93,7 @@ func (c *Cluster) leader(t kafkawire.KeyType, key string) int32 {
 		share, _ := kafkawire.ParseSharePartition(key) // coordsvc sends no invalid key
 		key = share.String()
 	}
-	return c.topics[t].Partitions[partitionOf(key)].Leader
+	return c.topics[t].Partitions[c.layout.partitionOf(key)].Leader
 }
 
 func (c *Cluster) findCoordinator(req *kafkawire.FindCoordinatorRequest) *kafkawire.FindCoordinatorResponse {

@@ -10,7 +10,7 @@ import (
 
 var (
 	keyPartitions = desc("key_partitions", "Partitions of the internal topic behind keys, by state. coordsvc reads them every admin.key-partitions-interval. "+
-		"The series are absent if the read fails, or if the topic is missing or hidden. Without DESCRIBE_CONFIGS on the topic, only no_coordinator is known.", "key_type", "state")
+		"The series are absent if the read fails, or if the topic is missing or hidden. Without DESCRIBE_CONFIGS on the topic, and while ZooKeeper is down, only no_coordinator is known.", "key_type", "state")
 	keyPartitionsLed = desc("key_partitions_led", "Partitions of the internal topic behind keys that a broker leads. The broker coordinates their keys.", "key_type", "node")
 )
 

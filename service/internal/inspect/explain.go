@@ -66,6 +66,8 @@ type Explanation struct {
 	TopicNotSeen *Gap
 	// AddressNotSeen is the gap because of which NotServing may really be an address that leads to another broker.
 	AddressNotSeen *Gap
+	// AtCoordinator is for the finding PartitionsChanged. It is the finding that the coordinator alone gives, or "".
+	AtCoordinator Finding
 	// OnlyPinged means that the coordinator responds, but has no request that shows whether it serves the key.
 	OnlyPinged bool
 
@@ -115,30 +117,35 @@ const MaxDetailed = 20
 // support the key type.
 func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, error) {
 	for attempt := 1; ; attempt++ {
-		all, err := i.explain(ctx, q)
+		view, err := i.View(ctx, q.KeyType)
+		if errors.Is(err, errStarting) {
+			return fill(make([]Explanation, len(q.Keys)), Explanation{Finding: BrokerStarting}), nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		all, err := i.explain(ctx, view, q)
 		settled := !slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding == PartitionsChanged })
-		if err != nil || settled || attempt == settleAttempts {
+		if err != nil || settled {
 			return all, err
 		}
-		if pause(ctx, settlePause) != nil { // a leader may only be moving
-			for n := range all {
-				if all[n].Finding == PartitionsChanged && attempt == 1 {
-					all[n].Finding = NotChecked
-				}
-			}
+		if attempt < settleAttempts && pause(ctx, settlePause) == nil {
+			continue
+		}
+		if attempt > 1 {
+			i.askOtherCoordinators(ctx, view, all)
 			return all, nil
 		}
+		for n := range all { // a leader may only be moving
+			if all[n].Finding == PartitionsChanged {
+				all[n].Finding = NotChecked
+			}
+		}
+		return all, nil
 	}
 }
 
-func (i *Inspector) explain(ctx context.Context, q Question) ([]Explanation, error) {
-	view, err := i.View(ctx, q.KeyType)
-	if errors.Is(err, errStarting) {
-		return fill(make([]Explanation, len(q.Keys)), Explanation{Finding: BrokerStarting}), nil
-	}
-	if err != nil {
-		return nil, err
-	}
+func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Explanation, error) {
 	absence, err := i.absence(ctx, view, q.Keys)
 	if err != nil {
 		return nil, err

@@ -30,6 +30,23 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
+// askOtherCoordinators asks the coordinators that do not lead the partitions of their keys. The findings remain.
+func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation) {
+	asked := make([]Explanation, len(all))
+	for n, e := range all {
+		asked[n].Finding = e.Finding
+		if e.Finding == PartitionsChanged && e.Found.Err == nil {
+			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // the coordinator has it in another partition
+		}
+	}
+	i.askCoordinators(ctx, view, asked)
+	for n, e := range asked {
+		if e.Found != nil {
+			all[n].AtCoordinator, all[n].OnlyPinged, all[n].Description = e.Finding, e.OnlyPinged, e.Description
+		}
+	}
+}
+
 func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, withMembers bool) {
 	began := time.Now()
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})

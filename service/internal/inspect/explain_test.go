@@ -18,7 +18,11 @@ func lookUp(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []
 	var resp kafkawire.FindCoordinatorResponse
 	err = lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: keys}, &resp)
 	for _, c := range resp.Coordinators {
-		found = append(found, Found{Coordinator: c})
+		f := Found{Coordinator: c}
+		if c.ErrorCode != kafkawire.ErrNone {
+			f.NodeID, f.Err = kafkawire.NoNode, codeError(c.ErrorCode)
+		}
+		found = append(found, f)
 	}
 	return found, err
 }

@@ -27,6 +27,8 @@ type Facts struct {
 	TopicsNotSeen Cause
 	Visibility    map[int32]Visibility
 	Moves         Moves
+	// Resizes has an entry for each internal topic that exists, if brokers may stop.
+	Resizes []Resize
 	// AddressProblems may be why brokers of the survey are silent.
 	AddressProblems []AddressProblem
 
@@ -76,11 +78,14 @@ func (view *View) clone() *View {
 
 // Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
 // counted returns the brokers whose keys of a topic the survey counts.
-func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32) {
+func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
 	var raised []int32
 	if len(brokers) > 0 && !f.Redpanda {
+		if !f.ZooKeeper.Failed { // a broker that has missed the creation of a topic would try to create it
+			survey.Go(func() { f.Resizes = i.resizes(ctx, f.View, lookUp) })
+		}
 		raised = i.readUserTopics(ctx, f, brokers)
 	}
 	survey.Wait()

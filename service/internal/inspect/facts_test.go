@@ -37,6 +37,11 @@ func (s *script) requests(key kafkawire.APIKey) (n int) {
 	return n
 }
 
+// findNothing keeps the check of the number of partitions from sending requests.
+func findNothing(_ context.Context, _ *pool.Lease, _ kafkawire.KeyType, keys []string) ([]Found, error) {
+	return fill(make([]Found, len(keys)), Found{Err: errStarting}), nil
+}
+
 func factsOf(t *testing.T, i *Inspector, brokers ...int32) *Facts {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
@@ -45,7 +50,7 @@ func factsOf(t *testing.T, i *Inspector, brokers ...int32) *Facts {
 		t.Error(err)
 		return nil
 	}
-	i.Complete(ctx, f, brokers, func(*Topic) []int32 { return nil })
+	i.Complete(ctx, f, brokers, func(*Topic) []int32 { return nil }, findNothing)
 	return f
 }
 

@@ -37,6 +37,8 @@ const (
 	GapTopicSettings GapKind = "TOPIC_SETTINGS"
 	GapReassignments GapKind = "REASSIGNMENTS"
 	GapQuorum        GapKind = "QUORUM"
+
+	GapPartitionCount GapKind = "PARTITION_COUNT"
 )
 
 // A Cause says why coordsvc could not see a fact. The zero value means that it could.

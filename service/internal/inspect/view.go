@@ -134,13 +134,22 @@ func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType)
 // Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
 func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
 	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
-		types := []kafkawire.KeyType{t}
-		m, err := readInternalTopics(ctx, lease, types)
+		topic, err := readTopic(ctx, lease, t)
 		if err != nil {
 			return nil, err
 		}
-		return newView(m, types).Topics[0].Partitions, nil
+		return topic.Partitions, nil
 	})
+}
+
+// readTopic returns only what Metadata shows.
+func readTopic(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType) (*Topic, error) {
+	types := []kafkawire.KeyType{t}
+	m, err := readInternalTopics(ctx, lease, types)
+	if err != nil {
+		return nil, err
+	}
+	return &newView(m, types).Topics[0], nil
 }
 
 func newView(m *metadata, types []kafkawire.KeyType) *View {

@@ -82,7 +82,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 }
 
 func topicsNotSeen(s *Stop) *Reason {
-	deciding := filter(s.topicDoubts(), func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
+	deciding := filter(slices.Concat(s.topicDoubts(), s.resizeDoubts()), func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
 	if deciding == nil {
 		return nil
 	}
@@ -94,7 +94,7 @@ func topicsNotSeen(s *Stop) *Reason {
 		case d.Cause.Failed:
 			advice = append(advice, "A request to a broker failed: "+d.Cause.Text+". Ask again, with a longer --timeout if the cluster is large.")
 		case d.Cause == inspect.DescribeTopics && !s.IAM:
-			advice = append(advice, english.Capitalized(d.Cause.Text)+", and remove each ACL that denies it.")
+			advice = append(advice, english.Capitalized(d.Cause.Text)+", and check for ACLs that deny it to coordsvc.")
 		default:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}
@@ -106,7 +106,9 @@ func topicsNotSeen(s *Stop) *Reason {
 	return r
 }
 
-func (s *Stop) doubts() []doubt { return slices.Concat(s.topicDoubts(), s.quorumDoubts()) }
+func (s *Stop) doubts() []doubt {
+	return slices.Concat(s.topicDoubts(), s.resizeDoubts(), s.quorumDoubts())
+}
 
 func (s *Stop) notChecked() (gaps []inspect.Gap) {
 	for _, d := range s.doubts() {
@@ -131,6 +133,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	for _, d := range s.doubts() {
 		gaps = append(gaps, d.Gap)
 	}
+	gaps = append(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt)...)
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether a reassignment adds the lagging replicas", Cause: why})
 	}

@@ -20,6 +20,8 @@ type Options struct {
 	IgnoreTopics  []string // each must pass CheckPattern
 	IgnoreBrokers []int32
 	IgnoreQuorum  bool
+
+	IgnorePartitionCount bool
 	// IAM makes the advice name the actions of Amazon MSK instead of ACLs.
 	IAM bool
 	// ByRack reports that a rack chose the nodes.
@@ -100,6 +102,8 @@ type Ignored struct {
 	Brokers []int32
 	Quorum  bool
 
+	PartitionCount bool
+
 	everyTopic bool
 }
 
@@ -117,6 +121,9 @@ func (i Ignored) String() string {
 	}
 	if i.Quorum {
 		parts = append(parts, "the quorum")
+	}
+	if i.PartitionCount {
+		parts = append(parts, "the number of partitions of internal topics")
 	}
 	return english.And(parts)
 }

@@ -33,6 +33,7 @@ var stopRules = slices.Concat([]rule{
 	{"NO_COORDINATOR", NotSafe, noCoordinator},
 	{"COMMITS_FAIL", NotSafe, commitsFail},
 	{"NO_MAJORITY", NotSafe, noMajority},
+	{"PARTITIONS_CHANGED", NotSafe, partitionsChanged},
 	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
 }, commonRules)
 
@@ -40,6 +41,7 @@ var stopRules = slices.Concat([]rule{
 var wholeRules = slices.Concat([]rule{
 	{"BROKER_DOWN", Wait, brokerDown},
 	{"VOTERS_LAGGING", Wait, votersLagging},
+	{"PARTITIONS_CHANGED", Wait, partitionsChanged},
 }, commonRules)
 
 // mixedRules replace all others if the facts may be those of another cluster.
@@ -227,7 +229,7 @@ func replicasLagging(s *Stop) *Reason {
 
 func loading(s *Stop) *Reason {
 	nodes := s.loading
-	if nodes == nil {
+	if nodes == nil || s.seemsToLoadForever() {
 		return nil
 	}
 	return &Reason{

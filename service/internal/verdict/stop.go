@@ -52,7 +52,9 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s := &Stop{Judge: j, Nodes: distinct(nodes), whole: whole}
 	s.Brokers = filter(s.Nodes, s.runs)
 	s.Controllers = filter(s.Nodes, func(node int32) bool { return !s.runs(node) })
-	s.Ignored = Ignored{Brokers: distinct(j.IgnoreBrokers), Quorum: j.IgnoreQuorum, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic)}
+	s.Ignored = Ignored{
+		Brokers: distinct(j.IgnoreBrokers), Quorum: j.IgnoreQuorum, PartitionCount: j.IgnorePartitionCount, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic),
+	}
 	for i := range j.facts.Topics {
 		s.addInternalTopic(&j.facts.Topics[i])
 	}

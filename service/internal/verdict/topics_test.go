@@ -124,7 +124,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
 			unknown + "it cannot see 2 topics that ACLs hide, and the quorum of the controllers is not visible.",
-			"Grant coordsvc DESCRIBE on TOPIC *, and remove each ACL that denies it." + accept +
+			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
 			"Wait before you stop broker 2: broker 1 is still loading keys, and coordsvc did not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
@@ -183,6 +183,32 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 	} {
 		require.Equal(t, c.want+" Waiting does not help.", judge(nodes("23"), slices.Concat(roomy, c.changes)...).Advice, name)
 	}
+}
+
+func TestRuleForChangedPartitions(t *testing.T) {
+	const changed = "the number of partitions of __consumer_offsets has probably changed, so a restart makes groups lose their offsets."
+	const fact = "whether the number of partitions of __consumer_offsets has changed"
+	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Delete the saved groups, " +
+		"or Kafka may later return to their old offsets. Restore the offsets after all brokers have restarted. " +
+		partitions.ResizeManual + " " + partitions.ResizeDoubt + " When you are ready to restart, or behind such a proxy, add --ignore-partition-count."
+	resize := func(r inspect.Resize) change {
+		return func(c *cluster) {
+			r.Topic = &c.view.Topics[0]
+			c.Resizes = []inspect.Resize{r}
+		}
+	}
+	grown := resize(inspect.Resize{Changed: true})
+	checkRulings(t, map[string]ruling{
+		"stop":             {judge(two, grown), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
+		"an ignored topic": {judge(two, grown, ignoreTopics("__*")), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
+		"whole":            {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not whole: " + changed, advice},
+		"accepted": {judge(two, grown, oneLoads, func(c *cluster) { c.options.IgnorePartitionCount = true }), Safe, "", false,
+			excepted + "the number of partitions of internal topics.", ""},
+		"denied, strict":   {judge(two, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, asFarAs + fact + " (" + noACL.Text + ").", ""},
+		"only for brokers": {judge(two, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
+		"no response": {judge(two, resize(inspect.Resize{NotSeen: timedOut})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see " + fact + ".",
+			"A request to a broker failed: it did not respond in time. Ask again, with a longer --timeout if the cluster is large."},
+	})
 }
 
 func TestWhole(t *testing.T) {

@@ -7,6 +7,7 @@
 //	effect.go      what a stop does to one partition of any topic
 //	topics.go      the same, added up over topics
 //	quorum.go      the rules for the KRaft quorum
+//	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not see, and which of them decide
 //	options.go     strictness and exceptions
 //	advice.go      what helps against failing partitions

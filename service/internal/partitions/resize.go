@@ -1,0 +1,37 @@
+package partitions
+
+import "github.com/coordsvc/coordsvc/kafkawire"
+
+// This file has the words for an internal topic whose number of partitions has changed while the brokers ran. They
+// must be the same in explanations and verdicts.
+
+// RestartCost returns a clause that says what a restart of the brokers does to the keys of such a topic.
+func RestartCost(t kafkawire.KeyType) string {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return "a restart leaves open transactions hanging, and no longer fences old producers"
+	case kafkawire.KeyTypeShare:
+		return "a restart makes share groups lose their offsets and acknowledgments"
+	default:
+		return "a restart makes groups lose their offsets"
+	}
+}
+
+// ResizeAdvice returns the steps that keep as much as possible of the keys of such a topic.
+func ResizeAdvice(t kafkawire.KeyType) string {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return "Before you restart a broker, let all transactions end, and stop their producers. Start them only after all brokers have restarted."
+	case kafkawire.KeyTypeShare:
+		return "Before you restart a broker, stop the consumers of share groups, and save their offsets. Restore these after all brokers have restarted."
+	default:
+		return "Before you restart a broker, stop the consumers, and save the offsets of all groups. Delete the saved groups, " +
+			"or Kafka may later return to their old offsets. Restore the offsets after all brokers have restarted."
+	}
+}
+
+// ResizeManual and ResizeDoubt follow ResizeAdvice.
+const (
+	ResizeManual = "docs/rolling-restart.md has the commands."
+	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids looks the same to coordsvc, and needs no restart."
+)

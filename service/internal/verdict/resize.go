@@ -1,0 +1,63 @@
+package verdict
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// resizes returns the checks that count for the question. An ignored topic counts too: the operator has accepted that
+// it fails for a while, not that it loses its keys.
+func (s *Stop) resizes() []inspect.Resize {
+	if s.IgnorePartitionCount || !s.readsTopics() {
+		return nil
+	}
+	return s.facts.Resizes
+}
+
+// seemsToLoadForever reports whether brokers may say that they are loading until they restart, because they use an
+// old number of partitions.
+func (s *Stop) seemsToLoadForever() bool {
+	return slices.ContainsFunc(s.facts.Resizes, func(r inspect.Resize) bool { return r.Changed })
+}
+
+func partitionsChanged(s *Stop) *Reason {
+	var clauses, advice []string
+	for _, r := range s.resizes() {
+		if r.Changed {
+			clauses = append(clauses, "the number of partitions of "+r.Topic.Name+" has probably changed, so "+partitions.RestartCost(r.Topic.KeyType))
+			advice = append(advice, partitions.ResizeAdvice(r.Topic.KeyType))
+		}
+	}
+	if clauses == nil {
+		return nil
+	}
+	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "When you are ready to restart, or behind such a proxy, add --ignore-partition-count.")
+	return &Reason{Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " ")}
+}
+
+// resizeGaps returns the topics whose number of partitions coordsvc could not check.
+func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
+	for _, r := range s.resizes() {
+		if r.NotSeen != (inspect.Cause{}) {
+			fact := "whether the number of partitions of " + r.Topic.Name + " has changed"
+			gaps = append(gaps, inspect.Gap{Kind: inspect.GapPartitionCount, Fact: fact, Cause: r.NotSeen.For(s.IAM), Topic: r.Topic})
+		}
+	}
+	return gaps
+}
+
+// isDoubt reports whether an operator can close a gap of resizeGaps. The others would be in every first sentence.
+func isDoubt(gap inspect.Gap) bool {
+	return gap.Cause.Failed || gap.Cause.MissingACL != inspect.ACL{}
+}
+
+// resizeDoubts makes only a failed request decide.
+func (s *Stop) resizeDoubts() (doubts []doubt) {
+	for _, gap := range filter(s.resizeGaps(), isDoubt) {
+		doubts = append(doubts, doubt{gap, gap.Cause.Failed})
+	}
+	return doubts
+}

@@ -1,0 +1,106 @@
+package test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/shell"
+)
+
+// TestKafkaAddedPartitions follows the steps of docs/rolling-restart.md as they are printed.
+func TestKafkaAddedPartitions(t *testing.T) {
+	t.Parallel()
+	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			kafkatest.RequireReal(t, version)
+			o := newOperator(t, kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: len(brokers), Partitions: 4}))
+			o.placeTopic("orders", brokers)
+			newWorkload(o, "orders").write("orders", 20)
+			offsets := map[string]int64{"a group with blanks, a comma and a long name": 9}
+			for n := range int64(8) {
+				offsets[fmt.Sprint("g", n+1)] = n + 1
+			}
+			for group, offset := range offsets {
+				o.await(func() bool { return o.commitTo(t.Context(), "orders", group, offset) == nil })
+			}
+			o.expect("SAFE", "2")
+
+			o.growTopic("__consumer_offsets", 7)
+			require.Contains(t, o.expect("NOT_SAFE PARTITIONS_CHANGED", "2").GetAdvice(), "save the offsets")
+			code, text := o.run("is-whole")
+			require.Equal(t, 1, code, text)
+			require.Contains(t, text, "a restart makes groups lose their offsets")
+			explained := o.explainAll(kafkatest.WellFormedKeys(0, "of", 15)...)
+			n := slices.IndexFunc(explained, func(r *coordsvcv1.CoordinatorResult) bool {
+				return r.GetExplanation().GetFinding() == "PARTITIONS_CHANGED"
+			})
+			require.GreaterOrEqual(t, n, 0)
+			require.Contains(t, explained[n].GetExplanation().GetAdvice(), "save the offsets")
+
+			follow := o.stepsOfManual()
+			follow("--export")
+			follow("--delete")
+			for _, id := range brokers {
+				code, text = o.on("PLAINTEXT").run("ok-to-stop", fmt.Sprint(id), "--strict", "--wait", "3m", "--stable-for", "0s", "--ignore-partition-count")
+				require.Equal(t, 0, code, text)
+				require.NoError(t, o.cluster.Broker(id).Restart(t.Context()))
+			}
+			code, text = o.run("is-whole", "--strict", "--wait", "3m", "--stable-for", "0s")
+			require.Equal(t, 0, code, text)
+			follow("--from-file")
+			o.await(func() bool { return maps.Equal(offsets, o.offsetsInOrders(offsets)) })
+			require.Equal(t, offsets, o.offsetsInOrders(offsets))
+		})
+	}
+}
+
+// stepsOfManual returns a function that runs the block with a text, with Kafka's own tool.
+func (o operator) stepsOfManual() func(text string) {
+	tool, err := o.cluster.GroupsTool(o.t.Context())
+	require.NoError(o.t, err)
+	dir := o.t.TempDir()
+	script := "#!/bin/sh\nexec " + shell.Line(tool...) + ` "$@"`
+	require.NoError(o.t, os.WriteFile(filepath.Join(dir, "kafka-consumer-groups.sh"), []byte(script), 0o700)) //nolint:gosec // a program
+	return func(text string) {
+		step := exec.CommandContext(o.t.Context(), "sh", "-ec", blockWith(o.t, "../docs/rolling-restart.md", text))
+		step.Dir = dir
+		step.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "BROKER="+o.cluster.Bootstrap()[0])
+		out, err := step.CombinedOutput()
+		require.NoError(o.t, err, "%s", out)
+		o.t.Logf("%s", out)
+	}
+}
+
+func (o operator) growTopic(name string, partitions int32) {
+	o.t.Helper()
+	request := kmsg.NewPtrCreatePartitionsRequest()
+	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name, Count: partitions}}
+	resp, err := request.RequestWith(o.t.Context(), o.kafka)
+	require.NoError(o.t, err)
+	require.NoError(o.t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
+}
+
+// offsetsInOrders returns the offsets that the groups have now.
+func (o operator) offsetsInOrders(groups map[string]int64) map[string]int64 {
+	offsets := map[string]int64{}
+	for group := range groups {
+		request := kmsg.NewPtrOffsetFetchRequest()
+		request.Group, request.Topics = group, []kmsg.OffsetFetchRequestTopic{{Topic: "orders", Partitions: []int32{0}}}
+		if resp, err := request.RequestWith(o.t.Context(), o.kafka); err == nil && len(resp.Topics) > 0 {
+			offsets[group] = resp.Topics[0].Partitions[0].Offset
+		}
+	}
+	return offsets
+}
