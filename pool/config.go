@@ -99,8 +99,8 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler keeps the pool from ever holding a second thread of the brokers while ZooKeeper is down. If a request
-	// that needs ZooKeeper loses its connection, no other follows it. By default, one follows after a pause.
+	// OneHandler keeps the pool from holding a second thread of the brokers while ZooKeeper is down. If a request that
+	// has waited for ZooKeeper loses its connection, no other follows it. By default, one follows after a pause.
 	OneHandler bool
 
 	// SettingNames changes the texts of errors, which name settings of coordsvc such as kafka.tls.ca-file. It must

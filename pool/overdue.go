@@ -17,7 +17,8 @@ import (
 const (
 	// slowAfter is the age from which a request without a response probably waits for something.
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is the age from which callers no longer wait for a request whose own caller has left.
+	// overdueAfter is the age from which callers no longer wait for a request that needs ZooKeeper. Other requests
+	// may be large, so they are overdue only after their own caller has left.
 	overdueAfter = time.Second
 	// The pause after a lost connection begins with firstPause, and grows by pauseFactor until a request succeeds.
 	// So even an outage of a day costs fewer handlers than the eight of one broker.
@@ -44,14 +45,16 @@ type lane struct {
 	stuck     string        // says that the open request is overdue
 	turn      chan struct{} // has an element while a request is open
 
-	mu      sync.Mutex
-	broker  *broker       // of the last request; nil if it has left the cluster since
-	sent    time.Time     // of the open request; zero if there is none
-	overdue chan struct{} // closed while the open request is overdue
-	abandon func()        // closes the connection of the open request if its caller has left; else nil
+	mu        sync.Mutex
+	broker    *broker       // of the last request; nil if it has left the cluster since
+	sent      time.Time     // of the open request; zero if there is none
+	isOverdue bool          // the open request is
+	overdue   chan struct{} // closed while isOverdue is true
+	timer     *time.Timer   // sets isOverdue
+	abandon   func()        // closes the connection of the open request if its caller has left; else nil
 
 	// Since the last success:
-	lost    bool          // a connection was lost before its response
+	lostAt  time.Time     // when a connection was last lost before its response
 	pause   time.Duration // after the last loss of a slow request
 	retryAt time.Time
 }
@@ -60,7 +63,7 @@ func newLane(stuck string) *lane {
 	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits for the turn of a lease. If once is true, no request may follow a lost one. Unless enter returns an
+// enter waits for the turn of a lease. If once is true, no request may follow a slow one that was lost. Unless enter returns an
 // error, the caller must call leave or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	ln.mu.Lock()
@@ -83,7 +86,24 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	}
 	ln.broker = l.broker
 	ln.sent = time.Now()
+	if ln.zooKeeper {
+		ln.startTimer(l.broker)
+	}
 	return nil
+}
+
+// startTimer makes the open request overdue when it is old enough. ln.mu is held.
+func (ln *lane) startTimer(b *broker) {
+	sent := ln.sent
+	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter)), func() {
+		ln.mu.Lock()
+		defer ln.mu.Unlock()
+		if ln.sent.Equal(sent) {
+			b.log.Warn("a request is overdue, so coordsvc sends no other of its kind", "cause", ln.stuck)
+			ln.isOverdue = true
+			close(ln.overdue)
+		}
+	})
 }
 
 // refusal returns an error if a lost request keeps the lane closed. ln.mu is held.
@@ -91,7 +111,7 @@ func (ln *lane) refusal(once bool) error {
 	switch {
 	case once && ln.pause > 0:
 		return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: true, Final: true, text: ln.stuck + ", and its connection was lost"}}
-	case once && ln.lost: // most likely the broker has stopped, and forget will follow
+	case once && time.Since(ln.lostAt) < firstPause: // most likely the broker has stopped, and forget will follow
 		return ln.overdueError("a connection was lost during a request that needs ZooKeeper")
 	case time.Now().Before(ln.retryAt):
 		return ln.overdueError(ln.stuck + ", and its connection was lost; coordsvc asks again after " + ln.retryAt.UTC().Format(time.DateTime) + " UTC")
@@ -117,12 +137,23 @@ func (ln *lane) explain(err error) error {
 // isSlow reports whether a request has been open for slowAfter. ln.mu is held.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter }
 
-// leave ends the open request. If it has succeeded, earlier losses no longer count.
-func (ln *lane) leave(succeeded bool) {
+// leave ends the open request. If it shows that the cause of earlier losses is gone, they no longer count.
+func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
-	if succeeded {
+	if recovered {
 		ln.clearLosses()
+	}
+	if recovered && ln.isOverdue && ln.broker != nil {
+		ln.broker.log.Info("the broker has responded to the overdue request")
+	}
+	if ln.isOverdue {
+		ln.isOverdue = false
+		ln.overdue = make(chan struct{})
+	}
+	if ln.timer != nil {
+		ln.timer.Stop()
+		ln.timer = nil
 	}
 	ln.sent = time.Time{}
 	ln.abandon = nil
@@ -131,23 +162,26 @@ func (ln *lane) leave(succeeded bool) {
 
 // clearLosses needs ln.mu.
 func (ln *lane) clearLosses() {
-	ln.lost = false
+	ln.lostAt = time.Time{}
 	ln.pause = 0
 	ln.retryAt = time.Time{}
 }
 
-// noteLoss notes that the open request has lost its connection. It returns the pause that follows. A request that was
-// not slow yet causes none, because every restart of a broker loses some.
-func (ln *lane) noteLoss() time.Duration {
+// noteEnd notes how a request has ended whose caller had left. It reports whether the broker has recovered. The loss
+// of a request that was not slow yet causes no pause, because every restart of a broker loses some.
+func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
-	ln.lost = true
-	if !ln.isSlow() {
-		return 0
+	if err == nil {
+		return ln.isSlow()
 	}
-	ln.pause = max(firstPause, pauseFactor*ln.pause)
-	ln.retryAt = time.Now().Add(ln.pause)
-	return ln.pause
+	ln.lostAt = time.Now()
+	if ln.isSlow() {
+		ln.pause = max(firstPause, pauseFactor*ln.pause)
+		ln.retryAt = ln.lostAt.Add(ln.pause)
+		b.log.Warn("an overdue request lost its connection, and may still hold a thread of the broker", "cause", ln.stuck, "pause", ln.pause.String())
+	}
+	return false
 }
 
 // forget is for a broker that has left the cluster. Its handlers no longer matter, and ZooKeeper has just worked.
@@ -167,48 +201,20 @@ func (ln *lane) forget(b *broker) {
 // awaitResponse keeps the lane and the connection of a request whose caller has left, until the broker responds.
 func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn) {
 	ctx, abandon := context.WithCancel(c.base)
+	context.AfterFunc(ctx, cn.Close)
 	cn.awaited = true
 	ln.mu.Lock()
+	defer ln.mu.Unlock()
 	ln.abandon = abandon
 	if ln.broker == nil {
 		abandon()
 	}
-	overdueAt := ln.sent.Add(overdueAfter)
-	ln.mu.Unlock()
-
-	ended := make(chan error, 1)
-	context.AfterFunc(ctx, cn.Close)
-	c.work.Go(func() { ended <- cn.AwaitResponse() })
+	if ln.timer == nil {
+		ln.startTimer(b)
+	}
 	c.work.Go(func() {
 		defer abandon()
-		var err error
-		var wasOverdue bool
-		select {
-		case err = <-ended:
-		case <-time.After(time.Until(overdueAt)):
-			b.log.Warn("a request is overdue, so coordsvc sends no other of its kind", "cause", ln.stuck)
-			wasOverdue = true
-			err = ln.refuseUntil(ended)
-		}
-		switch {
-		case ctx.Err() != nil:
-		case err != nil:
-			if pause := ln.noteLoss(); pause > 0 {
-				b.log.Warn("an overdue request lost its connection, and may still hold a thread of the broker", "cause", ln.stuck, "pause", pause.String())
-			}
-		case wasOverdue:
-			b.log.Info("the broker has responded to the overdue request")
-		}
-		ln.leave(wasOverdue && err == nil)
+		err := cn.AwaitResponse()
+		ln.leave(ctx.Err() == nil && ln.noteEnd(b, err))
 	})
-}
-
-// refuseUntil refuses callers until the open request has ended, and returns its error.
-func (ln *lane) refuseUntil(ended <-chan error) error {
-	close(ln.overdue) // only the holder of the turn writes this field
-	err := <-ended
-	ln.mu.Lock()
-	defer ln.mu.Unlock()
-	ln.overdue = make(chan struct{})
-	return err
 }

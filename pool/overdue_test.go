@@ -189,6 +189,26 @@ func TestRestartOfABrokerCausesNoPause(t *testing.T) {
 		requireKind(t, o.settings(t.Context(), 0), Unreachable)
 		require.False(t, requireOverdue(t, o.settings(OneHandler(t.Context()), 1), "a connection was lost").Final)
 		require.NoError(t, o.settings(t.Context(), 1))
+
+		time.Sleep(pingInterval)
+		requireKind(t, o.settings(t.Context(), 0), Unreachable)
+		time.Sleep(firstPause + time.Second)
+		require.NoError(t, o.settings(OneHandler(t.Context()), 1), "one reset must not end the work in the background")
+	})
+}
+
+// Callers that wait for the turn hold connections.
+func TestNobodyWaitsLongForZooKeeper(t *testing.T) {
+	inOutage(t, func(t *testing.T, o *outage) {
+		first := make(chan error)
+		go func() { first <- o.settings(t.Context(), 0) }()
+		o.stubs[0].Await(kafkawire.APIKeyDescribeConfigs, 1)
+		began := time.Now()
+		requireOverdue(t, o.settings(t.Context(), 1), "ZooKeeper is probably down")
+		require.LessOrEqual(t, time.Since(began), overdueAfter)
+		o.end.Open()
+		require.NoError(t, <-first)
+		require.NoError(t, o.settings(t.Context(), 1))
 	})
 }
 

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -45,9 +46,12 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 			})
 			stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 				var req kafkawire.FindCoordinatorRequest
-				if req.Decode(r.Body, r.Version) == nil && req.KeyType == kafkawire.KeyTypeTransaction {
+				switch _ = req.Decode(r.Body, r.Version); {
+				case slices.Equal(req.Keys, []string{"denied"}):
+					kafkatest.Fail(kafkawire.ErrTransactionalIDAuthorizationFailed)(r)
+				case req.KeyType == kafkawire.KeyTypeTransaction:
 					hold(kafkatest.Default, r)
-				} else {
+				default:
 					kafkatest.Default(r)
 				}
 			})
@@ -60,10 +64,10 @@ func withoutZooKeeper(t *testing.T, test func(*testing.T, *zooKeeperOutage)) {
 	})
 }
 
-func (o *zooKeeperOutage) lookUp(t *testing.T, keyType coordsvcv1.KeyType) *coordsvcv1.LookupError {
-	resp, err := o.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{KeyType: keyType, Keys: []string{"a"}})
+func (o *zooKeeperOutage) lookUp(t *testing.T, keyType coordsvcv1.KeyType, first string) *coordsvcv1.LookupError {
+	resp, err := o.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{KeyType: keyType, Keys: []string{first, "a"}})
 	require.NoError(t, err)
-	return resp.GetResults()[0].GetError()
+	return resp.GetResults()[1].GetError()
 }
 
 func TestWatchWithoutZooKeeper(t *testing.T) {
@@ -110,15 +114,15 @@ func TestVerdictWithoutZooKeeper(t *testing.T) {
 
 func TestLookupsWithoutZooKeeper(t *testing.T) {
 	withoutZooKeeper(t, func(t *testing.T, o *zooKeeperOutage) {
-		for range 3 {
-			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION)
+		for _, first := range []string{"denied", "b", "c"} {
+			failure := o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, first)
 			require.Equal(t, "COORDINATOR_NOT_AVAILABLE", failure.GetReason())
 			require.Contains(t, failure.GetMessage(), "ZooKeeper is probably down")
 		}
-		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_GROUP), "its topic exists")
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_GROUP, "b"), "its topic exists")
 		require.EqualValues(t, 1, o.held.Load())
 
 		time.AfterFunc(3*time.Second, o.end.Open)
-		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION), "a slow creation is no error")
+		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, "b"), "a slow creation is no error")
 	})
 }

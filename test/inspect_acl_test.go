@@ -87,8 +87,9 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribeConfigs)
 	user.await(func() bool { resp = user.okToStop(2); return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE })
 	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can see: coordsvc did not check topics that ACLs may hide `+
-		`\(grant coordsvc DESCRIBE on TOPIC \*\) and the quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
-	require.Len(t, resp.GetNotChecked(), 2)
+		`\(grant coordsvc DESCRIBE on TOPIC \*\), whether the number of partitions of __consumer_offsets has changed \(grant coordsvc DESCRIBE on GROUP \*\), `+
+		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
+	require.Len(t, resp.GetNotChecked(), 4)
 	user.expect("UNKNOWN TOPICS_NOT_SEEN QUORUM_NOT_SEEN", "2")
 
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribe)
@@ -97,7 +98,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.EqualValues(t, 3, counted(resp))
 	require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), resp.GetMessage())
 	for _, what := range resp.GetNotSeen() {
-		require.Contains(t, what, "transactional ids")
+		require.Regexp(t, "transactional ids|the number of partitions", what)
 	}
 	require.NotEmpty(t, resp.GetNotSeen())
 }

@@ -158,7 +158,7 @@ type directClient struct {
 func (c directClient) Close() {
 	if c.WaitsForZooKeeper() {
 		printWarning(c.warnings, "do not repeat this command while ZooKeeper is down: each run holds one of the few threads of a broker until it is back; "+
-			"to wait for that, run coordsvc is-whole --wait 1h once")
+			"check ZooKeeper with its own tools, or add --wait to one run of is-whole or ok-to-stop")
 	}
 	c.Direct.Close()
 }

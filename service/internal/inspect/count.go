@@ -24,8 +24,9 @@ type Count struct {
 	// the broker is still loading. Keys that ACLs hide, or that its release never lists, do not count.
 	Cut bool
 
-	loading []int32
-	skipped []int32 // leaders that got no request
+	loading  []int32
+	refusing []int32 // the part of loading that only a refused probe suggests
+	skipped  []int32 // leaders that got no request
 }
 
 // Covers reports whether Keys has all keys of a partition.
@@ -68,6 +69,9 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 		c.Cut = c.Cut || of.cut() && !of.Incomplete.tooOld
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
+		}
+		if of.Incomplete.refuses {
+			c.refusing = append(c.refusing, of.Node)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -25,7 +26,7 @@ func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
-		harmless, err := i.tryAhead(ctx, t, keys[0], lookUp)
+		harmless, err := i.tryAhead(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
 		}
@@ -49,7 +50,7 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 
 // tryAhead looks up one key, unless that is no longer needed. It reports whether the other keys may follow, and if
 // not, why. It takes half of the remaining time at most.
-func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, key string, lookUp LookUp) (harmless bool, err error) {
+func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{})
@@ -66,11 +67,14 @@ func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, key strin
 	ctx, cancelSoon := context.WithTimeout(ctx, aheadTimeout)
 	defer cancelSoon()
 	lease.ExpectZooKeeper()
-	found, err := lookUp(ctx, lease, t, []string{key})
+	found, err := lookUp(ctx, lease, t, keys[:1])
+	if err == nil && denied(found[0].ErrorCode) && len(keys) > 1 { // only a key that Kafka allows creates the topic
+		found, err = lookUp(ctx, lease, t, keys)
+	}
 	if err != nil {
 		return !timedOut(err) && !i.cluster.WaitsForZooKeeper(), err
 	}
-	if found[0].Err == nil {
+	if slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		i.seen[t].Store(true)
 	}
 	return true, nil

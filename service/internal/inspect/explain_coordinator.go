@@ -70,7 +70,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 	}
 	if err != nil {
 		gap := descriptionGap(failed(err))
-		if timedOut(err) {
+		if timedOut(err) && !gap.Cause.Overdue {
 			gap.Cause.Text = "the call ran out of time"
 		}
 		for _, e := range serving {
@@ -91,7 +91,8 @@ const fairWait = time.Second
 // blame returns the finding for keys whose request failed. A timeout is not the fault of a broker
 // that is excused: it answered other requests, or had too little time.
 func blame(err error, excused bool) (Finding, Trouble) {
-	if pool.KindOf(err) == pool.Exhausted || excused && timedOut(err) {
+	ranOutOfTime := excused && timedOut(err) && !failed(err).Overdue
+	if pool.KindOf(err) == pool.Exhausted || ranOutOfTime {
 		return NotChecked, Trouble{}
 	}
 	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}

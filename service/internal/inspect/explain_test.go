@@ -236,3 +236,19 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	require.Equal(t, Unreachable, all[0].Finding)
 	require.True(t, all[0].Trouble.NoAddress)
 }
+
+func TestOverdueProbeIsTheFaultOfTheBroker(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		i := s.inspector(t)
+		s.lead(t, i)
+		s.stubs[2].On(kafkawire.APIKeyOffsetFetch, kafkatest.Silent)
+		for _, want := range []string{lateText, "the broker has not responded to an earlier request (OffsetFetch)"} {
+			all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
+			require.NoError(t, err)
+			require.Equal(t, Unreachable, all[0].Finding)
+			require.Equal(t, want, all[0].Trouble.Text)
+		}
+		require.Equal(t, 1, s.stubs[2].Count(kafkawire.APIKeyOffsetFetch))
+	})
+}

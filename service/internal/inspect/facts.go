@@ -27,6 +27,8 @@ type Facts struct {
 	TopicsNotSeen Cause
 	Visibility    map[int32]Visibility
 	Moves         Moves
+	// DefaultsNotSeen is not zero if a broker may have a higher default for min.insync.replicas than the topics show.
+	DefaultsNotSeen Cause
 	// Resizes has an entry for each internal topic that exists, if brokers may stop.
 	Resizes []Resize
 	// AddressProblems may be why brokers of the survey are silent.
@@ -89,6 +91,11 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 		raised = i.readUserTopics(ctx, f, brokers)
 	}
 	survey.Wait()
+	for _, r := range f.Resizes {
+		if r.Changed {
+			f.Survey.discountLoading(r.Topic.KeyType)
+		}
+	}
 	f.AddressProblems = i.cluster.AddressProblems()
 	for n, minInSync := range raised {
 		f.Topics[n].MinInSync = minInSync
@@ -128,7 +135,11 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		}
 	}
 	present := f.names(Present)
-	settings := i.agreedSettings(ctx, s, append(names, present...))
+	var settings []Settings
+	settings, f.DefaultsNotSeen = i.agreedSettings(ctx, s, append(names, present...))
+	if f.DefaultsNotSeen.ZooKeeper {
+		f.ZooKeeper = f.DefaultsNotSeen
+	}
 	if n := slices.IndexFunc(settings, func(s Settings) bool { return s.NotSeen != nil && s.NotSeen.ZooKeeper }); n >= 0 {
 		f.ZooKeeper = *settings[n].NotSeen
 	}
@@ -147,20 +158,19 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 }
 
 // agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
-func (i *Inspector) agreedSettings(ctx context.Context, s *snapshot, topics []string) []Settings {
+func (i *Inspector) agreedSettings(ctx context.Context, s *snapshot, topics []string) (_ []Settings, defaultsNotSeen Cause) {
 	list := i.settings(ctx, s, topics)
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })
 	if first < 0 {
-		return list
+		return list, Cause{}
 	}
 	highest, notSeen := i.highestDefault(ctx, topics[first], s.running)
 	for n := range list {
 		if list[n].inherited {
 			list[n].MinInSync = max(list[n].MinInSync, highest)
-			list[n].NotSeen = notSeen
 		}
 	}
-	return list
+	return list, notSeen
 }
 
 // ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper.

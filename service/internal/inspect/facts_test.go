@@ -248,3 +248,16 @@ func TestNodesByName(t *testing.T) {
 	f.Quorum = &Quorum{NotSeen: missing(describeCluster)}
 	require.ErrorContains(t, f.CheckNode(9), "if it is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
+
+// With ZooKeeper, the brokers get their requests one after the other.
+func TestLateDefaultIsAGap(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScriptOf(t, 30)
+		s.metadata = 9
+		s.minInSync.Settings[0].Inherited = true
+		for _, stub := range s.stubs {
+			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.configure))
+		}
+		require.Equal(t, Cause{Text: lateText, Failed: true}, factsOf(t, s.inspector(t), 1).DefaultsNotSeen)
+	})
+}

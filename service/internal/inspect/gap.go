@@ -47,17 +47,19 @@ type Cause struct {
 	MissingACL ACL // zero if no ACL helps
 	// Failed reports that a request failed, so another attempt may show the fact.
 	Failed bool
-	// ZooKeeper reports that the request failed because it needs ZooKeeper. If Final is true too, this process
-	// sends no other.
-	ZooKeeper, Final bool
+	// Overdue reports that a broker owes a response, so a longer timeout does not help. ZooKeeper and Final are
+	// those of [pool.OverdueError].
+	Overdue, ZooKeeper, Final bool
 
 	loading bool // the broker is still loading its keys
+	refuses bool // only a refused probe suggests that it is loading
 	tooOld  bool // the release of the broker does not list the keys
 }
 
 func failed(err error) Cause {
 	cause := Cause{Text: reason(err), Failed: true}
 	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
+		cause.Overdue = true
 		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final
 	}
 	return cause

@@ -137,7 +137,9 @@ func (i *Inspector) doubtEmpty(ctx context.Context, topic *Topic, node int32) (w
 		why.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
 		return why, true
 	default:
-		return stillLoading, false
+		why = stillLoading
+		why.refuses = code == kafkawire.ErrNotCoordinator
+		return why, false
 	}
 }
 

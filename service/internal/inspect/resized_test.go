@@ -1,7 +1,10 @@
 package inspect
 
 import (
+	"context"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -59,4 +62,22 @@ func TestResized(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Broker 1 has no groups and refuses the probe. Broker 2 is really loading.
+func TestOnlyRealLoadingCountsAfterAResize(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		i := s.inspector(t)
+		s.lead(t, i)
+		s.assignTo(0, 2)
+		s.serves(s.stubs[0], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
+		s.groups(s.stubs[1], kafkawire.ErrCoordinatorLoadInProgress)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		f, err := i.Facts(ctx)
+		require.NoError(t, err)
+		i.Complete(ctx, f, f.Brokers, (*Topic).Leaders, lookUp)
+		require.Equal(t, []int32{2}, f.Survey.Loading)
+	})
 }

@@ -30,25 +30,24 @@ type Settings struct {
 	deleted   bool // the topic does not exist
 }
 
-// describeAtAny is describeSettings at any broker.
+// describeAtAny is describeSettings at any broker. It waits for ZooKeeper for half of the remaining time at most.
 func (i *Inspector) describeAtAny(ctx context.Context, topics []string) (map[string]Settings, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
 	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+		if lease.UsesZooKeeper() {
+			var cancel context.CancelFunc
+			ctx, cancel = halfOf(ctx)
+			defer cancel()
+		}
 		return describeSettings(ctx, lease, topics)
 	})
 }
 
-// describeSettings returns an entry for each topic, unless the request fails. It waits for ZooKeeper for half of
-// the remaining time at most.
+// describeSettings returns an entry for each topic, unless the request fails.
 func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
 	lease.ExpectSlow()
-	if lease.UsesZooKeeper() {
-		var cancel context.CancelFunc
-		ctx, cancel = halfOf(ctx)
-		defer cancel()
-	}
 	var req kafkawire.DescribeConfigsRequest
 	names := []string{minInSyncSetting, uncleanSetting}
 	for _, topic := range topics {
@@ -145,13 +144,14 @@ func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) 
 
 // readSettings adds the settings of topics to the snapshot, whose lock is held. It ends at the first error.
 func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []string) error {
+	requests, ctx := errgroup.WithContext(ctx)
+	requests.SetLimit(requestsInFlight)
 	perRequest := topicsPerRequest
 	if s.zooKeeper {
+		requests.SetLimit(1) // the pool would let no other pass
 		perRequest = topicsFromZooKeeper
 	}
 	var mu sync.Mutex
-	requests, ctx := errgroup.WithContext(ctx)
-	requests.SetLimit(requestsInFlight)
 	for some := range slices.Chunk(topics, perRequest) {
 		requests.Go(func() error {
 			read, err := i.describeAtAny(ctx, some)
@@ -166,8 +166,8 @@ func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []stri
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
 // a value of its own. The leader's value counts, and brokers disagree while a rolling restart changes
-// it. A broker that does not respond is left to the survey, unless it waits for ZooKeeper. notSeen then says so.
-func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen *Cause) {
+// it. A broker that does not respond at all is left to the survey. If another one times out, notSeen says so.
+func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
 	var mu sync.Mutex
@@ -179,12 +179,15 @@ func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []
 				return
 			}
 			defer lease.Release()
+			if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
+				return
+			}
 			settings, err := describeSettings(ctx, lease, []string{topic})
 			mu.Lock()
 			defer mu.Unlock()
 			highest = max(highest, settings[topic].MinInSync)
-			if waitsForZooKeeper(err) {
-				notSeen = new(failed(err))
+			if timedOut(err) && !notSeen.ZooKeeper {
+				notSeen = failed(err)
 			}
 		})
 	}

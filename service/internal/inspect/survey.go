@@ -60,6 +60,19 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
+// discountLoading is for a topic whose number of partitions has changed. Until it restarts, a broker then refuses our
+// probes. A transaction coordinator also never finishes loading a partition.
+func (s *Survey) discountLoading(t kafkawire.KeyType) {
+	nodes := s.Counts[t].refusing
+	if t == kafkawire.KeyTypeTransaction {
+		nodes = s.Counts[t].loading
+	}
+	for _, node := range nodes {
+		n := slices.Index(s.Loading, node) // it has one entry for each type of keys
+		s.Loading = slices.Delete(s.Loading, n, n+1)
+	}
+}
+
 // askLoading returns a list without keys. A broker returns an error for its whole list of groups
 // while it loads one partition.
 func (i *Inspector) askLoading(ctx context.Context, node int32) (*keyList, error) {

@@ -59,8 +59,11 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
 		}
 	}
+	if s.facts.DefaultsNotSeen.Failed && s.Brokers != nil {
+		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
+	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
-		return nil
+		return doubts
 	}
 	if s.facts.TopicsNotSeen != (inspect.Cause{}) {
 		add(inspect.GapTopics, "the topics of users", s.facts.TopicsNotSeen, true)
@@ -91,6 +94,8 @@ func topicsNotSeen(s *Stop) *Reason {
 	for _, d := range deciding {
 		facts = append(facts, d.Fact)
 		switch r.WaitingHelps = r.WaitingHelps && d.Cause.Failed; {
+		case d.Cause.Overdue:
+			advice = append(advice, english.Capitalized(d.Cause.Text)+". Check its log and its disks.")
 		case d.Cause.Failed:
 			advice = append(advice, "A request to a broker failed: "+d.Cause.Text+". Ask again, with a longer --timeout if the cluster is large.")
 		case d.Cause == inspect.DescribeTopics && !s.IAM:

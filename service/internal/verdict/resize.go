@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -15,12 +14,6 @@ func (s *Stop) resizes() []inspect.Resize {
 		return nil
 	}
 	return s.facts.Resizes
-}
-
-// seemsToLoadForever reports whether brokers may say that they are loading until they restart, because they use an
-// old number of partitions.
-func (s *Stop) seemsToLoadForever() bool {
-	return slices.ContainsFunc(s.facts.Resizes, func(r inspect.Resize) bool { return r.Changed })
 }
 
 func partitionsChanged(s *Stop) *Reason {

@@ -229,7 +229,7 @@ func replicasLagging(s *Stop) *Reason {
 
 func loading(s *Stop) *Reason {
 	nodes := s.loading
-	if nodes == nil || s.seemsToLoadForever() {
+	if nodes == nil {
 		return nil
 	}
 	return &Reason{
