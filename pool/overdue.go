@@ -72,7 +72,9 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	select {
 	case ln.turn <- struct{}{}:
 	case <-overdue:
-		return ln.overdueError(ln.stuck)
+		ln.mu.Lock()
+		defer ln.mu.Unlock()
+		return ln.stuckError()
 	case <-l.conn.Aborted():
 		return l.conn.Break(Exhausted, "exchange", errRecalled)
 	case <-ctx.Done():
@@ -120,6 +122,15 @@ func (ln *lane) refusal(once bool) error {
 	}
 }
 
+// stuckError says why the open request has no response. A silent broker keeps the lane too, because ZooKeeper may
+// hold all of its handlers. ln.mu is held.
+func (ln *lane) stuckError() error {
+	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
+		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it hangs, or ZooKeeper is probably down")
+	}
+	return ln.overdueError(ln.stuck)
+}
+
 func (ln *lane) overdueError(text string) error {
 	return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: ln.zooKeeper, text: text}}
 }
@@ -129,7 +140,7 @@ func (ln *lane) explain(err error) error {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	if ln.zooKeeper && KindOf(err) == Timeout && ln.isSlow() {
-		return ln.overdueError(ln.stuck)
+		return ln.stuckError()
 	}
 	return err
 }

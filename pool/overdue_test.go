@@ -223,9 +223,12 @@ func TestFrozenBrokerDoesNotKeepTheLane(t *testing.T) {
 
 func TestBrokerThatLeavesFreesTheLane(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
+		o.stubs[0].On(kafkawire.APIKeyDescribeConfigs, kafkatest.Silent)
 		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
 		o.stubs[0].Pause()
 		o.end.Open()
+		time.Sleep(pingInterval + time.Second)
+		requireOverdue(t, o.settings(t.Context(), 1), o.stubs[0].Addr()+" does not respond at all")
 		for _, stub := range o.stubs[1:] {
 			stub.SetBrokers(o.stubs[1].Broker(), o.stubs[2].Broker())
 		}
