@@ -48,9 +48,9 @@ type lane struct {
 	mu        sync.Mutex
 	broker    *broker       // of the last request; nil if it has left the cluster since
 	sent      time.Time     // of the open request; zero if there is none
-	isOverdue bool          // the open request is
-	overdue   chan struct{} // closed while isOverdue is true
-	timer     *time.Timer   // sets isOverdue
+	overdue   chan struct{} // closed while the open request is overdue
+	isOverdue bool          // overdue is closed
+	timer     *time.Timer   // closes overdue
 	abandon   func()        // closes the connection of the open request if its caller has left; else nil
 
 	// Since the last success:
@@ -63,7 +63,7 @@ func newLane(stuck string) *lane {
 	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits for the turn of a lease. If once is true, no request may follow a slow one that was lost. Unless enter returns an
+// enter waits for the turn of a lease. If once is true, the lease obeys [Config.OneHandler]. Unless enter returns an
 // error, the caller must call leave or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	ln.mu.Lock()
