@@ -51,7 +51,7 @@ linters:
         pool:
           files: ["**/pool/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/english, github.com/coordsvc/coordsvc/internal/shell] # they import nothing of ours
+          allow: [github.com/coordsvc/coordsvc/internal/text/english, github.com/coordsvc/coordsvc/internal/text/shell] # they import nothing of ours
           deny:
             - {pkg: github.com/coordsvc/coordsvc/service, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
@@ -63,7 +63,7 @@ linters:
         service:
           files: ["**/service/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/english, github.com/coordsvc/coordsvc/internal/shell] # they import nothing of ours
+          allow: [github.com/coordsvc/coordsvc/internal/text/english, github.com/coordsvc/coordsvc/internal/text/shell] # they import nothing of ours
           deny:
             - {pkg: github.com/prometheus, desc: "metrics are made in internal/telemetry, of what service.Observer is told"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry, of what service.Tracer is told"}
@@ -98,9 +98,9 @@ linters:
             - {pkg: github.com/coordsvc/coordsvc/pool, desc: "the console is a caller of the API"}
             - {pkg: github.com/coordsvc/coordsvc/kafkawire, desc: "the console is a caller of the API"}
         aws:
-          files: ["**/*.go", "!**/internal/mskiam/*.go"]
+          files: ["**/*.go", "!**/internal/brokerauth/mskiam/*.go"]
           deny:
-            - {pkg: github.com/aws, desc: "only internal/mskiam uses the AWS SDK, see docs/adr/0011"}
+            - {pkg: github.com/aws, desc: "only internal/brokerauth/mskiam uses the AWS SDK, see docs/adr/0011"}
     exhaustive:
       default-signifies-exhaustive: true
     forbidigo:
@@ -137,9 +137,9 @@ linters:
     generated: lax
     rules:
       # Stubs behave as net does, which returns io.EOF as it is.
-      - path: internal/kafkatest/network\.go
+      - path: internal/testkit/kafkatest/network\.go
         linters: [errorlint]
-      - path: _test\.go|internal/kafkatest|deploy/helm/servertest|bench/
+      - path: _test\.go|internal/testkit/kafkatest|deploy/helm/servertest|bench/
         linters: [durationcheck, errcheck, exhaustive, forbidigo, gocognit, unparam]
 formatters:
   enable: [gofmt, goimports]

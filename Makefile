@@ -38,7 +38,7 @@ test-race: ## Run these tests under the race detector, without the test cache
 test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VERSIONS=4.4.0,... narrows
 	@skipped=$$(mktemp); trap 'rm -f '$$skipped EXIT; \
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKATEST_SKIPPED=$$skipped KAFKA_VERSIONS=$(KAFKA_VERSIONS) \
-	  go test $(GOTESTFLAGS) -count=1 -p 1 -parallel 3 -timeout 45m -run ^TestKafka ./internal/kafkatest/... ./test/...; status=$$?; \
+	  go test $(GOTESTFLAGS) -count=1 -p 1 -parallel 3 -timeout 45m -run ^TestKafka ./internal/testkit/kafkatest/... ./test/...; status=$$?; \
 	if [ -s $$skipped ]; then echo "skipped:"; cat $$skipped; else echo "nothing was skipped"; fi; exit $$status
 
 .PHONY: test-kafka-table
@@ -75,7 +75,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (20s)
 .PHONY: simulation
 SEEDS ?= 2000
 simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
-	go test ./internal/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(SEEDS)) -count=1 -timeout 30m
+	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(SEEDS)) -count=1 -timeout 30m
 
 .PHONY: test-alerts
 test-alerts: ## Check and test the Prometheus alerts (promtool, of Debian's package prometheus)

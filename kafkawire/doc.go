@@ -54,7 +54,7 @@ package kafkawire
 // 3. In the tests: the sample in messages_test.go, which has something in every
 //    field; differential_test.go (both sides of the comparison with kmsg),
 //    golden_test.go where known bytes exist
-// 4. A release that speaks it in internal/kafkatest, for the test brokers; the
+// 4. A release that speaks it in internal/testkit/kafkatest, for the test brokers; the
 //    tests that fail then count versions, or name the highest
 //
 // To add an API:

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )

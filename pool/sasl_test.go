@@ -14,9 +14,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/mskiam"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/mskiam"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // 50 callers for five seconds. Sessions last one second, and each step of an authentication takes 300 ms. No session ends

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"

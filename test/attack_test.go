@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // attacker is an HTTP/2 connection whose frames are sent one by one.

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // shellBlocks finds the commands that a document tells its readers to run.

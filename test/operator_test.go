@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // An operator runs commands on a cluster, as in an incident, and checks them with a client of

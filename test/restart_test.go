@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/resolver/manual"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // TestRestarts restarts two instances in turn while callers of both protocols ask

@@ -24,8 +24,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/oidctest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/oidctest"
 )
 
 // The secrets of these tests. None of them may ever be printed.

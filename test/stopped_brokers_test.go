@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // Brokers stop and crash, and each partition gets the leader that ok-to-stop named. Other tests

@@ -33,7 +33,7 @@ jobs:
           path: |
             /root/.cache/coordsvc
             /root/.m2
-          key: servers-${{ hashFiles('tools/kubernetes/**', 'internal/kafkatest/**', 'Makefile') }}
+          key: servers-${{ hashFiles('tools/kubernetes/**', 'internal/testkit/kafkatest/**', 'Makefile') }}
           restore-keys: servers-
       - uses: actions/cache@v5
         with:

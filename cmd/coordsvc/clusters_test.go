@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // twoClusters returns the environment of a user whose settings file has the clusters Prod-EU, which runs, and gone.

@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
 type demoCmd struct {

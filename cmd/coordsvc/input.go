@@ -8,8 +8,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // keyWarning returns one warning about keys that are probably not what the user meant, or "".

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // printer prints the results of a lookup as they arrive. Its writer is a bufio.Writer, which

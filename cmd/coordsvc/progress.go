@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // progress shows the progress of a lookup in one line of a terminal. The line disappears before

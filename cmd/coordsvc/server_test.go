@@ -16,7 +16,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 func fakeServer(t *testing.T, handle http.HandlerFunc) string {

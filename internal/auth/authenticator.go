@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // Config says who may call. The zero Config accepts every caller.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/pemfile"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // CAs are the CA certificates of one file.

@@ -11,7 +11,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/oidctest"
+	"github.com/coordsvc/coordsvc/internal/testkit/oidctest"
 )
 
 // changed returns the key with other fields; nil removes one.

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // OIDC configures the issuer whose JWTs are accepted. The zero OIDC accepts none.

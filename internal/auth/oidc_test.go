@@ -22,7 +22,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 var quickKeys = keyTimes{refresh: time.Hour, cooldown: time.Millisecond, retry: 10 * time.Millisecond, timeout: 5 * time.Second}

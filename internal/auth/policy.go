@@ -8,9 +8,9 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
-	"github.com/coordsvc/coordsvc/internal/redact"
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // policy says which caller may look up which keys, and see which names of topics. It denies everything

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // subjects has the names of certificates that may call. A SPIFFE id is compared with the URIs

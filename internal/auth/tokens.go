@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
 // tokens are the bearer tokens of the token file. The file is read as lines:

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // folder is where a test keeps its files.

@@ -23,7 +23,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // The tests of this file show what brokers, token endpoints and AWS get from the settings of a client file.
@@ -114,7 +114,7 @@ func TestStoreWithSeveralKeys(t *testing.T) {
 	ca := kafkatest.NewAuthority(t, "brokers")
 	for _, name := range []string{"two-keys.jks", "two-keys.pkcs12"} {
 		client, err := TLS(f.client("security.protocol=SSL\nssl.truststore.location="+f.write("ca.pem", ca.PEM)+
-			"\nssl.keystore.location="+filepath.Join("../keystore/testdata", name)+"\nssl.keystore.password=changeit"), noLog)
+			"\nssl.keystore.location="+filepath.Join("../files/keystore/testdata", name)+"\nssl.keystore.password=changeit"), noLog)
 		require.NoError(t, err)
 		require.Len(t, client().Certificates, 2)
 		for _, pair := range client().Certificates {

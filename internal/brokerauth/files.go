@@ -8,10 +8,10 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/clientfile"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/reload"
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
 )
 
 const propertiesSetting = "kafka.properties-file"

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/coordsvc/coordsvc/internal/clientfile"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 const plainLogin = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" +
@@ -119,7 +119,7 @@ func TestCADirectory(t *testing.T) {
 }
 
 func TestEncryptedKeyInProperties(t *testing.T) {
-	encrypted, err := os.ReadFile("../pemfile/testdata/encrypted.pem")
+	encrypted, err := os.ReadFile("../files/pemfile/testdata/encrypted.pem")
 	require.NoError(t, err)
 	for _, key := range []string{"ssl.keystore.location", "ssl.key.location"} {
 		client, mistakes := clientfile.Read("FILE", []byte("security.protocol=SSL\n"+key+"=client.pem\nssl.key.password=key-pass\n"))

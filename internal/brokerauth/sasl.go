@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/mskiam"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/mskiam"
 	"github.com/coordsvc/coordsvc/pool"
 )
 

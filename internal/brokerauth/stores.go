@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/coordsvc/coordsvc/internal/keystore"
-	"github.com/coordsvc/coordsvc/internal/pemfile"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/keystore"
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // This file opens stores of Java and decrypts keys, with the passwords in the settings file of a

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/pemfile"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 const (

@@ -19,9 +19,9 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/envproxy"
-	"github.com/coordsvc/coordsvc/internal/redact"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // fetchTimeout limits a request to the token endpoint. The caller's context may end earlier.

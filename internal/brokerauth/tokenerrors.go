@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/coordsvc/coordsvc/internal/envproxy"
+	"github.com/coordsvc/coordsvc/internal/text/envproxy"
 )
 
 // explain returns the error without the secrets of the request, which the endpoint may have

@@ -10,8 +10,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
-	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // This file reads the section clusters of the settings file: more Kafka clusters, each with a name. Each one

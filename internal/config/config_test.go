@@ -15,7 +15,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/configuration.md from the table")

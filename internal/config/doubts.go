@@ -3,10 +3,10 @@ package config
 import (
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/redact"
-	"github.com/coordsvc/coordsvc/internal/reload"
-	"github.com/coordsvc/coordsvc/internal/spelling"
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // warnAboutValue warns if the text in force looks like a mistake, such as a variable that nobody

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // Entry is one setting in force, for output.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
-	"github.com/coordsvc/coordsvc/internal/redact"
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // fromFile reads the settings file, if there is one.

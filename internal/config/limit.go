@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // Limit describes the allowed values of a setting. Documents and schemas show it.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // EnvPrefix is the prefix of the environment variables of all settings.

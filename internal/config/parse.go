@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 func parseBool(text string) (bool, error) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/clientfile"
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
 // This file adds the settings from kafka.properties-file, the settings file of a Kafka client.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
-	"github.com/coordsvc/coordsvc/internal/redact"
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // This file keeps secrets out of errors if they stand in the place of another value, or of a key.

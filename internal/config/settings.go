@@ -3,7 +3,7 @@ package config
 import (
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/clientfile"
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
 // Settings has the values in force, grouped as in the YAML file. The table describes each one.

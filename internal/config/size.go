@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // Size is a number of bytes.

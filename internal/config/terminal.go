@@ -8,8 +8,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"github.com/coordsvc/coordsvc/internal/plainyaml"
-	"github.com/coordsvc/coordsvc/internal/redact"
+	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 // This file has the settings that tell the commands at the terminal whom to ask. The service accepts

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // This file has the settings that change where coordsvc dials.

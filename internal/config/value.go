@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // raw is a value before its setting reads it.

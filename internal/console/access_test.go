@@ -13,8 +13,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
-	"github.com/coordsvc/coordsvc/internal/oidctest"
 	"github.com/coordsvc/coordsvc/internal/server"
+	"github.com/coordsvc/coordsvc/internal/testkit/oidctest"
 )
 
 func (c client) anonymous() client { return c.with("Accept", "text/html") }

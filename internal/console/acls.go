@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
 // maxNamedKeys is the number of keys that a command or a policy rule lists one by one.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 //go:embed assets templates

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // brokersScreen shows the state and the load of each broker, and whether it may stop.

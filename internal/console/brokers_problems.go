@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {

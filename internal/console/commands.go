@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/internal/apicodec"
-	"github.com/coordsvc/coordsvc/internal/shell"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
 // copies has the entries of "Copy as". The page omits an empty one.

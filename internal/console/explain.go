@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // explainScreen shows whether the coordinator of one key serves it, and if not, why.

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // failureHeadlines has the headlines of errors, by their cause, their reason or their gRPC code.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // largestPage is the limit of ListKeys.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // A flow shows where the keys of stopping brokers go: a box, and a ribbon to each row of a table.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // affectedTopics is the table of the topics that speak against a stop.

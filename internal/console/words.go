@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // A keyKind has the words for one type of keys.

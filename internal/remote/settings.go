@@ -12,10 +12,10 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/pemfile"
-	"github.com/coordsvc/coordsvc/internal/reload"
-	"github.com/coordsvc/coordsvc/internal/spelling"
-	"github.com/coordsvc/coordsvc/internal/textfile"
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
 // parseURL never quotes the value, because a URL can hold a secret.

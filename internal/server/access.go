@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // access decides who may connect and call, for both protocols. It has the TLS settings

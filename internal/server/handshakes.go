@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // handshakeLog logs why clients fail before they can make a call. They see only a TLS alert,

@@ -27,8 +27,8 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/console"
-	"github.com/coordsvc/coordsvc/internal/keytext"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // restHandler serves the REST port. grpc-gateway does most of the work:

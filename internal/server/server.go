@@ -17,7 +17,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 )
 

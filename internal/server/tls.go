@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
-	"github.com/coordsvc/coordsvc/internal/pemfile"
-	"github.com/coordsvc/coordsvc/internal/reload"
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
 )
 
 // TLS configures TLS on the gRPC and the REST port. The admin port has none, so that probes

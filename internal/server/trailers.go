@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/protoadapt"
 
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // maxStatusBytes limits a status in gRPC trailers. gRPC clients in Java and Python accept

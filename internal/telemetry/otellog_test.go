@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coordsvc/coordsvc/internal/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 const credential = "s3cr3t"

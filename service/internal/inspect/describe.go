@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // A PlacedKey is a key, its coordinator and its partition.

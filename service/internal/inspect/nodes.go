@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coordsvc/coordsvc/internal/english"
-	"github.com/coordsvc/coordsvc/internal/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/spelling"
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 

@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 // A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.

@@ -3,7 +3,7 @@ package verdict
 import (
 	"fmt"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 

@@ -3,7 +3,7 @@ package verdict
 import (
 	"slices"
 
-	"github.com/coordsvc/coordsvc/internal/english"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"

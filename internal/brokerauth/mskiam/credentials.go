@@ -1,0 +1,198 @@
+package mskiam
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	awsconfig "github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/logging"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+)
+
+// source finds credentials where AWS's own tools do: in the environment, in the settings files of the AWS CLI, and from
+// the services that give containers and machines a role.
+type source struct {
+	settings config.KafkaAWS
+	secrets  RoleSecrets
+	logger   *slog.Logger
+	lastURL  atomic.Pointer[url.URL] // of the last request to AWS
+
+	mu     sync.Mutex // held only to read files, never during a request
+	loaded inputs
+	cfg    *aws.Config // nil before the first load
+}
+
+// inputs are what a configuration depends on and what can change.
+type inputs struct {
+	region string
+	files  [2]fileVersion
+}
+
+// config returns the configuration of the SDK. Its credentials are cached for all connections, and renewed before they
+// expire. But keys in a file have no expiry, so config reads the files again if they have changed. The first region that
+// is not empty becomes the default region.
+func (s *source) config(ctx context.Context, region string) (*aws.Config, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := inputs{region: cmp.Or(s.loaded.region, region), files: versions()}
+	if s.cfg != nil && now == s.loaded {
+		return s.cfg, nil
+	}
+	cfg, err := s.load(ctx, now.region)
+	switch {
+	case err == nil:
+		s.cfg = cfg
+	case s.cfg == nil:
+		return nil, err
+	default:
+		s.logger.Warn("the changed settings files of AWS cannot be used; the previous content stays in use", "error", err)
+	}
+	s.loaded = now
+	return s.cfg, nil
+}
+
+// requestTimeout limits each request to AWS. The SDK has no limit, and all connections wait for the same request.
+const requestTimeout = 10 * time.Second
+
+func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
+	if err := checkSizes(); err != nil {
+		return nil, s.explainLoad(err)
+	}
+	// Without a session name, the SDK chooses another one for each renewal. But brokers do not let a connection change it
+	// when it re-authenticates.
+	name := func(given string) string { return cmp.Or(given, s.settings.RoleSessionName, "coordsvc") }
+	cfg, err := awsconfig.LoadDefaultConfig(ctx,
+		awsconfig.WithDefaultRegion(region),
+		awsconfig.WithSharedConfigProfile(s.settings.Profile),
+		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
+		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // the mode "auto" would send a request here
+		awsconfig.WithLogger(logging.LoggerFunc(s.log)),
+		awsconfig.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
+			o.RoleSessionName = name(o.RoleSessionName)
+		}),
+		awsconfig.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) {
+			o.RoleSessionName = name(o.RoleSessionName)
+		}),
+	)
+	if err != nil {
+		return nil, s.explainLoad(err)
+	}
+	if s.settings.RoleARN != "" {
+		role := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg, s.forRole), s.settings.RoleARN, func(o *stscreds.AssumeRoleOptions) {
+			o.RoleSessionName = name("")
+			if s.settings.RoleExternalID != "" {
+				o.ExternalID = &s.settings.RoleExternalID
+			}
+		})
+		cfg.Credentials = aws.NewCredentialsCache(role)
+	}
+	return &cfg, nil
+}
+
+// useProxy also notes the URL of each request, because the SDK's error for a timeout has none.
+func (s *source) useProxy(transport *http.Transport) {
+	envproxy.Use(transport)
+	transport.Proxy = func(request *http.Request) (*url.URL, error) {
+		s.lastURL.Store(request.URL)
+		return envproxy.URL(request)
+	}
+}
+
+// route names the proxy of the last request, or returns "".
+func (s *source) route() string {
+	if last := s.lastURL.Load(); last != nil {
+		return envproxy.Route(last.String())
+	}
+	return ""
+}
+
+// forRole applies the settings for the request that assumes the role.
+func (s *source) forRole(o *sts.Options) {
+	o.Region = cmp.Or(s.settings.STSRegion, o.Region)
+	if s.settings.RoleAccessKeyID != "" {
+		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+			secretKey, sessionToken := s.secrets()
+			return aws.Credentials{AccessKeyID: s.settings.RoleAccessKeyID, SecretAccessKey: secretKey, SessionToken: sessionToken}, nil
+		})
+	}
+}
+
+// explainLoad returns an error that names the setting to correct.
+func (s *source) explainLoad(err error) error {
+	setting := "kafka.sasl.mechanism"
+	if s.settings.Profile != "" {
+		setting = "kafka.sasl.aws.profile"
+	}
+	reason := "the settings of AWS cannot be used: " + err.Error()
+	if missing := (awsconfig.SharedConfigProfileNotExistError{}); errors.As(err, &missing) {
+		files := settingsFiles()
+		reason = fmt.Sprintf("neither %s nor %s has the AWS profile %q; correct its name (kafka.sasl.aws.profile or AWS_PROFILE)", files[0], files[1], missing.Profile)
+	}
+	return &config.Error{Setting: setting, Reason: reason}
+}
+
+// retrieve returns credentials that are valid now.
+func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
+	credentials, err := provider.Retrieve(ctx)
+	switch {
+	case err != nil:
+		return aws.Credentials{}, explain(err, s.route())
+	case credentials.Expired():
+		return aws.Credentials{}, fmt.Errorf("the AWS credentials expired at %s; renew them at their source: %s",
+			credentials.Expires.UTC().Format(time.RFC3339), credentials.Source)
+	}
+	return credentials, nil
+}
+
+// explain puts the cause and the fix before the text of the SDK.
+func explain(err error, route string) error {
+	var process *processcreds.ProviderError
+	var refused smithy.APIError
+	var request *smithy.OperationError
+	switch proxy := envproxy.Fault(err); {
+	case errors.As(err, &process):
+		return fmt.Errorf("the credential_process of the AWS profile failed; run it to see why: %w", innermost(process))
+	case errors.As(err, &refused):
+		return fmt.Errorf("AWS refused to issue credentials; check the IAM role and its trust policy: %s: %s", refused.ErrorCode(), refused.ErrorMessage())
+	case errors.As(err, &request) && request.Service() == imds.ServiceID: // the last place that the SDK searches
+		return fmt.Errorf("found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: %w", err)
+	case proxy != nil:
+		return fmt.Errorf("cannot get AWS credentials: %w", proxy)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches the AWS endpoint%s: %w", route, err)
+	default:
+		return fmt.Errorf("cannot get AWS credentials%s: %w", route, err)
+	}
+}
+
+// innermost returns the first cause. The errors around it may contain the output of the process, and so the secret.
+func innermost(err error) error {
+	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
+		err = next
+	}
+	return err
+}
+
+// log passes on the warnings of the SDK.
+func (s *source) log(level logging.Classification, format string, args ...any) {
+	if level == logging.Warn {
+		s.logger.Warn("AWS: " + fmt.Sprintf(format, args...))
+	}
+}

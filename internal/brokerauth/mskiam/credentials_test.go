@@ -1,0 +1,291 @@
+package mskiam
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/smithy-go"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// profile makes a settings file for AWS the only one, and returns a function that replaces its content.
+func profile(t *testing.T, lines string) (write func(lines string)) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "config")
+	t.Setenv("AWS_CONFIG_FILE", path)
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "credentials"))
+	write = func(lines string) {
+		require.NoError(t, os.WriteFile(path, []byte("[profile kafka]\n"+lines+"\n"), 0o600))
+	}
+	write(lines)
+	return write
+}
+
+// login returns the access key id and the session token of a message.
+func login(t *testing.T, s *Signer) (accessKeyID, token string, err error) {
+	t.Helper()
+	message, err := s.Message(t.Context(), mskHost)
+	if err != nil {
+		return "", "", err
+	}
+	var fields map[string]string
+	require.NoError(t, json.Unmarshal([]byte(message), &fields))
+	accessKeyID, _, _ = strings.Cut(fields["x-amz-credential"], "/")
+	return accessKeyID, fields["x-amz-security-token"], nil
+}
+
+func keys(id, token string) string {
+	return fmt.Sprintf("aws_access_key_id = %s\naws_secret_access_key = hunter2\naws_session_token = %s", id, token)
+}
+
+// Other programs replace the keys in the files every few hours.
+func TestKeysInFilesAreReplaced(t *testing.T) {
+	write := profile(t, keys("ONE", "token-1"))
+	var log bytes.Buffer
+	s, err := New(config.KafkaAWS{Profile: "kafka"}, slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, err)
+	for _, step := range []struct{ content, id, token string }{
+		{keys("ONE", "token-1"), "ONE", "token-1"},
+		{keys("OTHER", "token-2"), "OTHER", "token-2"},
+		{"role_arn = arn:aws:iam::1:role/a\nsource_profile = missing", "OTHER", "token-2"},
+		{keys("THIRD", ""), "THIRD", ""},
+	} {
+		write(step.content)
+		for range 2 {
+			id, token, err := login(t, s)
+			require.NoError(t, err)
+			require.Equal(t, step.id, id)
+			require.Equal(t, step.token, token)
+		}
+	}
+	require.Equal(t, 1, strings.Count(log.String(), "cannot be used"), log.String())
+	require.NotContains(t, log.String(), "hunter2")
+}
+
+func TestMissingProfile(t *testing.T) {
+	profile(t, keys("ONE", ""))
+	_, err := New(config.KafkaAWS{Profile: "kafak"}, slog.Default())
+	require.ErrorContains(t, err, "kafka.sasl.aws.profile: neither "+os.Getenv("AWS_CONFIG_FILE")+" nor ")
+	require.ErrorContains(t, err, `has the AWS profile "kafak"; correct its name`)
+}
+
+// The process prints credentials. Errors must not repeat them.
+func TestCredentialProcess(t *testing.T) {
+	output := func(expires time.Time) string {
+		return fmt.Sprintf(`credential_process = echo '{"Version":1,"AccessKeyId":"ONE","SecretAccessKey":"hunter2","Expiration":"%s"}'`, expires.UTC().Format(time.RFC3339))
+	}
+	for content, says := range map[string]string{
+		output(time.Now().Add(time.Hour)):                              "",
+		output(time.Unix(1e9, 0)):                                      "the AWS credentials expired at 2001-09-09T01:46:40Z; renew them",
+		"credential_process = echo '{\"SecretAccessKey\":\"hunter2\"'": "the credential_process of the AWS profile failed; run it to see why",
+		"credential_process = exit 3":                                  "exit status 3",
+	} {
+		profile(t, content)
+		s, err := New(config.KafkaAWS{Profile: "kafka"}, slog.Default())
+		require.NoError(t, err)
+		id, _, err := login(t, s)
+		if says == "" {
+			require.NoError(t, err)
+			require.Equal(t, "ONE", id)
+			continue
+		}
+		require.ErrorContains(t, err, says)
+		require.NotContains(t, err.Error(), "hunter2")
+	}
+}
+
+// issuer is STS and the credentials endpoint of a container.
+type issuer struct {
+	asked chan url.Values // one value for each request
+	hold  chan struct{}   // if not nil, responses wait until it is closed
+}
+
+func newIssuer(t *testing.T) *issuer {
+	t.Helper()
+	s := &issuer{asked: make(chan url.Values, 100)}
+	server := httptest.NewServer(s)
+	t.Cleanup(server.Close)
+	t.Setenv("AWS_ENDPOINT_URL_STS", server.URL)
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", server.URL+"/container")
+	return s
+}
+
+func (s *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	_ = r.ParseForm()
+	s.asked <- r.Form
+	if s.hold != nil {
+		<-s.hold
+	}
+	expires := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	switch action := r.Form.Get("Action"); {
+	case r.URL.Path == "/container":
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"AccessKeyId":"CONTAINER","SecretAccessKey":"hunter2","Token":"t","Expiration":"%s"}`, expires)
+	case r.Form.Get("RoleArn") == refusedRole:
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, `<ErrorResponse><Error><Type>Sender</Type><Code>AccessDenied</Code><Message>not authorized to perform sts:AssumeRole</Message></Error></ErrorResponse>`)
+	default:
+		fmt.Fprintf(w, `<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>`+
+			`<SessionToken>t</SessionToken><Expiration>%[2]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`, action, expires)
+	}
+}
+
+const (
+	aRole       = "arn:aws:iam::123456789012:role/kafka-reader"
+	refusedRole = "arn:aws:iam::123456789012:role/refused"
+)
+
+// The session name stays the same: brokers do not let a connection change it.
+func TestRoles(t *testing.T) {
+	token := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(token, []byte("jwt"), 0o600))
+	for name, test := range map[string]struct {
+		profile  string
+		settings config.KafkaAWS
+		id       string
+		request  url.Values // a part of it
+	}{
+		"setting": {"", config.KafkaAWS{RoleARN: aRole, RoleSessionName: "one", RoleExternalID: "two"}, "ROLE",
+			url.Values{"Action": {"AssumeRole"}, "RoleArn": {aRole}, "RoleSessionName": {"one"}, "ExternalId": {"two"}}},
+		"profile": {keys("ONE", "") + "\n[profile role]\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
+			url.Values{"Action": {"AssumeRole"}, "RoleArn": {aRole}, "RoleSessionName": {"coordsvc"}}},
+		"profile with a session name": {keys("ONE", "") + "\n[profile role]\nrole_session_name = mine\nrole_arn = " + aRole + "\nsource_profile = kafka", config.KafkaAWS{Profile: "role"}, "ROLE",
+			url.Values{"RoleSessionName": {"mine"}}},
+		"web identity": {"web_identity_token_file = " + token + "\nrole_arn = " + aRole, config.KafkaAWS{Profile: "kafka"}, "ROLE",
+			url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {aRole}, "RoleSessionName": {"coordsvc"}, "WebIdentityToken": {"jwt"}}},
+		"container": {"region = eu-west-1", config.KafkaAWS{Profile: "kafka"}, "CONTAINER", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			aws := newIssuer(t)
+			profile(t, test.profile)
+			s, err := New(test.settings, slog.New(slog.DiscardHandler))
+			require.NoError(t, err)
+			var all sync.WaitGroup
+			for range 20 {
+				all.Go(func() {
+					message, err := s.Message(t.Context(), mskHost)
+					if err != nil || !strings.Contains(message, `"x-amz-credential":"`+test.id+"/") {
+						t.Errorf("%s %v", message, err)
+					}
+				})
+			}
+			all.Wait()
+			require.Len(t, aws.asked, 1, "all connections share the credentials")
+			request := <-aws.asked
+			for name := range test.request {
+				require.Equal(t, test.request.Get(name), request.Get(name), name)
+			}
+		})
+	}
+}
+
+// Bootstrap brokers may have a name of their own, and the others that of AWS.
+func TestHostsWithAndWithoutRegion(t *testing.T) {
+	aws := newIssuer(t)
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	for range 2 {
+		for _, host := range []string{mskHost, "kafka.example"} {
+			message, err := s.Message(t.Context(), host)
+			require.NoError(t, err)
+			require.Contains(t, message, "/eu-west-1/kafka-cluster/")
+		}
+	}
+	require.Len(t, aws.asked, 1)
+}
+
+func TestRefusedRole(t *testing.T) {
+	newIssuer(t)
+	s, err := New(config.KafkaAWS{RoleARN: refusedRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = s.Message(t.Context(), mskHost)
+	require.EqualError(t, err, "AWS refused to issue credentials; check the IAM role and its trust policy: AccessDenied: not authorized to perform sts:AssumeRole")
+}
+
+// While AWS is silent, each connection waits only until its own deadline. Then all use the response.
+func TestSilentAWS(t *testing.T) {
+	aws := newIssuer(t)
+	aws.hold = make(chan struct{})
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	patient := make(chan error, 1)
+	go func() {
+		_, err := s.Message(t.Context(), mskHost)
+		patient <- err
+	}()
+	<-aws.asked
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	_, err = s.Message(ctx, mskHost)
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+	require.ErrorContains(t, err, "AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches")
+	close(aws.hold)
+	require.NoError(t, <-patient)
+	_, _, err = login(t, s)
+	require.NoError(t, err)
+	require.Empty(t, aws.asked)
+}
+
+// This is the SDK's error after a search without success. No test searches as far as the metadata address.
+func TestNoCredentials(t *testing.T) {
+	sdk := fmt.Errorf("no EC2 IMDS role found, %w", &smithy.OperationError{ServiceID: imds.ServiceID, OperationName: "GetMetadata", Err: errors.New("connection refused")})
+	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
+}
+
+func TestHugeFilesOfAWS(t *testing.T) {
+	for _, variable := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_WEB_IDENTITY_TOKEN_FILE"} {
+		t.Run(variable, func(t *testing.T) {
+			profile(t, keys("ONE", ""))
+			huge := filepath.Join(t.TempDir(), "huge")
+			require.NoError(t, os.WriteFile(huge, nil, 0o600))
+			require.NoError(t, os.Truncate(huge, 1<<32))
+			t.Setenv(variable, huge)
+			_, err := New(config.KafkaAWS{Profile: "kafka"}, slog.Default())
+			require.EqualError(t, err, "kafka.sasl.aws.profile: the settings of AWS cannot be used: "+huge+" is larger than 4 MiB")
+		})
+	}
+}
+
+func TestSilentProxyToAWS(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		cancel()
+		<-t.Context().Done()
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	t.Cleanup(proxy.Close)
+	t.Setenv("HTTPS_PROXY", proxy.URL)
+	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = s.Message(ctx, mskHost)
+	require.ErrorContains(t, err, "(through the proxy "+proxy.URL+" in HTTPS_PROXY)")
+}
+
+func TestProxyRefusesAWS(t *testing.T) {
+	kafkatest.RefusingProxy(t, "HTTPS_PROXY", http.StatusForbidden)
+	t.Setenv("AWS_ENDPOINT_URL_STS", kafkatest.BehindProxy(t, "https"))
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = s.Message(t.Context(), mskHost)
+	require.ErrorContains(t, err, "in HTTPS_PROXY does not connect to")
+}

@@ -1,0 +1,37 @@
+package clientfile
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
+)
+
+var (
+	commentAtEnd = regexp.MustCompile(`\s#(\s|$)`)
+	nextSetting  = regexp.MustCompile(`(bootstrap\.servers|client\.id|security\.protocol|(sasl|ssl)\.[a-z.]+)\s*=`)
+)
+
+// doubtAbout returns the likely mistake in a value that we use, or "". Kafka's clients use such a
+// value as it is, and so do we.
+func doubtAbout(e entry) string {
+	isPath := strings.HasSuffix(e.key, ".location")
+	switch {
+	case e.key == jaasConfig && !e.lostBackslash: // we look at each option
+		return ""
+	case e.lostBackslash && isPath:
+		return "the path has lost its backslashes; write / in their place"
+	case e.lostBackslash:
+		return "the value has lost a backslash; write each backslash twice, and four times inside " + jaasConfig + ", or / in a path"
+	case nextSetting.MatchString(e.value):
+		return "the value contains another setting; check the line ends, and the backslashes at the ends of lines"
+	case commentAtEnd.MatchString(e.value) && !strings.HasPrefix(e.key, optionPrefix) && !strings.Contains(e.value, "-----"):
+		return "the text after # is part of the value; put a comment on its own line"
+	case isPath:
+		return spelling.PathDoubt(e.value)
+	case reference.MatchString(e.value):
+		return "the value looks like a placeholder, but coordsvc uses it as written, because config.providers has no class for it"
+	default:
+		return spelling.Doubt(e.value)
+	}
+}

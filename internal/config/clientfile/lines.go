@@ -1,0 +1,181 @@
+package clientfile
+
+import (
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+)
+
+// entry is one line of the file: the name of a setting and its value.
+type entry struct {
+	key   string
+	line  int
+	value string
+	// invalid is true if Java cannot read the escapes of the value.
+	invalid bool
+	// lostBackslash is true if Java dropped a backslash before a letter or a digit.
+	lostBackslash bool
+	// bare is true for an option of the login whose value has no quotes.
+	bare bool
+	// variable is the name of the environment variable that has the value, or "".
+	variable string
+}
+
+const blanks = " \t\f"
+
+// parse returns the entries by name. If a name is repeated, the last entry counts.
+//
+// Java and librdkafka write the same lines, but only Java has escapes and values of several
+// lines. The name of a setting shows the reader that it is meant for. If both know the name, the
+// other names in the file decide.
+func parse(content []byte) (map[string]entry, error) {
+	text, err := decode(content)
+	if err != nil {
+		return nil, err
+	}
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
+	librdkafka := isLibrdkafka(lines)
+	entries := make(map[string]entry)
+	for i := 0; i < len(lines); i++ {
+		key, value := cutKey(lines[i])
+		if key == "" {
+			continue
+		}
+		found := entry{key: key, line: i + 1}
+		if keys[key] == forLibrdkafka || librdkafka {
+			found.value = strings.TrimSpace(value)
+			entries[key] = found
+			continue
+		}
+		var joined strings.Builder
+		for continues(value) && i+1 < len(lines) {
+			i++
+			joined.WriteString(value[:len(value)-1])
+			value = strings.TrimLeft(lines[i], blanks)
+		}
+		value = joined.String() + value
+		found.lostBackslash = dropsBackslash(value, "tnrfu")
+		value, ok := unescape(value)
+		found.value, found.invalid = strings.TrimSpace(value), !ok // Kafka trims passwords too
+		entries[key] = found
+	}
+	return entries, nil
+}
+
+// decode reads a file that is not UTF-8 as ISO 8859-1, as Java does.
+func decode(content []byte) (string, error) {
+	text, err := textfile.Decode(content)
+	if err == nil || utf8.Valid(content) || strings.HasPrefix(string(content), "\xff\xfe") || strings.HasPrefix(string(content), "\xfe\xff") {
+		return text, err
+	}
+	var latin strings.Builder
+	for _, b := range content {
+		latin.WriteRune(rune(b))
+	}
+	return textfile.Decode([]byte(latin.String()))
+}
+
+// isLibrdkafka reports whether the file has names that only librdkafka knows, and none that only
+// Java knows.
+func isLibrdkafka(lines []string) bool {
+	found := false
+	for _, line := range lines {
+		key, _ := cutKey(line)
+		switch keys[key] {
+		case forJava:
+			return false
+		case forLibrdkafka:
+			found = true
+		case forBoth:
+		}
+	}
+	return found
+}
+
+// cutKey splits a line at its first separator: =, : or a blank. The key is empty if the line is
+// a comment.
+func cutKey(line string) (key, value string) {
+	line = strings.TrimLeft(line, blanks)
+	if strings.HasPrefix(line, "#") || strings.HasPrefix(line, "!") {
+		return "", ""
+	}
+	end := strings.IndexAny(line, "=:"+blanks)
+	if end < 0 {
+		return line, ""
+	}
+	value = strings.TrimLeft(line[end:], blanks)
+	if value != "" && (value[0] == '=' || value[0] == ':') {
+		value = strings.TrimLeft(value[1:], blanks)
+	}
+	return line[:end], value
+}
+
+// continues reports whether the value goes on in the next line: it ends in an odd number of
+// backslashes.
+func continues(value string) bool {
+	return (len(value)-len(strings.TrimRight(value, `\`)))%2 == 1
+}
+
+// dropsBackslash reports whether a backslash stands before a letter or a digit that is not one of
+// the escapes. Nobody writes that on purpose.
+func dropsBackslash(text, escapes string) bool {
+	for i := 0; i+1 < len(text); i++ {
+		if text[i] != '\\' {
+			continue
+		}
+		i++
+		if c := rune(text[i]); (unicode.IsLetter(c) || unicode.IsDigit(c)) && !strings.ContainsRune(escapes, c) {
+			return true
+		}
+	}
+	return false
+}
+
+// unescape replaces the escapes of Java. It returns false if one of them is not valid.
+func unescape(value string) (string, bool) {
+	if !strings.Contains(value, `\`) {
+		return value, true
+	}
+	var units []uint16 // Java writes a character beyond 16 bits as two escapes
+	for i := 0; i < len(value); {
+		r, size := utf8.DecodeRuneInString(value[i:])
+		i += size
+		if r != '\\' {
+			units = utf16.AppendRune(units, r)
+			continue
+		}
+		if i == len(value) {
+			break // Java drops a backslash at the end of the file
+		}
+		r, size = utf8.DecodeRuneInString(value[i:])
+		i += size
+		switch r {
+		case 't':
+			r = '\t'
+		case 'n':
+			r = '\n'
+		case 'r':
+			r = '\r'
+		case 'f':
+			r = '\f'
+		case 'u':
+			const digits = 4
+			if len(value) < i+digits {
+				return value, false
+			}
+			unit, err := strconv.ParseUint(value[i:i+digits], 16, 16)
+			if err != nil {
+				return value, false
+			}
+			units = append(units, uint16(unit))
+			i += digits
+			continue
+		}
+		units = utf16.AppendRune(units, r)
+	}
+	return string(utf16.Decode(units)), true
+}

@@ -1,0 +1,142 @@
+package clientfile
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+)
+
+// reference is a part of a value that stands elsewhere: ${file:PATH:KEY} or ${env:NAME}.
+var reference = regexp.MustCompile(`\$\{([^}:]+):(?:([^}]*?):)?([^}]*?)\}`)
+
+const providerPackage = "org.apache.kafka.common.config.provider."
+
+// providers are the classes that read the values, by their name after providerPackage.
+var providers = map[string]func(files *referredFiles, path, key string) (string, error){
+	"FileConfigProvider": (*referredFiles).setting,
+	"DirectoryConfigProvider": func(files *referredFiles, path, key string) (string, error) {
+		content, err := files.read(filepath.Join(path, filepath.Base(key)))
+		switch {
+		case errors.Is(err, fs.ErrNotExist) && path == "":
+			return "", errors.New("it has no path; write ${directory:PATH:FILE}")
+		case errors.Is(err, fs.ErrNotExist):
+			return "", fmt.Errorf("there is no file %s in %s", shownName(key), redact.Path(path))
+		}
+		return strings.TrimRight(string(content), "\r\n"), err
+	},
+	"EnvVarConfigProvider": func(_ *referredFiles, _, key string) (string, error) {
+		value, ok := os.LookupEnv(key)
+		if !ok {
+			return "", fmt.Errorf("the environment variable %s is not set", shownVariable(key))
+		}
+		return value, nil
+	},
+}
+
+// maxReferences limits the references in one value, because each may open a file.
+const maxReferences = 1000
+
+// resolve replaces the references in the value of an entry. Without config.providers, they are
+// plain text. After a mistake, the value is empty.
+func (t *translator) resolve(e entry) entry {
+	if t.entries["config.providers"].value == "" {
+		return e
+	}
+	text, done := e.value, 0
+	e.value = ""
+	found := reference.FindAllStringIndex(text, maxReferences+1)
+	if len(found) > maxReferences {
+		t.fail(e, "the value has more than %d references", maxReferences)
+		return e
+	}
+	var resolved strings.Builder
+	for _, at := range found {
+		value, ok := t.referredValue(e, text[at[0]:at[1]])
+		if !ok {
+			return e
+		}
+		resolved.WriteString(text[done:at[0]] + value)
+		done = at[1]
+		if resolved.Len() > reload.MaxFileSize {
+			t.fail(e, "with its references, the value %s", reload.ErrTooLarge)
+			return e
+		}
+	}
+	e.value = resolved.String() + text[done:]
+	return e
+}
+
+// referredValue returns the value of one reference in an entry, or false after a mistake.
+func (t *translator) referredValue(e entry, text string) (string, bool) {
+	parts := reference.FindStringSubmatch(text)
+	class := t.entries["config.providers."+parts[1]+".class"]
+	if class.value == "" {
+		return text, true
+	}
+	get := providers[strings.TrimPrefix(class.value, providerPackage)]
+	if get == nil {
+		t.fail(class, "the class %s is not supported; use the FileConfigProvider, DirectoryConfigProvider or EnvVarConfigProvider of Kafka", shown(class.value))
+		return "", false
+	}
+	value, err := get(&t.referred, parts[2], parts[3])
+	switch {
+	case err == nil:
+	case strings.ContainsAny(text, `="'`) || strings.Contains(text[1:], "${"): // it may have run on into a secret
+		t.fail(e, "cannot resolve a reference; check that each ${ has its }")
+	case redact.Path(parts[2]) != parts[2] || !redact.IsName(parts[3]) || parts[2] == "" && shownVariable(parts[3]) != parts[3]:
+		t.fail(e, "cannot resolve a reference: %s", err)
+	default:
+		t.fail(e, "cannot resolve %s: %s", text, err)
+	}
+	return value, err == nil
+}
+
+// referredFiles reads the files that references name, up to reload.MaxTotalSize bytes in all.
+type referredFiles struct {
+	size   int
+	parsed map[string]map[string]entry // by path
+}
+
+func (r *referredFiles) read(path string) ([]byte, error) {
+	content, err := reload.Read(path)
+	if r.size += len(content); r.size > reload.MaxTotalSize {
+		err = reload.ErrTooMuch
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", redact.Path(path), err)
+	}
+	return content, nil
+}
+
+// setting returns a value in a properties file. It reads each file once.
+func (r *referredFiles) setting(path, key string) (string, error) {
+	if path == "" {
+		return "", errors.New("it has no path; write ${file:PATH:KEY}")
+	}
+	if r.parsed[path] == nil {
+		content, err := r.read(path)
+		if err != nil {
+			return "", err
+		}
+		entries, err := parse(content)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", path, err)
+		}
+		if r.parsed == nil {
+			r.parsed = make(map[string]map[string]entry)
+		}
+		r.parsed[path] = entries
+	}
+	found, ok := r.parsed[path][key]
+	if !ok {
+		return "", fmt.Errorf("%s has no setting %s", path, shownName(key))
+	}
+	return found.value, nil
+}

@@ -1,0 +1,124 @@
+package clientfile
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/files/pemfile"
+)
+
+const (
+	caFile   = "kafka.tls.ca-file"
+	certFile = "kafka.tls.cert-file"
+	keyFile  = "kafka.tls.key-file"
+)
+
+// The booleans of librdkafka, in lower case.
+var trueValues, falseValues = []string{"true", "t", "1"}, []string{"false", "f", "0"}
+
+// tls translates the settings of TLS. protocol is the entry that requires it.
+func (t *translator) tls(protocol entry) {
+	t.inEffect = append(t.inEffect, ofTLS...)
+	t.give("kafka.tls.enabled", "true", protocol)
+	t.refuseClasses([]string{securityPackage + "ssl.DefaultSslEngineFactory", securityPackage + "ssl.CommonNameLoggingSslEngineFactory"}, "ssl.engine.factory.class")
+	t.checks()
+	t.version()
+	if !t.text(caFile, "ssl.truststore.certificates", "ssl.ca.pem") {
+		t.caLocation(caFile, "ssl.truststore.location", "ssl.ca.location")
+	}
+	t.revocations()
+	t.certificate()
+	password := func(name string) string {
+		e, _ := t.find(name)
+		return e.value
+	}
+	t.file.TruststorePassword = password("ssl.truststore.password")
+	t.file.KeystorePassword = password("ssl.keystore.password")
+	t.file.KeyPassword = password("ssl.key.password")
+}
+
+// caLocation translates the path of CAs. For librdkafka, probe means the CAs of the system.
+func (t *translator) caLocation(path string, names ...string) {
+	if e, ok := t.find(names...); ok && e.value != "probe" {
+		t.give(path, absolute(e.value), e)
+	}
+}
+
+// checks translates how the client verifies brokers.
+func (t *translator) checks() {
+	const algorithm = "ssl.endpoint.identification.algorithm"
+	if written, ok := t.entries[algorithm]; ok { // an empty value counts
+		e, _ := t.find(algorithm)
+		t.used[algorithm] = true
+		switch strings.ToLower(e.value) {
+		case "https":
+		case "", "none":
+			t.give("kafka.tls.skip-host-name-check", "true", written)
+		default:
+			t.fail(e, "%s is not supported; use https", quoted(e.value))
+		}
+	}
+	switch e, ok := t.find("enable.ssl.certificate.verification"); {
+	case slices.Contains(falseValues, strings.ToLower(e.value)):
+		t.give("kafka.tls.insecure-skip-verify", "true", e)
+	case ok && !slices.Contains(trueValues, strings.ToLower(e.value)):
+		t.warn(e, "the value is neither true nor false, so coordsvc verifies the certificates")
+	}
+}
+
+// version translates the versions of TLS that Java's client may use. ssl.protocol is the highest one.
+func (t *translator) version() {
+	const path, old, latest = "kafka.tls.version", "TLSv1.2", "TLSv1.3"
+	names := func(e entry, version string) bool {
+		return strings.Contains(strings.ToLower(e.value), strings.ToLower(version))
+	}
+	enabled, limited := t.find("ssl.enabled.protocols")
+	highest, given := t.find("ssl.protocol")
+	switch {
+	case names(enabled, latest) && !names(enabled, old):
+		t.give(path, latest, enabled)
+	case names(enabled, old) && !names(enabled, latest):
+		t.give(path, old, enabled)
+	case names(highest, old):
+		t.give(path, old, highest)
+	}
+	const tooOld = "coordsvc ignores it, because it uses only TLSv1.2 and TLSv1.3"
+	if limited && !names(enabled, old) && !names(enabled, latest) {
+		t.warn(enabled, tooOld)
+	}
+	if given && !names(highest, old) && !names(highest, latest) && !strings.EqualFold(highest.value, "TLS") {
+		t.warn(highest, tooOld)
+	}
+}
+
+// revocations translates the file with revoked certificates.
+func (t *translator) revocations() {
+	e, ok := t.find("ssl.crl.location")
+	if !ok {
+		return
+	}
+	content, ok := t.usable(e)
+	if !ok {
+		return
+	}
+	if _, err := pemfile.ReadCRLs(content); err != nil {
+		t.warn(e, "coordsvc ignores it: %s: %s", absolute(e.value), err)
+		return
+	}
+	t.give("kafka.tls.crl-file", absolute(e.value), e)
+}
+
+// certificate translates the client certificate and its key.
+func (t *translator) certificate() {
+	if store, ok := t.find("ssl.keystore.location"); ok { // has both
+		t.give(certFile, absolute(store.value), store)
+		t.give(keyFile, absolute(store.value), store)
+		return
+	}
+	if !t.text(certFile, "ssl.keystore.certificate.chain", "ssl.certificate.pem") {
+		t.location(certFile, "ssl.certificate.location")
+	}
+	if !t.text(keyFile, "ssl.keystore.key", "ssl.key.pem") {
+		t.location(keyFile, "ssl.key.location")
+	}
+}

@@ -1,0 +1,186 @@
+// Package plainyaml reads YAML files that people write and that contain only keys and
+// values. It refuses texts that would stall or crash the parser.
+package plainyaml
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/parser"
+	"github.com/goccy/go-yaml/token"
+
+	"github.com/coordsvc/coordsvc/internal/files/textfile"
+)
+
+// MaxSize is far above the size of any file that a person writes. It limits the cost of a
+// wrong path (/dev/zero, a disk image) and the depth of the recursive YAML parser.
+const MaxSize = 64 << 10
+
+// SyntaxError says in which line the text is not valid YAML, and why.
+type SyntaxError struct {
+	Line   int
+	Reason string
+}
+
+func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Reason) }
+
+// Parse returns the tree of a file, in any encoding that [textfile.Decode] knows. It does not
+// report duplicate keys. The library can panic on text that is not YAML, so Parse recovers.
+func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
+	defer func() {
+		if recover() != nil {
+			tree, mistake = nil, &SyntaxError{1, "the file is not YAML that can be read"}
+		}
+	}()
+	if len(content) > MaxSize {
+		return nil, &SyntaxError{1, fmt.Sprintf("the file is larger than %d KiB", MaxSize>>10)}
+	}
+	text, err := textfile.Decode(content)
+	var line *textfile.LineError
+	switch {
+	case errors.As(err, &line):
+		return nil, &SyntaxError{line.Line, "the line " + line.Reason}
+	case err != nil:
+		return nil, &SyntaxError{1, err.Error()}
+	}
+	if before, _, found := strings.Cut(text, "\x00"); found {
+		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line holds a zero byte, which no text has"}
+	}
+	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser counts some of these lines twice
+	if reason := tooCostly(text); reason != "" {
+		return nil, &SyntaxError{1, reason}
+	}
+	tree, err = parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	if err == nil {
+		return tree, nil
+	}
+	var syntax yaml.Error
+	if !errors.As(err, &syntax) || syntax.GetToken() == nil {
+		return nil, &SyntaxError{1, "not valid YAML"}
+	}
+	at := syntax.GetToken().Position.Line
+	return nil, &SyntaxError{at, "not valid YAML: " + cause(text, at, withoutText(syntax.GetMessage()))}
+}
+
+// cause names a character that looks like a blank, or else returns the message of the parser.
+func cause(text string, at int, message string) string {
+	lines := strings.Split(text, "\n")
+	if at < 1 || at > len(lines) {
+		return message
+	}
+	line := lines[at-1]
+	switch {
+	case strings.Contains(line[:len(line)-len(strings.TrimLeft(line, " \t"))], "\t"):
+		return "the line begins with a tab; indent with spaces"
+	case strings.Contains(line, "\u00a0"):
+		return "the line holds a no-break space (U+00A0); type a normal one"
+	default:
+		return message
+	}
+}
+
+// withoutText returns a message of the parser without the text that it quotes, which may be a secret.
+func withoutText(message string) string {
+	switch {
+	case strings.Contains(message, "header option"):
+		return "a value begins with > or |; put it in single quotes"
+	case strings.Contains(message, "reserved character"):
+		return "a value begins with a reserved character; put it in single quotes"
+	case strings.Contains(message, "escape"):
+		return "a backslash in double quotes begins an escape; put the value in single quotes"
+	}
+	message, _, _ = strings.Cut(message, `"`)
+	return strings.TrimRight(message, ": ")
+}
+
+// Line returns the first line of a node, or 1 if the node does not know it. The line of an
+// empty document is the line of the dashes before it.
+func Line(node ast.Node) int {
+	if doc, ok := node.(*ast.DocumentNode); ok && doc.Body == nil {
+		if doc.Start == nil || doc.Start.Position == nil {
+			return 1
+		}
+		return doc.Start.Position.Line
+	}
+	if node == nil || node.GetToken() == nil || node.GetToken().Position == nil {
+		return 1
+	}
+	return node.GetToken().Position.Line
+}
+
+// Text returns a plain value as written, before YAML interprets it: 010 stays 010.
+func Text(node ast.Node) (string, bool) {
+	switch n := node.(type) {
+	case *ast.StringNode:
+		return n.Value, true
+	case *ast.LiteralNode:
+		return n.Value.Value, true
+	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
+		return n.GetToken().Value, true
+	case *ast.MappingNode:
+		return joined(n)
+	default:
+		return "", false
+	}
+}
+
+// FirstOfLines returns the first line of a value without quotes that goes on in the next line. For
+// any other node it returns "".
+func FirstOfLines(node ast.Node) string {
+	n, ok := node.(*ast.StringNode)
+	if !ok || n.Token.Type != token.StringType {
+		return ""
+	}
+	if first, _, several := strings.Cut(strings.TrimSpace(n.Token.Origin), "\n"); several && strings.TrimSpace(first) != n.Value {
+		return strings.TrimSpace(first)
+	}
+	return ""
+}
+
+// joined returns a text with a colon, such as kafka-1:9092, that the parser splits into a key and a
+// value. It does so in a list inside braces, although YAML needs a blank after the colon of a key.
+func joined(n *ast.MappingNode) (string, bool) {
+	if len(n.Values) != 1 {
+		return "", false
+	}
+	key, value := n.Values[0].Key.GetToken(), n.Values[0].Value.GetToken()
+	if key == nil || value == nil || key.Position.Line != value.Position.Line || key.Position.Column+utf8.RuneCountInString(key.Value)+1 != value.Position.Column {
+		return "", false
+	}
+	text, ok := Text(n.Values[0].Value)
+	return key.Value + ":" + text, ok
+}
+
+// KeyText returns the Text of a key.
+func KeyText(key ast.MapKeyNode) (string, bool) {
+	if explicit, ok := key.(*ast.MappingKeyNode); ok {
+		return Text(explicit.Value)
+	}
+	return Text(key)
+}
+
+// WithoutComment returns the node, or nil if the node contains only comments.
+func WithoutComment(node ast.Node) ast.Node {
+	switch node.(type) {
+	case *ast.CommentNode, *ast.CommentGroupNode:
+		return nil
+	default:
+		return node
+	}
+}
+
+// Pairs returns the keys and values of a mapping. ok is false for any other node.
+func Pairs(node ast.Node) (pairs []*ast.MappingValueNode, ok bool) {
+	switch n := node.(type) {
+	case *ast.MappingNode:
+		return n.Values, true
+	case *ast.MappingValueNode:
+		return []*ast.MappingValueNode{n}, true
+	default:
+		return nil, false
+	}
+}

@@ -1,0 +1,144 @@
+package reload
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+)
+
+// File is a file that a setting names.
+type File struct {
+	Setting string // for messages: tls.cert-file
+	Path    string
+}
+
+// Error is an error about one file. It names the setting to correct.
+type Error struct {
+	File
+	Err error
+}
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("%s: %s: %s", e.Setting, redact.Text(e.Path), e.Err)
+}
+func (e *Error) Unwrap() error { return e.Err }
+
+// Value is a T made from files. All its methods can be called concurrently.
+type Value[T any] struct {
+	files   []File
+	parse   func(contents [][]byte) (*T, error)
+	current atomic.Pointer[T]
+
+	mu     sync.Mutex
+	inUse  digest // of the files that current was made from
+	tried  digest // of the files, or the error, of the last reading
+	status Status
+}
+
+// Status is the result of the last reading.
+type Status struct {
+	// Loaded is the time at which the current value was made.
+	Loaded time.Time
+	// Err says why the current files cannot be used. It is nil if the value is made from them.
+	Err error
+}
+
+type digest [sha256.Size]byte
+
+// Load reads the files and makes the first value. parse gets the contents in the order of
+// the files. If one file is wrong, parse should return an *Error.
+func Load[T any](files []File, parse func(contents [][]byte) (*T, error)) (*Value[T], error) {
+	v := &Value[T]{files: files, parse: parse}
+	if _, err := v.Check(); err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// Get returns the current value. The caller must not change it.
+func (v *Value[T]) Get() *T { return v.current.Load() }
+
+// Status returns the result of the last reading.
+func (v *Value[T]) Status() Status {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.status
+}
+
+// Files returns the files that the value is made from.
+func (v *Value[T]) Files() []File { return v.files }
+
+// maxReadings limits how often Check reads files that cannot be used. It may have read one
+// old and one new file while another program was replacing them.
+const maxReadings = 3
+
+// Check reads the files again and replaces the value if they have changed. If they are as in
+// the last Check, it returns false and no error, so that callers log each error once.
+func (v *Value[T]) Check() (changed bool, err error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	before := v.tried
+	for range maxReadings {
+		contents, seen, err := readAll(v.files)
+		if seen == v.tried {
+			break
+		}
+		v.tried = seen
+		v.status.Err = v.replace(contents, seen, err)
+		if v.status.Err == nil {
+			break
+		}
+	}
+	if v.tried == before {
+		return false, nil
+	}
+	return true, v.status.Err
+}
+
+// replace makes a new value. The caller holds mu.
+func (v *Value[T]) replace(contents [][]byte, seen digest, err error) error {
+	if err != nil || seen == v.inUse { // seen == inUse: somebody has undone a change
+		return err
+	}
+	made, err := v.parse(contents)
+	if err != nil {
+		return err
+	}
+	v.current.Store(made)
+	v.inUse, v.status.Loaded = seen, time.Now()
+	return nil
+}
+
+// readAll returns the contents and their digest, or an error and the digest of its text.
+func readAll(files []File) ([][]byte, digest, error) {
+	hash := sha256.New()
+	contents := make([][]byte, 0, len(files))
+	total := 0
+	for _, file := range files {
+		content, err := Read(file.Path)
+		if total += len(content); total > MaxTotalSize {
+			err = ErrTooMuch
+		}
+		if err != nil {
+			err = &Error{file, err}
+			return nil, sha256.Sum256([]byte(err.Error())), err
+		}
+		_ = binary.Write(hash, binary.BigEndian, int64(len(content))) // a hash never fails
+		hash.Write(content)
+		contents = append(contents, content)
+	}
+	return contents, digest(hash.Sum(nil)), nil
+}
+
+// ReadableByAll reports whether every user of the machine may read the file.
+func ReadableByAll(path string) bool {
+	const othersRead = 0o004
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().Perm()&othersRead != 0
+}

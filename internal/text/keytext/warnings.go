@@ -1,0 +1,82 @@
+// Package keytext examines and shows text from callers. It finds keys that are probably a mistake
+// and characters that a reader cannot see, and it shortens long text for messages.
+package keytext
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/spelling"
+)
+
+// A Warning describes keys that are probably not what the user meant. Kafka has a coordinator for
+// every text, so a line of a table or a key with a blank too many gets a valid but useless result.
+type Warning struct {
+	// First is the index of the first such key, and Count the number of all.
+	First, Count int
+	// Problem completes a sentence that begins with one key. Advice can follow after a semicolon.
+	Problem, Advice string
+}
+
+const (
+	onlyKeys = "coordsvc looks up each line or argument as one key; keep only the keys"
+	asIs     = "coordsvc looks up the keys as they are; "
+)
+
+// oddities has the most specific ones first. A key counts only for its first one.
+var oddities = []struct {
+	is              func(key string) bool
+	problem, advice string
+}{
+	{containsAny("\x00"), "has a zero byte, as in UTF-16", asIs + "save the list as UTF-8"},
+	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
+	{isRow, "has several columns", onlyKeys},
+	{hasBlankEnd, "has a blank at its start or end", asIs + "remove the blank if the key does not have it"},
+	{HasInvisible, "has an invisible character", asIs + "remove the character if the key does not have it"},
+	{isQuoted, "has quotes", asIs + "remove the quotes if the key does not have them"},
+}
+
+// Warnings returns one warning for each kind of odd keys, the most specific one first.
+func Warnings(keys []string) []Warning {
+	warnings := make([]Warning, len(oddities))
+	for i, key := range slices.Backward(keys) {
+		for n, odd := range oddities {
+			if odd.is(key) {
+				warnings[n] = Warning{First: i, Count: warnings[n].Count + 1, Problem: odd.problem, Advice: odd.advice}
+				break
+			}
+		}
+	}
+	return slices.DeleteFunc(warnings, func(w Warning) bool { return w.Count == 0 })
+}
+
+// ListWarnings is Warnings for the lines of a list, which may begin with a header.
+func ListWarnings(lines []string) []Warning {
+	warnings := Warnings(lines)
+	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
+		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: "looks like a header", Advice: onlyKeys})
+	}
+	return warnings
+}
+
+func containsAny(chars string) func(string) bool {
+	return func(key string) bool { return strings.ContainsAny(key, chars) }
+}
+
+func isQuoted(key string) bool { return len(key) > 1 && spelling.Plain(key) != key }
+
+// isRow finds tabs, commas and the columns of kafka-consumer-groups.sh --describe.
+func isRow(key string) bool {
+	return strings.ContainsAny(key, "\t,;|") && strings.TrimSpace(key) != "" || strings.Contains(strings.TrimSpace(key), "  ")
+}
+
+// headers are names of the column with the keys, as spelling.Choose compares them.
+var headers = []string{"group", "groups", "group-id", "consumer-group", "transactional-id", "key", "keys"}
+
+// isHeader also finds GROUP TOPIC PARTITION, which has lost the width of its columns.
+func isHeader(key string) bool {
+	if first, _, more := strings.Cut(key, " "); more && key == strings.ToUpper(key) {
+		key = first
+	}
+	return slices.Contains(headers, spelling.Choose(key, headers))
+}
