@@ -36,7 +36,7 @@ linters:
     - wastedassign
   settings:
     # The rooms, and the one direction imports take:
-    # cmd -> internal/app -> internal/server -> service -> verdict -> inspect -> pool -> kafkawire.
+    # cmd -> internal/app -> internal/server -> service -> verdict -> inspect -> reads -> pool -> kafkawire.
     depguard:
       rules:
         kafkawire:
@@ -51,7 +51,7 @@ linters:
         pool:
           files: ["**/pool/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/text/english, github.com/coordsvc/coordsvc/internal/text/shell] # they import nothing of ours
+          allow: [github.com/coordsvc/coordsvc/internal/text]
           deny:
             - {pkg: github.com/coordsvc/coordsvc/service, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
@@ -63,7 +63,7 @@ linters:
         service:
           files: ["**/service/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/text/english, github.com/coordsvc/coordsvc/internal/text/shell] # they import nothing of ours
+          allow: [github.com/coordsvc/coordsvc/internal/text]
           deny:
             - {pkg: github.com/prometheus, desc: "metrics are made in internal/telemetry, of what service.Observer is told"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry, of what service.Tracer is told"}
@@ -80,6 +80,22 @@ linters:
             - {pkg: context, desc: "rules do no I/O; read the fact in package inspect"}
             - {pkg: github.com/coordsvc/coordsvc/pool, desc: "rules do no I/O; read the fact in package inspect"}
             - {pkg: github.com/coordsvc/coordsvc/api, desc: "service/rpc_ok_to_stop.go translates the report"}
+        reads:
+          files: ["**/service/internal/reads/*.go"]
+          deny:
+            - {pkg: github.com/coordsvc/coordsvc/service, desc: "imports go inspect -> reads -> pool"}
+        text:
+          files: ["**/internal/text/**/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/coordsvc/coordsvc/internal/text]
+          deny:
+            - {pkg: github.com/coordsvc/coordsvc, desc: "every package may use internal/text, so it imports nothing else of coordsvc"}
+        files:
+          files: ["**/internal/files/**/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/coordsvc/coordsvc/internal/text, github.com/coordsvc/coordsvc/internal/files]
+          deny:
+            - {pkg: github.com/coordsvc/coordsvc, desc: "internal/files imports only internal/text"}
         cmd:
           files: ["**/cmd/coordsvc/*.go", "!$test"]
           deny:

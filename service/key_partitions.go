@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // KeyPartitions counts the partitions behind the keys of one type, by state.
@@ -32,7 +33,7 @@ func (s *CoordinatorService) KeyPartitions() []KeyPartitions {
 
 // WatchKeyPartitions reads the partitions behind keys at an interval, until ctx ends. It lists no keys and creates no topic.
 func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval time.Duration) {
-	w := &partitionWatch{inspector: s.inspector, deniedFor: max(deniedFor, 10*interval), denied: map[kafkawire.KeyType]denial{}}
+	w := &partitionWatch{inspector: s.inspector, memory: s.memory, deniedFor: max(deniedFor, 10*interval), denied: map[kafkawire.KeyType]denial{}}
 	for {
 		var counts []KeyPartitions
 		next := min(interval, time.Second)
@@ -57,6 +58,7 @@ const (
 
 type partitionWatch struct {
 	inspector *inspect.Inspector
+	memory    *reads.Memory
 	deniedFor time.Duration
 	denied    map[kafkawire.KeyType]denial
 }
@@ -70,7 +72,7 @@ type denial struct {
 func (w *partitionWatch) read(ctx context.Context) (counts []KeyPartitions) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
-	ctx, end := w.inspector.BeginCall(ctx)
+	ctx, end := w.memory.BeginCall(ctx)
 	defer end() //nolint:errcheck // a read without memory counts nothing
 	var allowed []kafkawire.KeyType
 	for _, t := range inspect.AllKeyTypes {

@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // ListKeys implements the RPC of that name. The first page asks Kafka. Later pages come from
@@ -78,7 +79,7 @@ func (s *CoordinatorService) readListing(ctx context.Context, q *keyQuery) (*ins
 
 // WithoutLinger returns a context for calls that a person waits for. Other calls that list or count
 // keys first wait 50 ms, so that they can share their requests to Kafka.
-func WithoutLinger(ctx context.Context) context.Context { return inspect.WithoutLinger(ctx) }
+func WithoutLinger(ctx context.Context) context.Context { return reads.WithoutLinger(ctx) }
 
 // A pager shows a listing to one caller.
 type pager struct {

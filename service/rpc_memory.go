@@ -8,15 +8,22 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // LimitResponses limits the memory of what the lists, verdicts and explanations of all these services read from
 // Kafka. Call it before the first call arrives.
 func LimitResponses(bytes int64, services ...*CoordinatorService) {
-	memory := inspect.NewMemory(bytes)
+	memory := reads.NewMemory(bytes)
 	for _, s := range services {
-		s.inspector, s.roster = inspect.NewWithin(s.cluster, memory), inspect.NewRoster(s.cluster, memory)
+		s.readWithin(memory)
 	}
+}
+
+func (s *CoordinatorService) readWithin(memory *reads.Memory) {
+	s.memory = memory
+	s.inspector = inspect.NewWithin(s.cluster, memory)
+	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
 // Call runs an RPC of s. Unless it is a lookup, its requests to Kafka yield to lookups, and it fails if their
@@ -27,7 +34,7 @@ func Call[Request, Response any](
 	if IsLookup(req) {
 		return method(s, ctx, req)
 	}
-	ctx, end := s.inspector.BeginCall(ctx)
+	ctx, end := s.memory.BeginCall(ctx)
 	defer func() {
 		if refusal := end(); refusal != nil {
 			resp, err = nil, noMemory(refusal)
@@ -37,7 +44,7 @@ func Call[Request, Response any](
 }
 
 // noMemory returns OVERLOADED if the call may fit later, and REQUEST_TOO_LARGE if it does not even fit alone.
-func noMemory(e *inspect.MemoryError) error {
+func noMemory(e *reads.MemoryError) error {
 	const setting = "limits.max-calls-memory"
 	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
 	if e.Need <= e.Max {

@@ -13,6 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // Limits bound what one call may ask for.
@@ -35,6 +36,7 @@ type CoordinatorService struct {
 	finder    *Finder
 	cluster   *pool.Cluster
 	inspector *inspect.Inspector
+	memory    *reads.Memory // of Kafka's responses
 	kept      keptListings
 	limits    Limits
 	name      string
@@ -51,7 +53,9 @@ func NewCoordinatorService(finder *Finder, cluster *pool.Cluster, limits Limits)
 	limits.MaxKeys = cmp.Or(limits.MaxKeys, 10_000)
 	limits.DefaultTimeout = cmp.Or(limits.DefaultTimeout, 5*time.Second)
 	limits.MaxTimeout = cmp.Or(limits.MaxTimeout, 30*time.Second)
-	return &CoordinatorService{finder: finder, cluster: cluster, inspector: inspect.New(cluster), limits: limits, roster: inspect.NewRoster(cluster, inspect.Unlimited())}
+	s := &CoordinatorService{finder: finder, cluster: cluster, limits: limits}
+	s.readWithin(reads.Unlimited())
+	return s
 }
 
 // SetName sets the name by which verdicts call the cluster. Call it before the first call arrives.

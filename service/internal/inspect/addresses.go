@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // An AddressProblem is an address that does not lead to the broker that it stands for.
@@ -112,10 +113,10 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	if len(refused) == 0 || !i.mayMislead(view, topic, node) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(WithoutLinger(ctx), searchTimeout)
+	ctx, cancel := context.WithTimeout(reads.WithoutLinger(ctx), searchTimeout)
 	defer cancel()
 	var p *AddressProblem
-	l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, view.began, func(ctx context.Context, _ *account) (*keyList, error) {
+	l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 		return i.list(ctx, topic.KeyType, node)
 	})
 	if !errors.As(err, &p) && err == nil && !l.loading {

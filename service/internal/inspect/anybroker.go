@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 const (
@@ -85,7 +86,7 @@ func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) erro
 // not fit, or the request needs ZooKeeper.
 func isFinal(err error) bool {
 	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
-	return unsupported || errors.As(err, new(*MemoryError)) || waitsForZooKeeper(err)
+	return unsupported || errors.As(err, new(*reads.MemoryError)) || waitsForZooKeeper(err)
 }
 
 func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {

@@ -14,13 +14,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Roster knows the brokers that belong to a cluster although Metadata does not list them: they are down and still
 // have replicas. Only Metadata of all topics shows them, so a Roster remembers it. It is safe for concurrent use.
 type Roster struct {
 	cluster *pool.Cluster
-	memory  *Memory
+	memory  *reads.Memory
 
 	mu       sync.Mutex
 	members  *members      // of the last successful read
@@ -49,7 +50,7 @@ const (
 )
 
 // NewRoster returns a Roster that has read nothing yet. The cluster remains the caller's.
-func NewRoster(cluster *pool.Cluster, memory *Memory) *Roster {
+func NewRoster(cluster *pool.Cluster, memory *reads.Memory) *Roster {
 	return &Roster{cluster: cluster, memory: memory}
 }
 
@@ -101,9 +102,9 @@ func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
 
 // read sends one request at a time, because the response may have megabytes. After a failure, the next read avoids the broker.
 func (r *Roster) read(before *members, avoid []string) {
-	a := &account{memory: r.memory}
-	defer a.release()
-	ctx, cancel := context.WithTimeout(a.yielding(context.Background()), listTimeout)
+	a := r.memory.NewAccount()
+	defer a.Release()
+	ctx, cancel := context.WithTimeout(a.Yielding(context.Background()), reads.Timeout)
 	defer cancel()
 	var m *members
 	lease, err := r.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
@@ -162,6 +163,9 @@ type eachTopic struct {
 func (r *eachTopic) Decode(src []byte, v kafkawire.Version) error {
 	return r.DecodeEachTopic(src, v, r.visit)
 }
+
+// KeepsNoTopics tells package reads that the response needs memory only while it is decoded.
+func (*eachTopic) KeepsNoTopics() {}
 
 // add adds the brokers with replicas of a topic. If coordsvc sees the topic of groups, which has replicas on nearly
 // every broker, we take it that no broker is hidden.

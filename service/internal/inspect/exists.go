@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // seen remembers which internal topics exist, by key type. Kafka never deletes them. If
@@ -94,7 +95,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, key
 	if !Listable(topic.KeyType) {
 		return false, nil
 	}
-	ctx, cancel := halfOf(WithoutLinger(ctx))
+	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
 	defer cancel()
 	var mu sync.Mutex
 	refused := map[string]kafkawire.ErrorCode{}

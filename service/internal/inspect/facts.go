@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // AllKeyTypes are in the order in which responses list them.
@@ -115,7 +116,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 			return nil
 		}
 	}
-	if err := callOf(ctx).reserve(ctx, memoryPerTopic*int64(len(s.Topics))); err != nil {
+	if err := reads.Reserve(ctx, memoryPerTopic*int64(len(s.Topics))); err != nil {
 		f.TopicsNotSeen = failed(err)
 		return nil
 	}

@@ -26,8 +26,6 @@
 //	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them
 //	down.go                 brokers that are down and still have replicas
 //	addresses.go            addresses that lead to another broker or cluster
-//	shared.go               concurrent calls share one read, and few large results are in memory
-//	memory.go, held.go      the memory of responses, and the part of one call
 //
 // A result says what coordsvc could not see. It never treats "not allowed to look" as
 // "nothing there".
@@ -40,31 +38,35 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // An Inspector reads from the brokers of one cluster. It is safe for concurrent use. It
 // never answers a call with what it read before the call began.
 type Inspector struct {
 	cluster  *pool.Cluster
-	memory   *Memory
 	seen     seen
 	kraft    atomic.Bool // a broker does not use ZooKeeper
 	searches searches
 
-	lists     shared[listID, *keyList]
-	snapshots shared[struct{}, *snapshot]
-	quorums   shared[struct{}, *Quorum]
-	stored    shared[int32, []string] // names of topics, by broker
+	lists     *reads.Shared[listID, *keyList]
+	snapshots *reads.Shared[struct{}, *snapshot]
+	quorums   *reads.Shared[struct{}, *Quorum]
+	stored    *reads.Shared[int32, []string] // names of topics, by broker
 }
 
 // New returns an Inspector. The cluster remains the caller's.
-func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, Unlimited()) }
+func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, reads.Unlimited()) }
 
-// NewWithin is New with a limit for the responses of shared reads and of calls ([Inspector.BeginCall]).
-func NewWithin(cluster *pool.Cluster, m *Memory) *Inspector {
-	i := &Inspector{cluster: cluster, memory: m}
-	i.lists.memory, i.snapshots.memory, i.quorums.memory, i.stored.memory = m, m, m, m
-	return i
+// NewWithin is New with a limit for the responses of shared reads.
+func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
+	return &Inspector{
+		cluster:   cluster,
+		lists:     reads.NewShared[listID, *keyList](m),
+		snapshots: reads.NewShared[struct{}, *snapshot](m),
+		quorums:   reads.NewShared[struct{}, *Quorum](m),
+		stored:    reads.NewShared[int32, []string](m),
+	}
 }
 
 // errStarting means that a broker has just started and does not know the cluster yet.

@@ -15,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A script says what scripted brokers return, three unless a test says otherwise. Broker n
@@ -39,7 +40,7 @@ type script struct {
 // simulate runs a test that waits for pauses or timeouts, in simulated time.
 func simulate(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(keepFor + controllerTimeout) // until the goroutines of shared reads have ended
+		defer time.Sleep(reads.Timeout) // until the goroutines of shared reads have ended
 		test(t)
 	})
 }
@@ -369,7 +370,7 @@ func TestTenCallsCostOneList(t *testing.T) {
 		s.lead(t, i)
 		for _, stub := range s.stubs {
 			s.groups(stub, kafkawire.ErrNone, "orders")
-			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(4*linger, s.configure))
+			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.configure))
 		}
 		results := make(chan error, calls)
 		for range calls {

@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Key is a group or a transactional id.
@@ -85,7 +86,7 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 	keys := Keys{Node: node}
 	verified := !topic.leads(node)
 	for {
-		l, err := i.lists.get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *account) (*keyList, error) {
+		l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.list(ctx, topic.KeyType, node)
 		})
 		switch {
@@ -172,9 +173,6 @@ func (t *Topic) leads(node int32) bool {
 }
 
 const lateText = "it did not respond in time"
-
-// listTimeout bounds one request for a list, whoever waits for it.
-const listTimeout = 30 * time.Second
 
 // list sends one request.
 func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32) (*keyList, error) {

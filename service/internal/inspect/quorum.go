@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Quorum is the state of the KRaft controllers. It has no voters with ZooKeeper, or if NotSeen says why.
@@ -37,7 +38,7 @@ const (
 func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	q, err := i.quorums.get(ctx, struct{}{}, began, func(ctx context.Context, _ *account) (*Quorum, error) {
+	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
 		return anyBroker(ctx, i.cluster, readQuorum)

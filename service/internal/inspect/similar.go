@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 const (
@@ -25,7 +26,7 @@ const (
 
 // suggest finds a close name for each key that does not exist.
 func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, maySee func(string) bool) {
-	ctx, cancel := context.WithTimeout(optional(WithoutLinger(ctx)), searchTimeout)
+	ctx, cancel := context.WithTimeout(reads.Optional(reads.WithoutLinger(ctx)), searchTimeout)
 	defer cancel()
 	topic := &view.Topics[0]
 	lists := sync.OnceValue(func() []Keys { return i.Keys(ctx, view, topic, view.Brokers) })

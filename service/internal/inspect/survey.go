@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Survey has what the brokers say about themselves. Metadata is not enough for a verdict: it lists
@@ -26,7 +27,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	check := func(node int32) {
-		l, err := i.lists.get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *account) (*keyList, error) {
+		l, err := i.lists.Get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.askLoading(ctx, node)
 		})
 		mu.Lock()

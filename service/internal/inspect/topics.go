@@ -10,6 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A snapshot is Metadata of all topics. Concurrent calls share it.
@@ -38,12 +39,12 @@ func (s *snapshot) unlock() { <-s.locked }
 
 // snapshot returns Metadata that was requested after the call began.
 func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, error) {
-	return i.snapshots.get(ctx, struct{}{}, began, i.readSnapshot)
+	return i.snapshots.Get(ctx, struct{}{}, began, i.readSnapshot)
 }
 
 // readSnapshot asks another broker too if one does not respond to a small request. The large request
 // goes to one broker at a time, because it may take seconds and megabytes.
-func (i *Inspector) readSnapshot(ctx context.Context, a *account) (*snapshot, error) {
+func (i *Inspector) readSnapshot(ctx context.Context, a *reads.Account) (*snapshot, error) {
 	turn := make(chan struct{}, 1)
 	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
 		if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 always has all topics
@@ -58,7 +59,7 @@ func (i *Inspector) readSnapshot(ctx context.Context, a *account) (*snapshot, er
 		}
 		defer func() {
 			if err != nil {
-				a.release()
+				a.Release()
 				<-turn
 			}
 		}()

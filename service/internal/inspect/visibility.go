@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // Visibility says whether ACLs hide topics of a broker. Metadata omits them without an error.
@@ -72,7 +73,7 @@ func (v Visibility) guess(wildcard bool, err error) Visibility {
 func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, node int32) Visibility {
 	soon, cancel := halfOf(ctx)
 	defer cancel()
-	stored, err := i.stored.get(soon, node, began, func(ctx context.Context, _ *account) ([]string, error) { return i.readStored(ctx, node) })
+	stored, err := i.stored.Get(soon, node, began, func(ctx context.Context, _ *reads.Account) ([]string, error) { return i.readStored(ctx, node) })
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return Visibility{Unlisted: missing(describeCluster)}

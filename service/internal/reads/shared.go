@@ -1,4 +1,4 @@
-package inspect
+package reads
 
 import (
 	"context"
@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// shared makes concurrent calls share a read, because the groups of a busy broker and the topics of
+// Shared makes concurrent calls share a read, because the groups of a busy broker and the topics of
 // a large cluster have megabytes and take seconds. It runs one read for each ID at a time. A call
 // never gets a result that was requested before the call began.
-type shared[ID comparable, T any] struct {
+type Shared[ID comparable, T any] struct {
 	memory *Memory
 
 	mu      sync.Mutex
@@ -21,14 +21,28 @@ type shared[ID comparable, T any] struct {
 }
 
 type sharedRead[T any] struct {
-	requested time.Time     // guarded by shared.mu
+	requested time.Time     // guarded by Shared.mu
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
-	users     int // calls, and the reader until it is done; guarded by shared.mu
-	account   account
-	large     bool // it has an element in shared.inUse
+	users     int // calls, and the reader until it is done; guarded by Shared.mu
+	account   Account
+	large     bool // it has an element in Shared.inUse
 }
+
+// NewShared returns a Shared whose results count for m.
+func NewShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
+	return &Shared[ID, T]{
+		memory:  m,
+		pending: map[ID]*sharedRead[T]{},
+		latest:  map[ID]*sharedRead[T]{},
+		running: map[ID]chan struct{}{},
+		inUse:   map[ID]chan struct{}{},
+	}
+}
+
+// Timeout bounds one read, whoever waits for it.
+const Timeout = 30 * time.Second
 
 const (
 	// linger is the time for which a request waits for further calls to share it. Ten
@@ -45,9 +59,9 @@ const (
 	largeResult     = 1 << 20 // bytes
 )
 
-// A reader sends the requests of a read. Several calls may wait for the result, so ctx is not the context of one of
+// A Reader sends the requests of a read. Several calls may wait for the result, so ctx is not the context of one of
 // them. The responses count for the account.
-type reader[T any] func(ctx context.Context, a *account) (T, error)
+type Reader[T any] func(ctx context.Context, a *Account) (T, error)
 
 type noLingerKey struct{}
 
@@ -56,11 +70,11 @@ func WithoutLinger(ctx context.Context) context.Context {
 	return context.WithValue(ctx, noLingerKey{}, true)
 }
 
-// get returns a result that was requested after a call began, with read if there is none yet.
+// Get returns a result that was requested after a call began, with read if there is none yet.
 // Several calls may get it, so none may change it.
-func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read reader[T]) (value T, err error) {
+func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
-		of *shared[ID, T]
+		of *Shared[ID, T]
 		id ID
 	}
 	r := s.join(id, began, read)
@@ -85,7 +99,7 @@ func (s *shared[ID, T]) get(ctx context.Context, id ID, began time.Time, read re
 }
 
 // leave ends one use of a result. After the last one, a result that counts for the memory is gone.
-func (s *shared[ID, T]) leave(id ID, r *sharedRead[T]) {
+func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r.users--; r.users > 0 || r.account.size() == 0 {
@@ -94,14 +108,14 @@ func (s *shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	if s.latest[id] == r {
 		delete(s.latest, id)
 	}
-	r.account.release()
+	r.account.Release()
 	if r.large {
 		<-s.inUse[id]
 	}
 }
 
 // waitsForMemory reports whether r has not begun only because calls use earlier results.
-func (s *shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
+func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if latest := s.latest[id]; latest != nil {
@@ -114,7 +128,7 @@ func (s *shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.inUse[id]) == maxLargeResults
 }
 
-func (s *shared[ID, T]) join(id ID, began time.Time, read reader[T]) *sharedRead[T] {
+func (s *Shared[ID, T]) join(id ID, began time.Time, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if latest := s.latest[id]; latest != nil && latest.requested.After(began) {
@@ -125,11 +139,7 @@ func (s *shared[ID, T]) join(id ID, began time.Time, read reader[T]) *sharedRead
 		r.users++
 		return r
 	}
-	if s.pending == nil {
-		s.inUse = map[ID]chan struct{}{}
-		s.pending, s.latest, s.running = map[ID]*sharedRead[T]{}, map[ID]*sharedRead[T]{}, map[ID]chan struct{}{}
-	}
-	r := &sharedRead[T]{done: make(chan struct{}), users: 2, account: account{memory: s.memory}}
+	r := &sharedRead[T]{done: make(chan struct{}), users: 2, account: Account{memory: s.memory}}
 	s.pending[id] = r
 	if s.inUse[id] == nil {
 		s.inUse[id] = make(chan struct{}, maxLargeResults)
@@ -141,7 +151,7 @@ func (s *shared[ID, T]) join(id ID, began time.Time, read reader[T]) *sharedRead
 	return r
 }
 
-func (s *shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
+func (s *Shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pending[id] == r && len(s.running[id]) == 0 {
@@ -150,7 +160,7 @@ func (s *shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 }
 
 // run reads until no call waits.
-func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read reader[T]) {
+func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read Reader[T]) {
 	for {
 		select {
 		case <-time.After(linger):
@@ -165,10 +175,11 @@ func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 			<-inUse
 		}
 		r := s.next(id)
-		ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-		r.value, r.err = read(r.account.yielding(ctx), &r.account)
+		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+		r.value, r.err = read(r.account.Yielding(ctx), &r.account)
 		cancel()
-		if r.large = r.account.size() > largeResult; !r.large {
+		r.large = r.account.size() > largeResult
+		if !r.large {
 			<-inUse
 		}
 		s.leave(id, r)
@@ -183,7 +194,7 @@ func (s *shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 }
 
 // isWanted reports whether a read is pending. If none is, the caller must stop running.
-func (s *shared[ID, T]) isWanted(id ID) bool {
+func (s *Shared[ID, T]) isWanted(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pending[id] == nil {
@@ -193,7 +204,7 @@ func (s *shared[ID, T]) isWanted(id ID) bool {
 }
 
 // next returns the pending read, which begins now.
-func (s *shared[ID, T]) next(id ID) *sharedRead[T] {
+func (s *Shared[ID, T]) next(id ID) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.pending[id]
@@ -204,7 +215,7 @@ func (s *shared[ID, T]) next(id ID) *sharedRead[T] {
 }
 
 // forget drops the latest result if it is still the one requested at that time.
-func (s *shared[ID, T]) forget(id ID, requested time.Time) {
+func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if latest := s.latest[id]; latest != nil && latest.requested.Equal(requested) {

@@ -1,9 +1,10 @@
-package inspect
+package reads
 
 import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -11,32 +12,34 @@ import (
 )
 
 func TestWithoutLinger(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		l := &New(nil).lists
+	synctest.Test(t, func(t *testing.T) {
+		l := NewShared[int, string](Unlimited())
 		took := func(ctx context.Context) time.Duration {
 			began := time.Now()
-			_, err := l.get(ctx, listID{}, began, func(context.Context, *account) (*keyList, error) { return new(keyList), nil })
+			_, err := l.Get(ctx, 0, began, func(context.Context, *Account) (string, error) { return "list", nil })
 			require.NoError(t, err)
 			return time.Since(began)
 		}
 		require.Zero(t, took(WithoutLinger(t.Context())))
 		require.Zero(t, took(WithoutLinger(t.Context())), "right after another list")
 		require.Equal(t, linger, took(t.Context()))
+		time.Sleep(2 * linger) // the reader ends
 	})
 }
 
 func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
 	const large = 2 * largeResult
 	for memory, copies := range map[int64]int{100 * large: maxLargeResults, 2 * large: 1} {
-		simulate(t, func(t *testing.T) {
-			i := NewWithin(nil, NewMemory(memory))
+		synctest.Test(t, func(t *testing.T) {
+			m := NewMemory(memory)
+			lists := NewShared[int64, string](m)
 			get := func(bytes int64) (end func() *MemoryError, err error) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				defer cancel()
-				ctx, end = i.BeginCall(ctx)
-				_, err = i.lists.get(ctx, listID{node: int32(bytes)}, time.Now(), func(ctx context.Context, a *account) (*keyList, error) {
+				ctx, end = m.BeginCall(ctx)
+				_, err = lists.Get(ctx, bytes, time.Now(), func(ctx context.Context, a *Account) (string, error) {
 					assert.Nil(t, a.take(ctx, bytes, 0))
-					return new(keyList), nil
+					return "list", nil
 				})
 				return end, err
 			}
@@ -55,17 +58,17 @@ func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
 				require.Nil(t, end())
 			}
 			time.Sleep(2 * linger) // the reader ends
-			require.Zero(t, i.memory.used)
+			require.Zero(t, m.used)
 		})
 	}
 }
 
 func TestAnOptionalReadDoesNotEndItsCall(t *testing.T) {
-	ctx, end := NewWithin(nil, NewMemory(10)).BeginCall(t.Context())
-	require.Error(t, callOf(ctx).reserve(optional(ctx), 11))
+	ctx, end := NewMemory(10).BeginCall(t.Context())
+	require.Error(t, Reserve(Optional(ctx), 11))
 	require.NoError(t, ctx.Err())
-	require.NoError(t, callOf(ctx).reserve(ctx, 6))
-	require.Error(t, callOf(ctx).reserve(ctx, 6))
+	require.NoError(t, Reserve(ctx, 6))
+	require.Error(t, Reserve(ctx, 6))
 	require.Error(t, ctx.Err())
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }

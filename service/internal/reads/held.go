@@ -1,4 +1,4 @@
-package inspect
+package reads
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 // A call has the memory that one call of the API uses: its own, and that of shared results. A nil call
 // counts nothing.
 type call struct {
-	account
+	Account
 	cancel context.CancelFunc
 
 	mu      sync.Mutex
@@ -18,7 +18,7 @@ type call struct {
 
 // A use is the part of one call in a shared result.
 type use struct {
-	*account
+	*Account
 	leave func()
 }
 
@@ -30,9 +30,9 @@ type (
 // BeginCall returns the context for one call. Its requests yield to lookups, and their responses count until end.
 // If a response does not fit into the memory, the context ends, and end returns why. The result of the call is
 // then worthless.
-func (i *Inspector) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
-	c := &call{account: account{memory: i.memory}, held: map[any]use{}}
-	ctx, c.cancel = context.WithCancel(c.yielding(context.WithValue(ctx, callKey{}, c)))
+func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
+	c := &call{Account: Account{memory: m}, held: map[any]use{}}
+	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
 	return ctx, c.end
 }
 
@@ -40,7 +40,7 @@ func (c *call) end() *MemoryError {
 	c.cancel()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.release()
+	c.Release()
 	for _, u := range c.held {
 		u.leave()
 	}
@@ -53,8 +53,8 @@ func callOf(ctx context.Context) *call {
 	return c
 }
 
-// optional returns a context for reads that the call can do without.
-func optional(ctx context.Context) context.Context {
+// Optional returns a context for reads that the call can do without.
+func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
@@ -76,8 +76,9 @@ func (c *call) hold(read any, u use) bool {
 	return true
 }
 
-// reserve counts memory that the call allocates itself. An error ends the call.
-func (c *call) reserve(ctx context.Context, bytes int64) error {
+// Reserve counts memory that the call of ctx allocates itself. An error ends the call.
+func Reserve(ctx context.Context, bytes int64) error {
+	c := callOf(ctx)
 	if c == nil {
 		return nil
 	}

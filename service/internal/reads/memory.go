@@ -1,4 +1,4 @@
-package inspect
+package reads
 
 import (
 	"context"
@@ -53,6 +53,9 @@ func (e *MemoryError) Error() string {
 	return fmt.Sprintf("Kafka's responses to other calls use their %d MiB of memory", e.Max>>20)
 }
 
+// An eachTopicDecoder is a Metadata response that does not keep its topics.
+type eachTopicDecoder interface{ KeepsNoTopics() }
+
 // costOf returns the memory of a response, per byte of it: what remains for the call, and what only decoding needs.
 // The bytes of the frame are always in the second number. TestCostOfManyCalls measures the process.
 func costOf(resp kafkawire.Response) (kept, passing float64) {
@@ -61,7 +64,7 @@ func costOf(resp kafkawire.Response) (kept, passing float64) {
 		return 3.5, 1
 	case *kafkawire.ListGroupsResponse, *kafkawire.ListTransactionsResponse:
 		return 2, 1
-	case *eachTopic:
+	case eachTopicDecoder:
 		return 0, 2
 	case *kafkawire.DescribeGroupsResponse, *kafkawire.ConsumerGroupDescribeResponse, *kafkawire.ShareGroupDescribeResponse,
 		*kafkawire.StreamsGroupDescribeResponse, *kafkawire.DescribeTransactionsResponse: // descriptions are copies
@@ -71,17 +74,20 @@ func costOf(resp kafkawire.Response) (kept, passing float64) {
 	}
 }
 
-// An account has the memory of one call, or of one read that calls share.
-type account struct {
+// An Account has the memory of one call, or of one read that calls share.
+type Account struct {
 	memory *Memory
 	held   int64 // guarded by memory.mu
 }
 
-// yielding returns a context whose requests yield to lookups, and whose responses count for the account.
-func (a *account) yielding(ctx context.Context) context.Context { return pool.Yielding(ctx, a.admit) }
+// NewAccount returns an Account for a read that belongs to no call. The caller must release it.
+func (m *Memory) NewAccount() *Account { return &Account{memory: m} }
+
+// Yielding returns a context whose requests yield to lookups, and whose responses count for the account.
+func (a *Account) Yielding(ctx context.Context) context.Context { return pool.Yielding(ctx, a.admit) }
 
 // admit implements [pool.Admit].
-func (a *account) admit(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error) {
+func (a *Account) admit(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error) {
 	keptPerByte, passingPerByte := costOf(resp)
 	kept, passing := int64(keptPerByte*float64(bytes)), int64(passingPerByte*float64(bytes))
 	if err := a.take(ctx, kept, passing); err != nil {
@@ -101,7 +107,7 @@ func (a *account) admit(ctx context.Context, resp kafkawire.Response, bytes int)
 }
 
 // take waits only for responses that are in progress. Two calls that waited for each other's results would never end.
-func (a *account) take(ctx context.Context, kept, passing int64) *MemoryError {
+func (a *Account) take(ctx context.Context, kept, passing int64) *MemoryError {
 	m, need := a.memory, kept+passing
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -123,14 +129,14 @@ func (a *account) take(ctx context.Context, kept, passing int64) *MemoryError {
 	return nil
 }
 
-func (a *account) size() int64 {
+func (a *Account) size() int64 {
 	a.memory.mu.Lock()
 	defer a.memory.mu.Unlock()
 	return a.held
 }
 
-// release returns all memory of the account.
-func (a *account) release() {
+// Release returns all memory of the account.
+func (a *Account) Release() {
 	a.memory.mu.Lock()
 	defer a.memory.mu.Unlock()
 	a.memory.free(a.held)
