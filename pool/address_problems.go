@@ -98,7 +98,7 @@ func (c *Cluster) noteProblems() {
 
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters."
 
-// differentIDs returns one problem or none. mixed.go is for clusters that have the same id. c.mu is held.
+// differentIDs returns one problem or none. address_mixed.go is for clusters that have the same id. c.mu is held.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file checks where addresses lead. problems.go draws the conclusions.
+// This file checks where addresses lead. address_problems.go draws the conclusions.
 
 // checkTimeout is how long a caller waits for a silent address, in addition to the time of two normal dials.
 const checkTimeout = 500 * time.Millisecond

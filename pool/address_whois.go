@@ -17,7 +17,7 @@ import (
 //  1. A broker returns only its own settings, and names its id when it refuses those of another broker. That works
 //     from Kafka 0.11 on, with DESCRIBE_CONFIGS on the cluster.
 //  2. From Kafka 4.4 on, a broker refuses ApiVersions with the id of another broker (KIP-1242). That needs no ACL.
-//  3. A broker serves only the keys that it coordinates, see whois_keys.go.
+//  3. A broker serves only the keys that it coordinates, see address_whois_keys.go.
 
 // askAgainAfter is how long the pool does not ask brokers that cannot tell their id. Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
