@@ -85,14 +85,16 @@ func (c *Cluster) checkBrokerLists() *check {
 	sides := c.sides()
 	if len(sides) < 2 || c.differentIDs() != nil {
 		solved := m.problem != nil
-		if *m = (comparison{}); solved {
+		*m = (comparison{})
+		if solved {
 			c.noteProblems()
 		}
 		return nil
 	}
 	if known := slices.Equal(sides, m.of); !known || c.clock.now() > m.due {
 		k := c.beginCheck(func(*check) { c.compare(sides) })
-		if m.running = true; !known {
+		m.running = true
+		if !known {
 			m.of, m.first = sides, k
 		}
 	}
@@ -132,7 +134,8 @@ func (c *Cluster) compare(sides []*broker) {
 		}
 		return
 	}
-	if m.problem = problem; problem == nil {
+	m.problem = problem
+	if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
 	}
 	c.noteProblems()

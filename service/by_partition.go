@@ -170,7 +170,8 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 		} else {
 			moved = true
 		}
-		if shared[partition] = r; !r.forPartition {
+		shared[partition] = r
+		if !r.forPartition {
 			authorized, unshared = true, append(unshared, partition)
 		}
 	}

@@ -26,7 +26,8 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 	var absent []string // a broker that is down has no host, so these are no mistake
 	for _, host := range hosts {
 		at := facts.NodesAt(host)
-		if nodes = slices.Concat(nodes, at); at == nil {
+		nodes = slices.Concat(nodes, at)
+		if at == nil {
 			absent = append(absent, quoteKey(host))
 		}
 	}

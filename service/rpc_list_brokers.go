@@ -39,7 +39,8 @@ func (s *CoordinatorService) checkedBrokers(ctx context.Context) (brokers []pool
 		before := s.cluster.Brokers()
 		s.cluster.CheckAddresses(ctx)
 		gaps = s.roster.Refresh(ctx)
-		if brokers = s.roster.Brokers(); slices.EqualFunc(before, s.cluster.Brokers(), same) {
+		brokers = s.roster.Brokers()
+		if slices.EqualFunc(before, s.cluster.Brokers(), same) {
 			break
 		}
 	}

@@ -55,7 +55,8 @@ func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve 
 	if i := slices.IndexFunc(k.slots, func(s *listingSlot) bool {
 		return s.selection == selection && s.listing.Incomplete == listing.Incomplete
 	}); i >= 0 {
-		if id = k.slots[i].id; k.slots[i].listing.Began.After(listing.Began) {
+		id = k.slots[i].id
+		if k.slots[i].listing.Began.After(listing.Began) {
 			return id, true
 		}
 		k.drop(k.slots[i])

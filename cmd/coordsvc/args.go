@@ -35,7 +35,8 @@ func translate(app *kong.Application, words []string) []string {
 		} else if ours, ok := familiarFlags[words[i]]; ok {
 			words[i] = ours
 		} else if name, node, joined := strings.Cut(words[i], "="); takesNodes(command) && (name == "--broker" || name == "-b") {
-			if words[i] = node; !joined {
+			words[i] = node
+			if !joined {
 				words = slices.Delete(words, i, i+1)
 			}
 		}

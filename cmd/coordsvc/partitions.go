@@ -83,7 +83,8 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
 	empty := "No partition matches."
 	if len(resp.GetPartitions()) == 0 {
-		if empty = "No internal topic is visible."; len(resp.GetGaps()) == 0 {
+		empty = "No internal topic is visible."
+		if len(resp.GetGaps()) == 0 {
 			empty += " Kafka creates one when a client looks up the first key of its type."
 		}
 	}

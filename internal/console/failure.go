@@ -69,7 +69,8 @@ func (p *page) failure(err error) *answer {
 	case s.Code() == codes.InvalidArgument, s.Code() == codes.NotFound:
 		a.Tone = warn
 	case p.brokers != nil && cause == "" && (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded):
-		if a.status = s; s.Code() == codes.DeadlineExceeded {
+		a.status = s
+		if s.Code() == codes.DeadlineExceeded {
 			a.Cause = "The page waited " + p.Timeout() + ". To wait longer, add a timeout to the URL, such as timeout=20s."
 		}
 		return p.addAddresses(a)

@@ -52,7 +52,8 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	err := p.fill(&f.req)
 	f.Kind, p.Form = kindOf(f.req.GetKeyType()), f
 	f.Text = strings.ToValidUTF8(f.Text, "\ufffd")
-	if f.Count = len(f.Keys) + extra; extra > 0 {
+	f.Count = len(f.Keys) + extra
+	if extra > 0 {
 		return &refusalError{"Remove " + english.Count(extra, "line"),
 			fmt.Sprintf("This page takes %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
 	}

@@ -164,7 +164,8 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 
 func (s *keysScreen) query(p *page, token string) url.Values {
 	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.req.GetPageSize())
-	if params["states"] = s.req.GetStates(); s.Contains != "" {
+	params["states"] = s.req.GetStates()
+	if s.Contains != "" {
 		params.Set("contains", s.Contains)
 	}
 	if token != "" {

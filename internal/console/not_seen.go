@@ -22,7 +22,8 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 	for _, remedy := range remedies {
 		same := byRemedy[remedy]
 		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
-		if n.Command = commandsOf(same); remedy == grantTopics {
+		n.Command = commandsOf(same)
+		if remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
 			if slices.ContainsFunc(same, needsWildcard) { // other remedies have the warning of the service
 				n.Text += " " + lockout

@@ -68,7 +68,8 @@ func Start(layout Layout) (*Cluster, error) {
 	}
 	for _, broker := range c.running {
 		p := &port{broker: broker}
-		if c.ports = append(c.ports, p); listeners[broker.NodeID] != nil {
+		c.ports = append(c.ports, p)
+		if listeners[broker.NodeID] != nil {
 			c.open(p, listeners[broker.NodeID])
 		}
 	}

@@ -59,7 +59,8 @@ func tracing(t *telemetry.Tracing) step {
 		if keyType, keys := requestedKeys(req); keys != nil { // known after the admission step
 			span.Asked(keyType, len(keys))
 		}
-		if code = status.Code(err); err != nil {
+		code = status.Code(err)
+		if err != nil {
 			reason = reasonOf(err)
 		}
 		return resp, err

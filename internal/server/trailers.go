@@ -38,7 +38,8 @@ func fitTrailers(s *status.Status) *status.Status {
 func sizeInTrailers(s *status.Status) int {
 	size := base64.RawStdEncoding.EncodedLen(proto.Size(s.Proto()))
 	for _, b := range []byte(s.Message()) {
-		if size++; b < ' ' || b > '~' || b == '%' {
+		size++
+		if b < ' ' || b > '~' || b == '%' {
 			size += 2
 		}
 	}

@@ -47,7 +47,8 @@ func parseJAAS(text string) (*login, error) {
 	for {
 		switch s.next() {
 		case ';':
-			if s.rest = s.rest[1:]; s.next() != 0 {
+			s.rest = s.rest[1:]
+			if s.next() != 0 {
 				return nil, errors.New("text follows after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
 			}
 			return found, nil

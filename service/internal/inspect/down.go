@@ -115,8 +115,11 @@ func (r *Roster) read(before *members, avoid []string) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.err, r.failedAt = err, avoid; err == nil {
-		r.members, r.failedAt = m, nil
+	r.err = err
+	r.failedAt = avoid
+	if err == nil {
+		r.members = m
+		r.failedAt = nil
 	}
 	close(r.reading)
 	r.reading = nil

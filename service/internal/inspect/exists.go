@@ -78,7 +78,8 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 		if serves, _ := i.anyServes(ctx, view, topic, []string{probeKey}); !serves {
 			continue
 		}
-		if topic.State = Unlisted; !view.Redpanda { // which has this gap already
+		topic.State = Unlisted
+		if !view.Redpanda { // which has this gap already
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + topic.Name, Topic: topic,
 				Cause: Cause{Text: "the brokers serve " + Plural(topic.KeyType) + ", but do not show this topic"}})
 		}

@@ -175,7 +175,8 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 
 // setFinding also names the ACL that a denied key lacks.
 func (e *Explanation) setFinding(f Finding) {
-	if e.Finding = f; f == NotAllowed {
+	e.Finding = f
+	if f == NotAllowed {
 		e.MissingACL = KeyACL(e.Topic.KeyType, e.Key)
 	}
 }

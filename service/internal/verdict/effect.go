@@ -34,6 +34,9 @@ type placement struct {
 // leaderless is also true if the leader lacks the listener of coordsvc.
 func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 
+// reallyLeaderless is false if the leader only lacks the listener of coordsvc.
+func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
+
 // needed returns how many in-sync replicas the partition needs for a write.
 func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
 
@@ -45,6 +48,9 @@ func (s *Stop) effectOn(p *placement) Effect {
 			left++
 		}
 	}
+	tooFewInSync := !s.whole && left < p.needed()
+	fails := p.reallyLeaderless() || tooFewInSync
+	lagMatters := touched || s.whole
 	switch {
 	case touched && left == 0 && p.unclean && s.remaining(p.Replicas) != nil:
 		return RecordsLost
@@ -52,9 +58,9 @@ func (s *Stop) effectOn(p *placement) Effect {
 		return Offline
 	case touched && left < p.needed():
 		return WritesFail
-	case (p.leaderless() && !p.Hidden || !s.whole && left < p.needed()) && !s.givenUp(p):
+	case fails && !s.givenUp(p):
 		return AlreadyFailing
-	case (touched || s.whole) && s.awaited(p) != nil:
+	case lagMatters && s.awaited(p) != nil:
 		return Lagging
 	default:
 		return NoEffect
@@ -67,7 +73,8 @@ func (s *Stop) touches(p *placement) bool { return slices.ContainsFunc(p.InSync,
 // inSync does not believe a cluster with ZooKeeper, which lists a dead broker as in sync for a moment.
 // With KRaft, an in-sync replica that is not among the brokers only lacks the listener of coordsvc.
 func (s *Stop) inSync(p *placement, node int32) bool {
-	return slices.Contains(p.InSync, node) && (!s.facts.Quorum.ZooKeeper || s.runs(node))
+	justDied := s.facts.Quorum.ZooKeeper && !s.runs(node)
+	return slices.Contains(p.InSync, node) && !justDied
 }
 
 // behind returns the replicas that are not in sync, and may catch up.
@@ -82,7 +89,8 @@ func (s *Stop) awaited(p *placement) []int32 {
 
 // gone reports whether an ignored broker has left the partition for good.
 func (s *Stop) gone(p *placement, node int32) bool {
-	return slices.Contains(s.IgnoreBrokers, node) && (!s.runs(node) || !s.inSync(p, node))
+	serves := s.runs(node) && s.inSync(p, node)
+	return slices.Contains(s.IgnoreBrokers, node) && !serves
 }
 
 // givenUp reports whether a failing partition cannot recover without an ignored broker.

@@ -12,7 +12,9 @@ import (
 func (j *Judge) LaggingVoters() []int32 {
 	q := j.facts.Quorum
 	return filter(q.Voters, func(node int32) bool {
-		return slices.Contains(q.Lagging, node) || q.ByOffsets && node != q.Leader && !j.runs(node) && j.facts.HasReplica(node)
+		brokerIsDown := !j.runs(node) && j.facts.HasReplica(node)
+		onlyLooksCurrent := q.ByOffsets && node != q.Leader && brokerIsDown
+		return slices.Contains(q.Lagging, node) || onlyLooksCurrent
 	})
 }
 
@@ -97,7 +99,8 @@ func (s *Stop) quorumDoubts() []doubt {
 	case s.IgnoreQuorum:
 		return nil
 	case q.NotSeen != inspect.Cause{}:
-		return []doubt{{gap, q.NotSeen.Failed || s.Strict && q.NotSeen.MissingACL != inspect.ACL{}}}
+		deniedButWanted := s.Strict && q.NotSeen.MissingACL != inspect.ACL{}
+		return []doubt{{gap, q.NotSeen.Failed || deniedButWanted}}
 	case q.ByOffsets && unproven != nil:
 		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " runs", " run")
 		gap.Cause.Text, gap.Brokers = "Kafka before 3.3 does not show it", unproven

@@ -104,7 +104,8 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 // note records what the rules need of a partition of any topic.
 func (s *Stop) note(topic string, p *placement, effect Effect) {
 	for _, node := range p.InSync {
-		if (!s.stops(node) || node == p.Leader) && !s.isInvolved(node) {
+		matters := !s.stops(node) || node == p.Leader
+		if matters && !s.isInvolved(node) {
 			s.involved = append(s.involved, node)
 		}
 	}
@@ -124,7 +125,8 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 	}
 	s.down = union(s.down, filter(p.Replicas, func(node int32) bool {
 		// The last in-sync replica stays in sync while it is down.
-		return !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && (p.leaderless() && !p.Hidden || !s.inSync(p, node))
+		missed := p.reallyLeaderless() || !s.inSync(p, node)
+		return missed && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node)
 	}))
 }
 

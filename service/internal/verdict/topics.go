@@ -140,7 +140,8 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic) {
 		s.Topics.CheckedPartitions++
 		p := placement{partition, topic.MinInSync, topic.Unclean, moves[partition.Index]}
 		effect := s.effectOn(&p)
-		if s.note(topic.Name, &p, effect); effect == NoEffect {
+		s.note(topic.Name, &p, effect)
+		if effect == NoEffect {
 			continue
 		}
 		worst.WaitingHelps = s.count(&s.Topics.tallies[effect], topic.Name, &p, effect) && worst.WaitingHelps
@@ -154,7 +155,8 @@ func (s *Stop) addUserTopic(topic *inspect.UserTopic) {
 	if worst.Effect == NoEffect {
 		return
 	}
-	if s.Topics.Affected++; worst.Effect >= WritesFail {
+	s.Topics.Affected++
+	if worst.Effect >= WritesFail {
 		s.Topics.AtRisk++
 	}
 	if s.maySee(topic.Name) {
