@@ -10,12 +10,13 @@ import (
 // Direct answers the RPCs for one Kafka cluster in this process, without ports and access checks.
 // Unlike a service, it has just started. So ListBrokers and ListClusters try the brokers first.
 type Direct struct {
-	*instance
+	*service.Clusters // has one cluster without a name, so that messages get no prefix
 
-	loaded *config.Loaded
-	build  Build
-	base   *slog.Logger // without the name of the cluster
-	memory int64        // limits.max-calls-memory
+	instance *instance
+	loaded   *config.Loaded
+	build    Build
+	base     *slog.Logger // without the name of the cluster
+	memory   int64        // limits.max-calls-memory
 }
 
 // Connect starts to connect to the cluster. The caller must call Close.
@@ -28,14 +29,16 @@ func Connect(loaded *config.Loaded, build Build, logger *slog.Logger) (*Direct, 
 	memory := serverConfig(&loaded.Settings).Memory()
 	service.LimitResponses(memory, i.CoordinatorService)
 	i.start()
-	return &Direct{i, loaded, build, logger, memory}, nil
+	clusters := service.NewClusters(1)
+	clusters.Add("", i.CoordinatorService)
+	return &Direct{Clusters: clusters, instance: i, loaded: loaded, build: build, base: logger, memory: memory}, nil
 }
 
 // Close closes all connections.
-func (d *Direct) Close() { d.close() }
+func (d *Direct) Close() { d.instance.close() }
 
 // WaitsForZooKeeper reports whether a request of this command holds a thread of a broker until ZooKeeper returns.
-func (d *Direct) WaitsForZooKeeper() bool { return d.cluster.WaitsForZooKeeper() }
+func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }
 
 // dialsWithinTimeout is the number of steps of a connection that may time out within the
 // timeout of the command. A broker of Kafka 0.9.0 answers only the third request. One more step

@@ -18,7 +18,7 @@ func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersR
 		return nil, err
 	}
 	clusters := service.NewClusters(1)
-	clusters.Add(d.name, d.CoordinatorService)
+	clusters.Add(d.instance.name, d.instance.CoordinatorService)
 	return clusters.ListClusters(ctx, req)
 }
 

@@ -31,7 +31,7 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 			_, lookupErr := direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
 			brokers, err := direct.ListBrokers(t.Context(), nil)
 			require.NoError(t, err)
-			direct.logger.Warn("check kafka.tls.*", "setting", "kafka.tls.ca-file")
+			direct.instance.logger.Warn("check kafka.tls.*", "setting", "kafka.tls.ca-file")
 			direct.Close()
 
 			require.ErrorContains(t, lookupErr, "clusters.eu.")
