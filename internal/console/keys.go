@@ -25,10 +25,12 @@ type keysScreen struct {
 	Contains   string
 	States     string
 
-	// The API sorts each response on its own. So req asks for as many keys as it may, and the screen
-	// shows them in several pages.
+	// A page token only leads forward. So the screen divides the list into parts, which begin at a token, and shows
+	// a part in several pages. req asks only for the keys up to the wanted page, because the call holds memory for
+	// all of them while it waits for Kafka.
 	req  coordsvcv1.ListKeysRequest
-	page int // from 1
+	part int32 // keys
+	page int   // from 1, in the part
 }
 
 type keyList struct {
@@ -54,7 +56,7 @@ func newKeyRow(p *page, kind *keyKind, key *coordsvcv1.CoordinatedKey) keyRow {
 
 func (s *keysScreen) read(p *page) error {
 	err := p.fill(&s.req, "page")
-	s.req.PageSize = cmp.Or(s.req.GetPageSize(), largestPage)
+	s.part = cmp.Or(s.req.GetPageSize(), largestPage)
 	s.req.NodeIds, s.req.Partitions = distinct(s.req.GetNodeIds()), distinct(s.req.GetPartitions())
 	s.req.States = words(s.req.GetStates())
 	s.Contains, s.States = s.req.GetContains(), strings.Join(s.req.GetStates(), ", ")
@@ -63,6 +65,10 @@ func (s *keysScreen) read(p *page) error {
 	p.Form, p.Summary = s, "All "+s.Kind.Noun+"s"+s.selection()
 	if s.page, _ = strconv.Atoi(cmp.Or(p.params.Get("page"), "1")); s.page < 1 {
 		return &refusalError{"There is no such page", "The parameter page must be a number from 1 on."}
+	}
+	s.req.PageSize = s.part
+	if s.part <= largestPage && s.page <= int(s.part)/maxRows {
+		s.req.PageSize = int32(s.page * maxRows)
 	}
 	return err
 }
@@ -123,8 +129,9 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 // adds the links to the other pages.
 func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysResponse) []*coordsvcv1.CoordinatedKey {
 	keys, token, next := resp.GetKeys(), s.req.GetPageToken(), resp.GetNextPageToken()
-	last := max(1, (len(keys)+maxRows-1)/maxRows)
-	current := min(s.page, last)
+	current := min(s.page, pagesFor(len(keys)))
+	full := len(keys) == int(s.req.GetPageSize()) // long names end a response early
+	partGoesOn := next != "" && full && len(keys) < int(s.part)
 	add := func(text, token string, number int) {
 		params := s.query(p, token)
 		params.Set("page", strconv.Itoa(number))
@@ -136,18 +143,23 @@ func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysRespons
 	if current > 1 {
 		add("Previous page", token, current-1)
 	}
-	if current < last {
+	if current < pagesFor(len(keys)) || partGoesOn {
 		add("Next page", token, current+1)
 	} else if next != "" {
 		add("Next page", next, 1)
 	}
-	if token != "" || next != "" {
-		a.Cause = "The list comes in parts of " + english.Number(int(s.req.GetPageSize())) + ". Each part is sorted on its own, so a name can be in any part."
-	} else if last > 1 {
-		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, last)
+	switch {
+	case token != "", next != "" && len(resp.GetGaps()) > 0: // the total counts keys that the policy hides
+		a.Cause = "The list has several pages, sorted by name."
+	case next != "":
+		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(int(resp.GetTotalSize())))
+	case len(keys) > maxRows:
+		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(len(keys)))
 	}
 	return keys[(current-1)*maxRows : min(current*maxRows, len(keys))]
 }
+
+func pagesFor(keys int) int { return max(1, (keys+maxRows-1)/maxRows) }
 
 func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 	switch n, complete := int(resp.GetTotalSize()), len(resp.GetGaps()) == 0 && !resp.GetIncomplete(); {
@@ -163,7 +175,7 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 }
 
 func (s *keysScreen) query(p *page, token string) url.Values {
-	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.req.GetPageSize())
+	params := p.query("keyType", s.Kind.Type, "nodeIds", s.req.GetNodeIds(), "partitions", s.req.GetPartitions(), "pageSize", s.part)
 	params["states"] = s.req.GetStates()
 	if s.Contains != "" {
 		params.Set("contains", s.Contains)

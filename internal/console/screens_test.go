@@ -137,7 +137,7 @@ func TestPagesHaveEveryKeyOnce(t *testing.T) {
 	}
 	want := slices.Sorted(slices.Values(democluster.Names(2386)))
 	require.Equal(t, want, read("keys?cluster=prod-eu"))
-	require.Equal(t, want, slices.Sorted(slices.Values(read("keys?cluster=prod-eu&pageSize=1000"))), "in several parts")
+	require.Equal(t, want, read("keys?cluster=prod-eu&pageSize=1000"), "in several parts")
 
 	last := c.get("keys?cluster=prod-eu&page=99")
 	last.says(t, http.StatusOK, "Page 5 of 5")
