@@ -81,8 +81,8 @@ var own = []Contract{
 		Happened: "no broker answered for this key before the timeout",
 		Do:       "retry with a longer timeout; if the error persists, check the load of the brokers and their state in ListBrokers (/v1/brokers, coordsvc brokers)"},
 	{Reason: ReasonOverloaded, Retriable: true, GRPC: codes.ResourceExhausted, HTTP: http.StatusTooManyRequests,
-		Happened: "too many keys already wait for the brokers",
-		Do:       "retry later; if the error persists although the brokers respond quickly, add instances or raise pool.max-connections-per-broker"},
+		Happened: "coordsvc has reached one of its limits",
+		Do:       "retry later; if the error persists although the brokers respond quickly, add instances"},
 	{Reason: ReasonShuttingDown, Retriable: true, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "this instance is stopping",
 		Do:       "call another instance"},
@@ -189,6 +189,11 @@ func contractOf(e *pool.Error) Contract {
 }
 
 func generalContractOf(e *pool.Error) Contract {
+	if e.Kind == pool.Exhausted {
+		c := ContractOfReason(ReasonOverloaded)
+		c.Do += " or raise pool.max-connections-per-broker"
+		return c
+	}
 	if e.Kind != pool.Unsupported {
 		return ContractOfReason(reasonOf(e.Kind))
 	}

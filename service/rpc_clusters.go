@@ -210,7 +210,7 @@ func tooManyCalls(calls int64, most int) error {
 	const setting = "limits.max-calls-in-flight"
 	return errorStatus(failure(ReasonOverloaded, ""), fmt.Sprintf("%d calls to this cluster are in flight, and the rest of the %d of this instance "+
 		"(setting %s) is for other clusters; retry in a second; if this persists, check whether the brokers respond slowly, or add instances", calls, most, setting),
-		map[string]string{"setting": setting, "limit": strconv.Itoa(most)})
+		map[string]string{"cause": "CLUSTER_CALLS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
 // prefix begins the messages of errors. The cluster without a name has none.

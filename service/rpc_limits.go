@@ -37,6 +37,16 @@ func IsLookup(req any) bool {
 	}
 }
 
+// IsList reports whether a request only lists or counts, so that no decision waits for it.
+func IsList(req any) bool {
+	switch req.(type) {
+	case *coordsvcv1.ListKeysRequest, *coordsvcv1.ListPartitionsRequest:
+		return true
+	default:
+		return false
+	}
+}
+
 // Limits of the pages of ListKeys.
 const (
 	defaultPageSize = 1_000

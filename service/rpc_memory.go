@@ -34,6 +34,9 @@ func Call[Request, Response any](
 	if IsLookup(req) {
 		return method(s, ctx, req)
 	}
+	if IsList(req) {
+		ctx = reads.ForList(ctx)
+	}
 	ctx, end := s.memory.BeginCall(ctx)
 	defer func() {
 		if refusal := end(); refusal != nil {
@@ -48,6 +51,7 @@ func noMemory(e *reads.MemoryError) error {
 	const setting = "limits.max-calls-memory"
 	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
 	if e.Need <= e.Max {
+		metadata["cause"] = "RESPONSE_MEMORY"
 		return errorStatus(failure(ReasonOverloaded, ""), message+"retry in a second; if this persists although the brokers respond quickly, add instances or memory", metadata)
 	}
 	metadata["retriable"] = "false"

@@ -104,7 +104,7 @@ func wholeMessage(e *LookupError) string {
 func tooManyWaiting(most int) error {
 	const setting = "limits.max-waiting-keys"
 	e := failure(ReasonOverloaded, fmt.Sprintf("more than %d keys would wait (setting %s)", most, setting))
-	return errorStatus(e, wholeMessage(e), map[string]string{"setting": setting, "limit": strconv.Itoa(most)})
+	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
 // errorStatus has those of the metadata that are not empty.
@@ -112,6 +112,9 @@ func errorStatus(e *LookupError, message string, more map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {
 		metadata["kafka_code"] = strconv.Itoa(int(e.Code))
+	}
+	if e.Reason == ReasonOverloaded { // from pool.Exhausted, unless more has another cause
+		metadata["cause"] = "CONNECTIONS"
 	}
 	for name, value := range more {
 		if value != "" {

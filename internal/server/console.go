@@ -86,7 +86,7 @@ func (consoleAPI) ReadBody(ctx context.Context) ([]byte, error) {
 		return nil, l.count(err)
 	}
 	if limit := l.maxMessageBytes / pageFactor; len(body) > limit {
-		return nil, l.count(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", false, LimitMessageBytes, int64(limit),
+		return nil, l.count(limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMessageBytes, int64(limit),
 			fmt.Sprintf("the form exceeds %d bytes, a quarter of the setting %s; send fewer keys, or use the API", limit, LimitMessageBytes)))
 	}
 	return body, l.count(memory.take((pageFactor - 1) * memoryPerByte * int64(len(body))))

@@ -32,7 +32,7 @@
 //  6. If a command needs the RPC, add it to the interface client in cmd/coordsvc/client.go, and to
 //     the client of --server in internal/remote/rpcs.go.
 //  7. service/rpc_limits.go: give each repeated field a limit. If the response can be long, count it in memoryOf (memory.go).
-//     If it is a list, add it to isList (shares.go).
+//     If it is a list, add it to service.IsList.
 //
 // The compiler reports a missing step 3 or 4, and tests a missing rule or limit. The fields of a request
 // are read from its query or JSON body by their types in the .proto. A message inside a request

@@ -16,6 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/protoadapt"
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
 // The settings of the limits that a call can exceed. Config.OnLimit gets one of them.
@@ -121,11 +123,11 @@ type limiter struct {
 // newLimiter needs a cfg with a value for MaxMemory.
 func newLimiter(cfg Config) *limiter {
 	l := &limiter{
-		inFlight: newInFlight(cfg.MaxCallsInFlight), memory: &memory{max: cfg.MaxMemory}, streams: newOpenStreams(streamsPerConnection),
+		inFlight: newInFlight(cfg.MaxCallsInFlight), memory: &memory{quota{max: cfg.MaxMemory}}, streams: newOpenStreams(streamsPerConnection),
 		onLimit: cfg.OnLimit, maxMessageBytes: cfg.MaxMessageBytes, maxKeys: cfg.MaxKeys, maxTimeout: cfg.MaxTimeout, maxBodyTimeout: cfg.bodyTimeout,
 	}
 	l.health = &limiter{
-		inFlight: l.inFlight, memory: &memory{max: math.MaxInt64}, streams: newOpenStreams(checksPerConnection),
+		inFlight: l.inFlight, memory: &memory{quota{max: math.MaxInt64}}, streams: newOpenStreams(checksPerConnection),
 		maxMessageBytes: maxCheckBytes, maxBodyTimeout: min(busyBodyTimeout, cfg.bodyTimeout),
 	}
 	if l.onLimit == nil {
@@ -191,6 +193,7 @@ func admission(l *limiter) step {
 				return nil, l.count(err)
 			}
 			permit.endShare() // of the previous call of a page
+			permit.memory.manyKeys = info.FullMethod == coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName
 			recordOf(ctx).permit = permit
 			if unread := recordOf(ctx).unread; unread != nil {
 				if err := unread.read(ctx, l, &permit.memory); err != nil {
@@ -249,7 +252,7 @@ func (l *limiter) tooLarge(size int64) error {
 	if size >= 0 {
 		given = fmt.Sprintf(" of %d bytes", size)
 	}
-	return limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", false, LimitMessageBytes, int64(l.maxMessageBytes), fmt.Sprintf(
+	return limitError(codes.ResourceExhausted, "REQUEST_TOO_LARGE", LimitMessageBytes, int64(l.maxMessageBytes), fmt.Sprintf(
 		"the request%s exceeds the limit of %d bytes (setting %s); send fewer keys per call", given, l.maxMessageBytes, LimitMessageBytes))
 }
 
@@ -276,22 +279,30 @@ func (l *limiter) keys(n int, memory *reservation) error {
 // tooManyKeys returns the same error as the service, which has the same limit.
 func (l *limiter) tooManyKeys(given string) error {
 	description := fmt.Sprintf("%s keys exceed the limit of %d per call (%s); split the call", given, l.maxKeys, LimitKeys)
-	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", false, LimitKeys, int64(l.maxKeys), "keys: "+description,
+	return limitError(codes.InvalidArgument, "INVALID_ARGUMENT", LimitKeys, int64(l.maxKeys), "keys: "+description,
 		&errdetails.BadRequest{FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: "keys", Description: description}}})
 }
 
-// overloaded refuses a call because of a limit for all calls together.
-func overloaded(setting string, limit int64, message string) error {
-	return limitError(codes.ResourceExhausted, "OVERLOADED", true, setting, limit, message, &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Second)})
+// overloaded refuses a call because of a limit for all calls together. Each cause has a row in docs/errors.md.
+func overloaded(cause, setting string, limit int64, message string) error {
+	info := limitInfo("OVERLOADED", true, setting, limit)
+	info.Metadata["cause"] = cause
+	return detailedError(codes.ResourceExhausted, message, info, &errdetails.RetryInfo{RetryDelay: durationpb.New(time.Second)})
 }
 
-// limitError refuses a request and names the limit. retriable is false if the request
-// itself exceeds the limit, because a retry cannot help then.
-func limitError(code codes.Code, reason string, retriable bool, setting string, limit int64, message string, details ...protoadapt.MessageV1) error {
-	info := &errdetails.ErrorInfo{Reason: reason, Domain: errorDomain, Metadata: map[string]string{
+// limitError refuses a request that itself exceeds a limit, so that a retry cannot help.
+func limitError(code codes.Code, reason, setting string, limit int64, message string, details ...protoadapt.MessageV1) error {
+	return detailedError(code, message, append([]protoadapt.MessageV1{limitInfo(reason, false, setting, limit)}, details...)...)
+}
+
+func limitInfo(reason string, retriable bool, setting string, limit int64) *errdetails.ErrorInfo {
+	return &errdetails.ErrorInfo{Reason: reason, Domain: errorDomain, Metadata: map[string]string{
 		"retriable": strconv.FormatBool(retriable), "setting": setting, "limit": strconv.FormatInt(limit, 10),
 	}}
-	s, err := status.New(code, message).WithDetails(append([]protoadapt.MessageV1{info}, details...)...)
+}
+
+func detailedError(code codes.Code, message string, details ...protoadapt.MessageV1) error {
+	s, err := status.New(code, message).WithDetails(details...)
 	if err != nil {
 		panic("server: " + err.Error()) // only for a detail that cannot be encoded
 	}

@@ -143,7 +143,7 @@ func requireOverloaded(t *testing.T, s *status.Status) {
 	require.Contains(t, s.Message(), "limits.max-calls-in-flight")
 	info := errorInfoOf(s)
 	require.Equal(t, "OVERLOADED", info.GetReason())
-	require.Equal(t, map[string]string{"retriable": "true", "setting": "limits.max-calls-in-flight", "limit": "2"}, info.GetMetadata())
+	require.Equal(t, map[string]string{"cause": "CALLS", "retriable": "true", "setting": "limits.max-calls-in-flight", "limit": "2"}, info.GetMetadata())
 	var retries int
 	for _, d := range s.Details() {
 		if retry, ok := d.(*errdetails.RetryInfo); ok {
@@ -263,7 +263,7 @@ func TestMemoryOfCalls(t *testing.T) {
 		t.Helper()
 		require.Equal(t, codes.ResourceExhausted, s.Code())
 		require.Contains(t, s.Message(), "limits.max-calls-memory")
-		require.Equal(t, map[string]string{"retriable": "true", "setting": "limits.max-calls-memory", "limit": strconv.Itoa(most)}, errorInfoOf(s).GetMetadata())
+		require.Equal(t, map[string]string{"cause": "CALL_MEMORY", "retriable": "true", "setting": "limits.max-calls-memory", "limit": strconv.Itoa(most)}, errorInfoOf(s).GetMetadata())
 	}
 	_, err := r.grpc.FindCoordinators(t.Context(), large)
 	full(status.Convert(err))

@@ -27,17 +27,18 @@ const (
 	memoryPerExplainedKey  = 2560
 	memoryPerExplainedByte = 8
 	memoryPerListedKey     = 512
+	memoryPerPage          = 1 << 20 // the names in a page of keys, instead of memoryPerInspection
 )
 
 // memoryOf returns what an inspection needs while it runs, in addition to the bytes of its request.
 func memoryOf(req any) int64 {
+	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
+		return memoryPerPage + memoryPerListedKey*int64(service.PageSize(list))
+	}
 	need := int64(memoryPerInspection)
 	_, keys := requestedKeys(req)
 	for _, key := range keys {
 		need += memoryPerExplainedKey + memoryPerExplainedByte*int64(len(key))
-	}
-	if list, ok := req.(*coordsvcv1.ListKeysRequest); ok {
-		need += memoryPerListedKey * int64(service.PageSize(list))
 	}
 	return need
 }
@@ -76,10 +77,7 @@ func (c Config) largestCall() int64 {
 }
 
 // memory limits the memory of all calls together, of both protocols.
-type memory struct {
-	max  int64
-	used atomic.Int64
-}
+type memory struct{ quota }
 
 // limitFor returns up to which use of all calls a call of this size is admitted.
 func (m *memory) limitFor(call int64) int64 {
@@ -89,31 +87,33 @@ func (m *memory) limitFor(call int64) int64 {
 	return m.max
 }
 
-// full returns OVERLOADED.
-func (m *memory) full(what string) error {
-	return overloaded(LimitMemory, m.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
-		"retry in a second, or send fewer keys per call; if this persists although Kafka responds quickly, add instances or memory", what, m.max, LimitMemory))
-}
-
 // reservation is the part of the memory that one call holds. It must be released.
 type reservation struct {
-	of    *memory
-	taken int64
+	of       *memory
+	taken    int64
+	manyKeys bool // the request has a list of keys
 }
 
 // take adds n bytes to the reservation. If they do not fit, it returns OVERLOADED.
 func (r *reservation) take(n int64) error {
-	limit := r.of.limitFor(r.taken + n)
-	for {
-		used := r.of.used.Load()
-		if used+n > limit {
-			return r.of.full("the calls in flight use all of their memory")
-		}
-		if r.of.used.CompareAndSwap(used, used+n) {
-			r.taken += n
-			return nil
-		}
+	if !r.of.takeWithin(n, r.of.limitFor(r.taken+n)) {
+		return r.full("CALL_MEMORY", "the calls in flight use all of their memory")
 	}
+	r.taken += n
+	return nil
+}
+
+// full returns OVERLOADED.
+func (r *reservation) full(cause, what string) error {
+	return overloaded(cause, LimitMemory, r.of.max, fmt.Sprintf("%s, %d bytes (setting %s); "+
+		"retry in a second%s; if this persists although Kafka responds quickly, add instances or memory", what, r.of.max, LimitMemory, r.orFewerKeys()))
+}
+
+func (r *reservation) orFewerKeys() string {
+	if r.manyKeys {
+		return ", or send fewer keys per call"
+	}
+	return ""
 }
 
 // shrink returns the memory above n bytes.
@@ -123,3 +123,26 @@ func (r *reservation) shrink(n int64) {
 }
 
 func (r *reservation) release() { r.shrink(0) }
+
+// A quota is an amount that calls take and give back.
+type quota struct {
+	max  int64
+	used atomic.Int64
+}
+
+// take reports whether n fits.
+func (q *quota) take(n int64) bool { return q.takeWithin(n, q.max) }
+
+func (q *quota) takeWithin(n, limit int64) bool {
+	for {
+		used := q.used.Load()
+		if used+n > limit {
+			return false
+		}
+		if q.used.CompareAndSwap(used, used+n) {
+			return true
+		}
+	}
+}
+
+func (q *quota) give(n int64) { q.used.Add(-n) }

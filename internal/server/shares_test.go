@@ -89,7 +89,9 @@ func (s *stalling) requireAllFree(t *testing.T, calls int) {
 func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
+	require.Equal(t, "CLUSTER_MEMORY", causeOf(refusal.Err()))
 	require.Contains(t, refusal.Message(), "the calls to this cluster use their share")
+	require.Contains(t, refusal.Message(), "send fewer keys")
 	require.Contains(t, refusal.Message(), "although Kafka responds quickly, add instances")
 	small, _ := s.fill(t, request("stalled", 400, false))
 	require.InDelta(t, s.memory.max/2, s.memory.used.Load(), 1<<20)
@@ -103,6 +105,7 @@ func TestInspectionsLeavePlacesForLookups(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.MaxCallsInFlight, c.Clusters = 16, anyClusters{} })
 	admitted, refusal := s.fill(t, request("stalled", 1, true))
 	require.Equal(t, 2, admitted)
+	require.Equal(t, "INSPECTION_CALLS", causeOf(refusal.Err()))
 	require.Equal(t, LimitCallsInFlight, errorInfoOf(refusal).GetMetadata()["setting"])
 	require.Contains(t, refusal.Message(), "add instances if Kafka responds quickly")
 	for _, path := range []string{"/v1/partitions?", "/v1/keys?", "/v1/coordinator?key=a&explain=true&"} {
@@ -126,6 +129,7 @@ func TestInspectionsWaitForTheirTurn(t *testing.T) {
 	hasty.Timeout = durationpb.New(20 * time.Millisecond)
 	err := s.call(t, hasty)
 	require.Equal(t, "OVERLOADED", reasonOf(err))
+	require.Equal(t, "INSPECTION_TURN", causeOf(err))
 	require.ErrorContains(t, err, LimitMemory)
 
 	s.begin(t, large)

@@ -12,12 +12,16 @@ import (
 // never gets a result that was requested before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
+	// apart reads for the other calls while lists hold large results. If a broker hangs, lists hold the
+	// results of the other brokers until their timeout, and a verdict must not wait for that.
+	apart *Shared[ID, T]
 
 	mu      sync.Mutex
 	pending map[ID]*sharedRead[T] // not requested yet, so every call may join
 	latest  map[ID]*sharedRead[T] // requested last: calls that began before that may join
 	running map[ID]chan struct{}  // a message ends the linger
 	inUse   map[ID]chan struct{}  // has an element for each large result that calls use
+	listed  map[ID]int            // the number of these results that lists use
 }
 
 type sharedRead[T any] struct {
@@ -27,17 +31,25 @@ type sharedRead[T any] struct {
 	err       error
 	users     int // calls, and the reader until it is done; guarded by Shared.mu
 	account   Account
+	forList   bool // a list has joined before the request
 	large     bool // it has an element in Shared.inUse
 }
 
 // NewShared returns a Shared whose results count for m.
 func NewShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
+	s := newShared[ID, T](m)
+	s.apart = newShared[ID, T](m)
+	return s
+}
+
+func newShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
 	return &Shared[ID, T]{
 		memory:  m,
 		pending: map[ID]*sharedRead[T]{},
 		latest:  map[ID]*sharedRead[T]{},
 		running: map[ID]chan struct{}{},
 		inUse:   map[ID]chan struct{}{},
+		listed:  map[ID]int{},
 	}
 }
 
@@ -70,6 +82,11 @@ func WithoutLinger(ctx context.Context) context.Context {
 	return context.WithValue(ctx, noLingerKey{}, true)
 }
 
+type listKey struct{}
+
+// ForList returns the context for a call that only lists or counts. Other calls do not wait for its results to be freed.
+func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
+
 // Get returns a result that was requested after a call began, with read if there is none yet.
 // Several calls may get it, so none may change it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
@@ -77,7 +94,11 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 		of *Shared[ID, T]
 		id ID
 	}
-	r := s.join(id, began, read)
+	isList := ctx.Value(listKey{}) != nil
+	if !isList && s.heldByLists(id) {
+		return s.apart.Get(ctx, id, began, read)
+	}
+	r := s.join(id, began, isList, read)
 	if leave := func() { s.leave(id, r) }; !callOf(ctx).hold(resultID{s, id}, use{&r.account, leave}) {
 		defer leave()
 	}
@@ -112,6 +133,15 @@ func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	if r.large {
 		<-s.inUse[id]
 	}
+	if r.large && r.forList {
+		s.listed[id]--
+	}
+}
+
+func (s *Shared[ID, T]) heldByLists(id ID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.listed[id] > 0
 }
 
 // waitsForMemory reports whether r has not begun only because calls use earlier results.
@@ -128,7 +158,7 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	return s.pending[id] == r && len(s.inUse[id]) == maxLargeResults
 }
 
-func (s *Shared[ID, T]) join(id ID, began time.Time, read Reader[T]) *sharedRead[T] {
+func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if latest := s.latest[id]; latest != nil && latest.requested.After(began) {
@@ -137,9 +167,10 @@ func (s *Shared[ID, T]) join(id ID, began time.Time, read Reader[T]) *sharedRead
 	}
 	if r := s.pending[id]; r != nil {
 		r.users++
+		r.forList = r.forList || isList
 		return r
 	}
-	r := &sharedRead[T]{done: make(chan struct{}), users: 2, account: Account{memory: s.memory}}
+	r := &sharedRead[T]{done: make(chan struct{}), users: 2, forList: isList, account: Account{memory: s.memory}}
 	s.pending[id] = r
 	if s.inUse[id] == nil {
 		s.inUse[id] = make(chan struct{}, maxLargeResults)
@@ -178,10 +209,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 		r.value, r.err = read(r.account.Yielding(ctx), &r.account)
 		cancel()
-		r.large = r.account.size() > largeResult
-		if !r.large {
-			<-inUse
-		}
+		s.weigh(id, r)
 		s.leave(id, r)
 		close(r.done)
 		requested := r.requested // a timer with r would keep each result in memory, not only the latest
@@ -190,6 +218,19 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 		} else {
 			time.AfterFunc(keepFor, func() { s.forget(id, requested) })
 		}
+	}
+}
+
+// weigh frees the place of a finished read, unless its result is large.
+func (s *Shared[ID, T]) weigh(id ID, r *sharedRead[T]) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.large = r.account.size() > largeResult
+	switch {
+	case !r.large:
+		<-s.inUse[id]
+	case r.forList:
+		s.listed[id]++
 	}
 }
 

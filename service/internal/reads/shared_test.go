@@ -72,3 +72,34 @@ func TestAnOptionalReadDoesNotEndItsCall(t *testing.T) {
 	require.Error(t, ctx.Err())
 	require.Equal(t, &MemoryError{Need: 12, Max: 10}, end())
 }
+
+func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewMemory(100 * largeResult)
+		lists := NewShared[int, string](m)
+		var ends []func() *MemoryError
+		get := func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			ctx, end := m.BeginCall(ctx)
+			ends = append(ends, end)
+			_, err := lists.Get(ctx, 0, time.Now(), func(ctx context.Context, a *Account) (string, error) {
+				assert.Nil(t, a.take(ctx, 2*largeResult, 0))
+				return "list", nil
+			})
+			return err
+		}
+		for _, ctx := range []context.Context{ForList(t.Context()), t.Context()} {
+			for range maxLargeResults {
+				require.NoError(t, get(ctx))
+			}
+			require.ErrorContains(t, get(ctx), "other calls use")
+		}
+		for _, end := range ends {
+			end()
+		}
+		time.Sleep(2 * linger) // the readers end
+		require.Zero(t, m.used)
+		require.False(t, lists.heldByLists(0))
+	})
+}
