@@ -72,7 +72,8 @@ kafka:
     #key-file: "/etc/coordsvc/kafka-client-key.pem"
 
     # Lists of revoked certificates (CRLs) to check the brokers against. coordsvc refuses a broker
-    # if its certificate is revoked, or if the file has no current list from the broker's CA.
+    # if its certificate is revoked, or if the file has no complete and current list that covers it,
+    # as with openssl verify -crl_check.
     #crl-file: "/etc/coordsvc/kafka-crl.pem"
 
     # The only TLS version to use with brokers. The default is both.

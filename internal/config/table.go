@@ -198,7 +198,7 @@ var table = []*Setting{
 		Path:    "kafka.tls.crl-file",
 		Example: "/etc/coordsvc/kafka-crl.pem",
 		Doc: "Lists of revoked certificates (CRLs) to check the brokers against. " +
-			"coordsvc refuses a broker if its certificate is revoked, or if the file has no current list from the broker's CA.",
+			"coordsvc refuses a broker if its certificate is revoked, or if the file has no complete and current list that covers it, as with openssl verify -crl_check.",
 		field: func(s *Settings) any { return &s.Kafka.TLS.CRLFile },
 	},
 	{

@@ -1,6 +1,7 @@
 package pemfile
 
 import (
+	"cmp"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
@@ -19,6 +20,9 @@ type CRLs []crl
 type crl struct {
 	list   *pkix.CertificateList
 	issuer string
+	scope  scope
+	// incomplete is not nil if the list can prove that a certificate is revoked, but not the opposite.
+	incomplete error
 }
 
 // ReadCRLs returns the lists in a file in PEM or binary form, at least one.
@@ -39,7 +43,13 @@ func ReadCRLs(content []byte) (CRLs, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%sthe list of revoked certificates is damaged", b.place())
 		}
-		found = append(found, crl{list, list.TBSCertList.Issuer.String()})
+		l := crl{list: list, issuer: list.TBSCertList.Issuer.String()}
+		if readExtension(list.TBSCertList.Extensions, oidScope, &l.scope) {
+			l.incomplete = l.whyIncomplete()
+		} else {
+			l.incomplete = errors.New("has a damaged issuingDistributionPoint")
+		}
+		found = append(found, l)
 	}
 	if found == nil {
 		return nil, errors.New("it holds no list of revoked certificates (X509 CRL)" + only(blocks))
@@ -47,23 +57,67 @@ func ReadCRLs(content []byte) (CRLs, error) {
 	return found, nil
 }
 
-// Check returns an error if a certificate of a verified chain is revoked. As with OpenSSL, the
-// issuer of the first certificate must have a list that has not expired.
+// Check returns an error if a certificate of a verified chain is revoked. As with openssl verify
+// -crl_check, a complete and current list must cover the first certificate.
 func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 	for i, certificate := range chain[:max(1, len(chain)-1)] {
-		lists := c.signedBy(chain[min(i+1, len(chain)-1)])
-		if slices.ContainsFunc(lists, func(l crl) bool { return l.revokes(certificate) }) {
+		revoked, unknown := c.status(certificate, chain[min(i+1, len(chain)-1)], now)
+		if revoked {
 			return fmt.Errorf("the certificate of %q is revoked", certificate.Subject)
 		}
-		switch {
-		case i > 0:
-		case len(lists) == 0:
-			return fmt.Errorf("there is no list of revoked certificates from %q", certificate.Issuer)
-		case !slices.ContainsFunc(lists, func(l crl) bool { return l.isCurrent(now) }):
-			return fmt.Errorf("the list of revoked certificates from %q has expired", certificate.Issuer)
+		if i == 0 && unknown != nil {
+			return unknown
 		}
 	}
 	return nil
+}
+
+// status reports whether the certificate is revoked. If no list can prove the opposite, unknown says why.
+func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
+	lists := c.signedBy(issuer)
+	if len(lists) == 0 {
+		return false, fmt.Errorf("there is no list of revoked certificates from %q", certificate.Issuer)
+	}
+	var covering []crl
+	var newest *crl // of the lists that are complete and current
+	var flaw error
+	for _, l := range lists {
+		if err := l.whyIrrelevant(certificate, issuer, now); err != nil {
+			flaw = cmp.Or(flaw, err)
+			continue
+		}
+		covering = append(covering, l)
+		switch {
+		case l.incomplete != nil:
+			flaw = l.incomplete
+		case !l.isCurrent(now):
+			flaw = errors.New("has expired")
+		case newest == nil || l.start().After(newest.start()):
+			newest = &l
+		}
+	}
+	if newest == nil {
+		unknown = fmt.Errorf("the list of revoked certificates from %q %w", certificate.Issuer, flaw)
+	} else { // a CA can end a hold, so older lists do not count
+		covering = slices.DeleteFunc(covering, func(l crl) bool { return l.start().Before(newest.start()) })
+	}
+	return slices.ContainsFunc(covering, func(l crl) bool { return l.revokes(certificate) }), unknown
+}
+
+// whyIrrelevant returns an error if the list says nothing about the certificate. The error follows the name of the list.
+func (l crl) whyIrrelevant(certificate, issuer *x509.Certificate, now time.Time) error {
+	switch {
+	case issuer.KeyUsage != 0 && issuer.KeyUsage&x509.KeyUsageCRLSign == 0:
+		return errors.New("has a CA that may not sign lists (key usage cRLSign)")
+	case l.scope.Indirect: // its serial numbers may be those of other CAs
+		return errors.New("is indirect; add a list that has only the certificates of this CA")
+	case !l.scope.covers(certificate, l.list.TBSCertList.Issuer):
+		return fmt.Errorf("is for other certificates (issuingDistributionPoint); add the list for %q", certificate.Subject)
+	case now.Before(l.start()):
+		return fmt.Errorf("is not valid before %s; check the clock of this machine", l.start().UTC().Format(time.RFC3339))
+	default:
+		return nil
+	}
 }
 
 func (c CRLs) signedBy(issuer *x509.Certificate) []crl {
@@ -77,9 +131,16 @@ func (c CRLs) signedBy(issuer *x509.Certificate) []crl {
 
 func (l crl) revokes(certificate *x509.Certificate) bool {
 	return slices.ContainsFunc(l.list.TBSCertList.RevokedCertificates, func(revoked pkix.RevokedCertificate) bool {
-		return revoked.SerialNumber.Cmp(certificate.SerialNumber) == 0
+		if revoked.SerialNumber.Cmp(certificate.SerialNumber) != 0 {
+			return false
+		}
+		const removeFromCRL = 8 // ends a hold
+		var reason asn1.Enumerated
+		return !readExtension(revoked.Extensions, oidReasonCode, &reason) || reason != removeFromCRL
 	})
 }
+
+func (l crl) start() time.Time { return l.list.TBSCertList.ThisUpdate }
 
 func (l crl) isCurrent(now time.Time) bool {
 	end := l.list.TBSCertList.NextUpdate
