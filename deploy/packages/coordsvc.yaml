@@ -143,7 +143,9 @@ kafka:
       #password-file: "/run/secrets/oauth-password"
 
       # File with a refresh token to log in with at the token endpoint. A client secret is then
-      # optional. If the endpoint issues a new refresh token, coordsvc keeps it in memory only.
+      # optional. If the endpoint issues a new refresh token, the clusters of one process share it,
+      # in memory only. If the endpoint accepts each token only once, replicas and commands cannot
+      # share a token, and each start needs a new one.
       #refresh-token-file: "/run/secrets/oauth-refresh-token"
 
       # Scopes to request from the token endpoint, separated by spaces.

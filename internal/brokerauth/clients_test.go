@@ -167,7 +167,7 @@ func TestGrants(t *testing.T) {
 		`oauth.refresh.token="wrong/"`:        nil,
 		`oauth.client.assertion="wrong/"`:     nil,
 	} {
-		sasl, err := SASL(f.client(strimzi+`oauth.token.endpoint.uri="`+endpoint.URL+`" oauth.client.id="orders" `+options+";"), noLog)
+		sasl, err := SASL(f.client(strimzi+`oauth.token.endpoint.uri="`+uniqueURL(endpoint)+`" oauth.client.id="orders" `+options+";"), noLog)
 		require.NoError(t, err, options)
 		for _, want := range want {
 			got, err := sasl.Credential(t.Context())

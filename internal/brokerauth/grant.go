@@ -13,9 +13,6 @@ type grant struct {
 	settings *config.KafkaOAuth
 	// These return the current secrets, or "" if the settings have none.
 	clientSecret, assertion, password, refreshToken func() string
-
-	// An endpoint may replace the refresh token. renewed stands for fromFile until the file changes.
-	fromFile, renewed string
 }
 
 func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
@@ -36,19 +33,17 @@ func newGrant(kafka *config.Kafka, logger *slog.Logger) (*grant, error) {
 			return nil, err
 		}
 	}
+	g.sharedRefreshToken() // keeps the token for g if the files of the other grants change
 	return g, nil
 }
 
 // form returns the parameters of the next request, except the id and the secret of the client and
 // the scope. secrets are the values that no error may contain.
-func (g *grant) form() (form url.Values, secrets []string) {
+func (g *grant) form(refreshToken string) (form url.Values, secrets []string) {
 	form = url.Values{}
-	switch token := g.refreshToken(); {
-	case token != "":
-		if token != g.fromFile {
-			g.fromFile, g.renewed = token, token
-		}
-		form = url.Values{"grant_type": {"refresh_token"}, "refresh_token": {g.renewed}}
+	switch {
+	case refreshToken != "":
+		form = url.Values{"grant_type": {"refresh_token"}, "refresh_token": {refreshToken}}
 	case g.settings.Username != "":
 		form = url.Values{"grant_type": {"password"}, "username": {g.settings.Username}, "password": {g.password()}}
 	}

@@ -24,8 +24,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
-// fetchTimeout limits a request to the token endpoint. The caller's context may end earlier.
-const fetchTimeout = 10 * time.Second
+const (
+	// fetchTimeout limits a fetch from the token endpoint.
+	fetchTimeout = 10 * time.Second
+	// refreshTimeout replaces fetchTimeout for a refresh token. The response may have the only valid one.
+	refreshTimeout = time.Minute
+)
 
 const oauthCAFile = "kafka.sasl.oauth.ca-file"
 
@@ -60,19 +64,29 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 // fetch requests a token. It makes one request if it knows the authentication style. Errors
 // do not contain secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
-	form, secrets := e.grant.form()
+	timeout := fetchTimeout
+	refresh := new(refreshToken)
+	if shared := e.grant.sharedRefreshToken(); shared != nil {
+		timeout = refreshTimeout
+		refresh = shared
+	}
+	refresh.mu.Lock()
+	defer refresh.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	form, secrets := e.grant.form(refresh.current)
 	request := clientcredentials.Config{ // form may name another grant
 		ClientID: e.settings.ClientID, ClientSecret: e.grant.clientSecret(), EndpointParams: form,
 		TokenURL: e.settings.TokenEndpointURL, Scopes: strings.Fields(e.settings.Scope),
 	}
 	token, err := e.authenticate(context.WithValue(ctx, oauth2.HTTPClient, e.client()), request)
-	if err == nil && strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
-		err = errors.New("the token holds a control character")
-	}
 	if err != nil {
 		return nil, e.failed(e.explain(err, request.ClientSecret, secrets...))
 	}
-	e.grant.renewed = cmp.Or(token.RefreshToken, e.grant.renewed)
+	refresh.current = cmp.Or(token.RefreshToken, refresh.current)
+	if strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
+		return nil, e.failed(errors.New("the token holds a control character"))
+	}
 	if token.Expiry.IsZero() {
 		token.Expiry = expiryOf(token.AccessToken)
 	}
@@ -92,7 +106,7 @@ func (e *tokenEndpoint) client() *http.Client {
 		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: e.roots()}
 	}
 	return &http.Client{
-		Transport: transport, Timeout: fetchTimeout,
+		Transport: transport,
 		// A redirect would send the secret to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}

@@ -3,9 +3,11 @@ package brokerauth
 import (
 	"context"
 	"log/slog"
+	"sync"
 	"time"
 
 	"golang.org/x/oauth2"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 )
@@ -23,8 +25,9 @@ const (
 type tokens struct {
 	endpoint *tokenEndpoint
 	logger   *slog.Logger
+	fetches  singleflight.Group
 
-	free    chan struct{} // has a value while nobody uses the fields below; a mutex would ignore contexts
+	mu      sync.Mutex
 	token   *oauth2.Token
 	freshTo time.Time
 }
@@ -34,34 +37,52 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tokens{endpoint: endpoint, logger: logger, free: make(chan struct{}, 1)}
-	t.free <- struct{}{}
-	return t, nil
+	return &tokens{endpoint: endpoint, logger: logger}, nil
 }
 
-// current returns a token for a broker. While one caller fetches it, the others wait.
+// current returns a token for a broker. Concurrent callers wait for the same fetch. The fetch
+// continues after ctx ends, because the endpoint may have replaced the refresh token already.
 func (t *tokens) current(ctx context.Context) (string, error) {
+	fetched := t.fetches.DoChan("", func() (any, error) { return nil, t.fetchIfStale(context.WithoutCancel(ctx)) })
+	var err error
 	select {
-	case <-t.free:
-		defer func() { t.free <- struct{}{} }()
+	case result := <-fetched:
+		err = result.Err
 	case <-ctx.Done():
-		return "", t.endpoint.failed(ctx.Err())
+		err = t.endpoint.failed(ctx.Err())
 	}
-	if t.token != nil && time.Now().Before(t.freshTo) {
-		return t.token.AccessToken, nil
-	}
-	token, err := t.endpoint.fetch(ctx)
+	token, fresh := t.last()
+	stillValid := token != nil && time.Until(token.Expiry) > minLifetime
 	switch {
-	case err == nil:
-		t.token = token
-		t.freshTo = time.Time{}
-		if life := time.Until(token.Expiry); !token.Expiry.IsZero() {
-			t.freshTo = time.Now().Add(time.Duration(freshPart * float64(life)))
-		}
-	case t.token != nil && !t.token.Expiry.IsZero() && time.Until(t.token.Expiry) > minLifetime:
-		t.logger.Warn("cannot fetch a new token for the brokers; the last one is used until it expires", "expires", t.token.Expiry, "error", err.Error())
+	case err == nil || fresh:
+	case stillValid:
+		t.logger.Warn("cannot fetch a new token for the brokers; the last one is used until it expires", "expires", token.Expiry, "error", err.Error())
 	default:
 		return "", err
 	}
-	return t.token.AccessToken, nil
+	return token.AccessToken, nil
+}
+
+func (t *tokens) last() (token *oauth2.Token, fresh bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.token, time.Now().Before(t.freshTo)
+}
+
+func (t *tokens) fetchIfStale(ctx context.Context) error {
+	if _, fresh := t.last(); fresh {
+		return nil
+	}
+	token, err := t.endpoint.fetch(ctx)
+	if err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.token = token
+	t.freshTo = time.Time{}
+	if !token.Expiry.IsZero() {
+		t.freshTo = time.Now().Add(time.Duration(freshPart * float64(time.Until(token.Expiry))))
+	}
+	return nil
 }

@@ -122,6 +122,7 @@ func TestTokenEndpointsThatRefuse(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	defer silent.Close()
+	defer silent.CloseClientConnections() // the fetch outlives its caller
 	for name, test := range map[string]struct{ endpoint, says string }{
 		"wrong secret": {provider.TokenEndpoint(), "it answered 4"},
 		"wrong path":   {provider.URL + "/nothing", "it answered 404"},
@@ -332,9 +333,6 @@ func TestSecretInTheQueryOfTheEndpoint(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = tokens.endpoint.fetch(ctx)
-	require.EqualError(t, err, name+"context canceled")
-	<-tokens.free // another connection fetches a token
-	_, err = tokens.current(ctx)
 	require.EqualError(t, err, name+"context canceled")
 	endpoint.Close()
 }

@@ -314,7 +314,8 @@ var table = []*Setting{
 		Path:    "kafka.sasl.oauth.refresh-token-file",
 		Example: "/run/secrets/oauth-refresh-token",
 		Doc: "File with a refresh token to log in with at the token endpoint. A client secret is then optional. " +
-			"If the endpoint issues a new refresh token, coordsvc keeps it in memory only.",
+			"If the endpoint issues a new refresh token, the clusters of one process share it, in memory only. " +
+			"If the endpoint accepts each token only once, replicas and commands cannot share a token, and each start needs a new one.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.RefreshTokenFile },
 	},
 	{
