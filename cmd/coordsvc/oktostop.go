@@ -35,7 +35,7 @@ func (okToStopCmd) Help() string {
 
 The verdict covers every partition and the KRaft quorum. Your restart command must not return before the broker has stopped.
 
-Exit codes: 0 safe; 1 not safe, or not before the end of --wait; 2 wrong usage, such as a broker that is already down; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 safe; 1 not safe, or not before the end of --wait; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }
 
 // Run asks once, or until the brokers may stop.
@@ -64,9 +64,6 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 		return err
 	}
 	resp := answer.(*coordsvcv1.OkToStopResponse)
-	if resp.GetTopics() == nil {
-		resp.Warnings = append(resp.Warnings, "The service is too old to check the topics of users and the quorum. Upgrade it before you rely on this verdict.")
-	}
 	return finishGate(inv, c.Output, resp, func(w io.Writer) error {
 		out := bufio.NewWriter(w)
 		return cmp.Or(printAffectedTopics(out, resp.GetTopics()), printOutcomes(out, resp), out.Flush())

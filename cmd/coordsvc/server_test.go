@@ -204,13 +204,29 @@ func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
 }
 
 func TestVerdictOfAnOldService(t *testing.T) {
-	got := call{args: []string{"ok-to-stop", "2", "--server=" + responding(t, 200, `{"verdict":"SAFE","message":"It is safe to stop broker 2."}`)}}.run(t)
-	require.Contains(t, got.out, "too old to check the topics of users and the quorum")
+	const refusal = "is too old for this command: it does not check the topics of users and the quorum"
+	for _, c := range []struct {
+		response string
+		code     int
+		says     string
+	}{
+		{`{"verdict":"SAFE"}`, 2, refusal},
+		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check the topics of users and the quorum"},
+		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a cluster without topics of users
+	} {
+		server := responding(t, 200, c.response)
+		for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
+			got := call{args: strings.Fields("ok-to-stop 2 --server=" + server + " " + flags)}.run(t)
+			require.Equal(t, c.code, got.code, "%s %s: %v", c.response, flags, got)
+			require.Contains(t, got.out+got.err, c.says)
+			require.Equal(t, c.code == exitUsage, got.out == "", "a script must not read SAFE: %v", got)
+		}
+	}
 }
 
 func TestBrokerFlagOfAGate(t *testing.T) {
 	server := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s"}`, r.URL.Query()["nodeIds"])
+		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s","topics":{}}`, r.URL.Query()["nodeIds"])
 	})
 	got := call{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)
 	require.Contains(t, got.out, "[2 3 4]", got)

@@ -161,9 +161,10 @@ func detail[T proto.Message](s *status.Status) (found T) {
 	return found
 }
 
+const tooOld = "the service at %s is too old for this %s; upgrade it, or ask Kafka directly"
+
 // refusal rewords the errors that the service writes for programmers. It returns the others unchanged.
 func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s *status.Status) error {
-	const tooOld = "the service at %s is too old for this %s; upgrade it, or ask Kafka directly"
 	info := detail[*errdetails.ErrorInfo](s)
 	switch info.GetReason() {
 	case ReasonUnauthenticated:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -35,9 +36,18 @@ func (c *Client) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) 
 	return get[coordsvcv1.ListKeysResponse](ctx, c, "/v1/keys", req)
 }
 
-// OkToStop calls the RPC of that name.
+// OkToStop calls the RPC of that name. A service without the field topics checks only the internal
+// topics. Its objections hold, but its SAFE becomes an error.
 func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
-	return get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
+	resp, err := get[coordsvcv1.OkToStopResponse](ctx, c, "/v1/brokers:okToStop", req)
+	if err != nil || resp.GetTopics() != nil {
+		return resp, err
+	}
+	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE {
+		return nil, failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command: it does not check the topics of users and the quorum")
+	}
+	resp.Warnings = append(resp.Warnings, "The service is too old to check the topics of users and the quorum. Upgrade it before you rely on this verdict.")
+	return resp, nil
 }
 
 // IsWhole calls the RPC of that name.
