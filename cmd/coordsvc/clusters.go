@@ -115,7 +115,7 @@ func (c *clustersCmd) ofSettings(inv *invocation, t target) (list *coordsvcv1.Li
 		chosen = []*config.Loaded{t.Loaded}
 	}
 	if c.Output != "name" {
-		list, err = c.try(inv, chosen)
+		list, err = c.try(inv, chosen, t.terminal)
 		return list, len(chosen), err
 	}
 	list = new(coordsvcv1.ListClustersResponse)
@@ -126,7 +126,7 @@ func (c *clustersCmd) ofSettings(inv *invocation, t target) (list *coordsvcv1.Li
 }
 
 // try asks all clusters at the same time. It prints the errors of single clusters, and returns the others.
-func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded) (*coordsvcv1.ListClustersResponse, error) {
+func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded, terminal *config.Terminal) (*coordsvcv1.ListClustersResponse, error) {
 	for _, loaded := range chosen {
 		if err := c.fit(loaded); err != nil {
 			return nil, err
@@ -137,7 +137,7 @@ func (c *clustersCmd) try(inv *invocation, chosen []*config.Loaded) (*coordsvcv1
 	for i, loaded := range chosen {
 		var api client
 		if errs[i] = wrongSettings(loaded.Check()); errs[i] == nil {
-			api, errs[i] = target{loaded, new(config.Terminal)}.connect(inv)
+			api, errs[i] = target{loaded, terminal}.connect(inv)
 		}
 		if errs[i] == nil {
 			trying.Go(func() {

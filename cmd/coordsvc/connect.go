@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strconv"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/remote"
+	"github.com/coordsvc/coordsvc/internal/text/envproxy"
 )
 
 // targetFlags say whom a question goes to. The tag shared moves a flag from the help of each question
@@ -21,6 +23,8 @@ type targetFlags struct {
 	CertFile  *string `shared:"" placeholder:"FILE" help:"Client certificate for the service. Also COORDSVC_CERT_FILE."`
 	KeyFile   *string `shared:"" placeholder:"FILE" help:"Private key of the client certificate. Also COORDSVC_KEY_FILE. Default: the file of the certificate."`
 	Cluster   *string `shared:"" placeholder:"NAME" help:"Name of the Kafka cluster, in the service or in the settings file. Also COORDSVC_CLUSTER. Default: the cluster without a name, or the only one."`
+
+	AllowPlainToken *bool `shared:"" help:"Do not warn if a token travels over http://. Also COORDSVC_ALLOW_PLAIN_TOKEN."`
 }
 
 // given returns the flags on the command line by their names.
@@ -32,6 +36,9 @@ func (f *targetFlags) given() map[string]string {
 		if value != nil {
 			given[name] = *value
 		}
+	}
+	if f.AllowPlainToken != nil {
+		given["allow-plain-token"] = strconv.FormatBool(*f.AllowPlainToken)
 	}
 	return given
 }
@@ -134,17 +141,27 @@ func (t target) connect(inv *invocation) (client, error) {
 		if err != nil {
 			return nil, wrongSettings(err)
 		}
+		t.warnIfExposed(inv, service.TokenURL())
 		return &splitter{client: service, maxKeys: t.Lookup.MaxKeys, maxBytes: proxyBytes}, nil
 	}
 	logger, err := t.logger(inv)
 	if err != nil {
 		return nil, err
 	}
+	t.warnIfExposed(inv, t.Kafka.SASL.OAuth.TokenEndpointURL)
 	direct, err := app.Connect(t.Loaded, thisBuild().Build, logger)
 	if err != nil {
 		return nil, err
 	}
 	return &splitter{client: directClient{direct, inv.err}, maxKeys: t.Lookup.MaxKeys}, nil
+}
+
+// warnIfExposed warns if others can read the tokens that coordsvc exchanges with this URL.
+func (t target) warnIfExposed(inv *invocation, url string) {
+	exposure := envproxy.Exposure(url)
+	if exposure != "" && t.terminal.AllowPlainToken.Value != "true" {
+		printWarning(inv.err, "the token travels unencrypted to "+exposure+"; use https://, or add --allow-plain-token to hide this warning")
+	}
 }
 
 // A directClient asks Kafka.

@@ -51,6 +51,9 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 		if s.Secret {
 			property["writeOnly"] = true
 		}
+		if s.Path == allowPlainToken {
+			property["type"] = []string{"boolean", "string", "null"}
+		}
 		root["properties"].(object)[s.Path] = property
 	}
 	if isSection(table, "kafka") {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
@@ -29,21 +30,25 @@ type Terminal struct {
 	Token, TokenFile          Choice
 	CAFile, CertFile, KeyFile Choice
 	Cluster                   Choice
+	// AllowPlainToken turns off the warning about a token over http://. Its value is "true", "false" or "".
+	AllowPlainToken Choice
 	// Warnings name settings that have no effect.
 	Warnings []string
 }
+
+const allowPlainToken = "allow-plain-token"
 
 // terminalTable has only what the readers of the file and of the environment need.
 var terminalTable = func() (rows []*Setting) {
 	for _, path := range []string{"server", "token", "token-file", "ca-file", "cert-file", "key-file", "cluster"} {
 		rows = append(rows, &Setting{Path: path, Secret: path == "token", field: func(*Settings) any { return new(string) }})
 	}
-	return rows
+	return append(rows, &Setting{Path: allowPlainToken, field: func(*Settings) any { return new(bool) }})
 }()
 
 // choices returns the fields in the order of terminalTable.
 func (t *Terminal) choices() []*Choice {
-	return []*Choice{&t.Server, &t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile, &t.Cluster}
+	return []*Choice{&t.Server, &t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile, &t.Cluster, &t.AllowPlainToken}
 }
 
 // isGroup tells the section clusters without its last letter from the setting cluster.
@@ -89,6 +94,13 @@ func (l *Loaded) Terminal(flags map[string]string) (*Terminal, error) {
 		t.Token = Choice{}
 	} else if t.Token.Value != "" {
 		t.TokenFile = Choice{}
+	}
+	if allow := &t.AllowPlainToken; allow.Value != "" {
+		allowed, err := parseBool(allow.Value)
+		if err != nil {
+			return nil, &Error{Setting: allowPlainToken, Origin: allow.Origin, Reason: "is neither true nor false"}
+		}
+		allow.Value = strconv.FormatBool(allowed)
 	}
 	return t, l.weighBrokers(t)
 }

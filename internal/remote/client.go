@@ -60,6 +60,14 @@ func New(settings *config.Terminal, timeout time.Duration, userAgent string) (*C
 	return c, nil
 }
 
+// TokenURL returns the URL that gets the token, or "" if there is no token.
+func (c *Client) TokenURL() string {
+	if c.token.value == "" {
+		return ""
+	}
+	return c.base.String()
+}
+
 // Close closes the connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 

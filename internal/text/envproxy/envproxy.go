@@ -97,6 +97,20 @@ func Route(target string) string {
 	return ""
 }
 
+// Exposure returns the host of target and the route to it if the network or a proxy can read the requests. Otherwise it returns "".
+func Exposure(target string) string {
+	u, err := url.Parse(target)
+	if err != nil || u.Scheme != "http" {
+		return ""
+	}
+	route := Route(target)
+	loopback := strings.EqualFold(u.Hostname(), "localhost") || net.ParseIP(u.Hostname()).IsLoopback()
+	if loopback && route == "" {
+		return ""
+	}
+	return u.Host + route
+}
+
 // An Error says that a request failed at the proxy. It wraps no error, so that callers do not take
 // the proxy's certificate for the server's.
 type Error struct {

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// config --terminal does not connect, so these hosts need not exist.
+func TestWhenAPlainTokenGetsAWarning(t *testing.T) {
+	kafkatest.SetProxy(t, "HTTP_PROXY", "")
+	const server = "--server=http://coordsvc.example:8080"
+	const token = "COORDSVC_TOKEN=hunter2"
+	const warning = "warning: the token travels unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
+	allowed := "--config=" + consoletest.File(t, "server: http://coordsvc.example:8080\nallow-plain-token: true")
+	for _, c := range []struct{ flags, env, want string }{
+		{server, token, warning},
+		{server + " --token-file=" + consoletest.File(t, "hunter2"), "", warning},
+		{"--server=HTTP://192.0.2.1", token, "unencrypted to 192.0.2.1;"},
+		{"--server=http://localhost.example", token, "unencrypted to localhost.example;"},
+		{server, "", ""},
+		{"--server=https://coordsvc.example", token, ""},
+		{"--server=http://LocalHost:8080", token, ""},
+		{"--server=http://127.0.0.2", token, ""},
+		{"--server=http://[::1]:8080", token, ""},
+		{server + " --allow-plain-token", token, ""},
+		{server, token + " COORDSVC_ALLOW_PLAIN_TOKEN=true", ""},
+		{server, token + " COORDSVC_ALLOW_PLAIN_TOKEN=false", warning},
+		{server + " --allow-plain-token=false", token + " COORDSVC_ALLOW_PLAIN_TOKEN=true", warning},
+		{allowed, token, ""},
+		{allowed + " --server=http://other.example", token, "unencrypted to other.example;"},
+	} {
+		got := call{args: strings.Fields("config --terminal " + c.flags), env: strings.Fields(c.env)}.run(t)
+		require.Equal(t, exitOK, got.code, "%v: %v", c, got)
+		require.Contains(t, got.err, c.want, c)
+		require.Equal(t, c.want != "", strings.Contains(got.err, "warning"), "%v: %v", c, got)
+	}
+	got := call{args: []string{"keys", "--server=http://" + kafkatest.ReserveAddr(t)}, env: []string{"COORDSVC_ALLOW_PLAIN_TOKEN=perhaps"}}.run(t)
+	require.Equal(t, exitUsage, got.code, got)
+	require.Contains(t, got.err, "neither true nor false")
+}
+
+func TestPlainTokenThroughAProxy(t *testing.T) {
+	proxy := fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
+	kafkatest.SetProxy(t, "HTTP_PROXY", proxy)
+	server := kafkatest.BehindProxy(t, "http")
+	route := "unencrypted to " + strings.TrimPrefix(server, "http://") + " (through the proxy " + proxy + " in HTTP_PROXY)"
+	got := call{args: strings.Fields("is-whole -o json --server=" + server), env: []string{"COORDSVC_TOKEN=hunter2"}}.run(t)
+	require.Equal(t, exitOK, got.code, got)
+	require.Equal(t, 1, strings.Count(got.err, route), got.err)
+	require.NotContains(t, got.out, "unencrypted")
+
+	// Without a service, the tokens are those of the token endpoint.
+	oauth := " --timeout=100ms --kafka-brokers=" + kafkatest.ReserveAddr(t) +
+		" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +
+		" --kafka-sasl-oauth-client-secret-file=" + consoletest.File(t, "hunter2")
+	for _, command := range []string{"keys", "clusters"} {
+		require.Contains(t, coordsvc(t, strings.Fields(command+oauth)...).err, route)
+		got = coordsvc(t, strings.Fields(command+oauth+" --allow-plain-token")...)
+		require.Equal(t, exitUnreachable, got.code, got)
+		require.NotContains(t, got.err, "unencrypted")
+	}
+}
