@@ -90,3 +90,27 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		require.NotContains(t, page.Body.String(), "User:coordsvc")
 	}
 }
+
+// A stopAPI reads every query as the same request.
+type stopAPI struct {
+	scriptedAPI
+
+	req *coordsvcv1.OkToStopRequest
+}
+
+func (s stopAPI) ReadQuery(_ string, req proto.Message) error {
+	proto.Merge(req, s.req)
+	return nil
+}
+
+func (stopAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+	return &coordsvcv1.OkToStopResponse{NodeIds: []int32{1}}, nil
+}
+
+func TestCopiedCommandKeepsDashesAndCommas(t *testing.T) {
+	req := &coordsvcv1.OkToStopRequest{Racks: []string{"a,b", "-c"}, IgnoreTopics: []string{"-d*"}}
+	api := stopAPI{scriptedAPI{json: `{"brokers":[{"nodeId":1}]}`}, req}
+	page := httptest.NewRecorder()
+	console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/ok-to-stop", nil))
+	reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
+}

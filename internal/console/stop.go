@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
 // stopScreen shows whether brokers may stop, and what happens to their keys.
@@ -35,7 +36,7 @@ func (s *stopScreen) HasExceptions() bool { return s.exceptionFlags() != nil }
 // exceptionFlags returns the exceptions as the terminal takes them.
 func (s *stopScreen) exceptionFlags() (flags []string) {
 	if topics := s.IgnoredTopics(); topics != "" {
-		flags = append(flags, "--ignore-topic", topics)
+		flags = append(flags, shell.Flag("--ignore-topic", topics)...)
 	}
 	if brokers := s.IgnoredBrokers(); brokers != "" {
 		flags = append(flags, "--ignore-broker", brokers)
@@ -134,7 +135,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	flags := append([]string{"--strict"}, s.exceptionFlags()...)
 	for _, rack := range s.req.GetRacks() {
-		flags = append(flags, "--rack", rack)
+		flags = append(flags, shell.Flag("--rack", strings.ReplaceAll(rack, ",", `\,`))...) // the flag splits its value at commas
 	}
 	resp, err := p.api.OkToStop(ctx, &s.req)
 	subject := "these brokers"

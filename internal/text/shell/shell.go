@@ -44,6 +44,15 @@ func Line(words ...string) string {
 	return strings.Join(quoted, " ")
 }
 
+// Flag returns the words for a flag of coordsvc and its value. As a word of its own, a value that begins
+// with a dash would be another flag.
+func Flag(name, value string) []string {
+	if strings.HasPrefix(value, "-") {
+		return []string{name + "=" + value}
+	}
+	return []string{name, value}
+}
+
 // escape writes a quote as a number, too. Then a shell without $'…' still reads one word. The same goes
 // for the exclamation mark, which old shells expand here.
 func escape(word string) string {

@@ -2,8 +2,10 @@ package verdict
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
 // A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.
@@ -91,10 +93,17 @@ func (t *tally) choice() choice {
 		needsIgnoredBroker: "Move the replicas of " + topics + " away from the ignored brokers",
 	}[t.obstacle]
 	patterns := "PATTERN"
-	if t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count {
+	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count
+	if allNamed && !slices.ContainsFunc(t.lasting.Names, isOddName) {
 		patterns = commas(t.lasting.Names)
 	}
-	return choice{remedy, "--ignore-topic " + patterns}
+	return choice{remedy, shell.Line(shell.Flag("--ignore-topic", patterns)...)}
+}
+
+// isOddName reports whether --ignore-topic would refuse the name of a topic, or match other topics too.
+// Kafka allows no such name, but a broker can send one.
+func isOddName(topic string) bool {
+	return CheckPattern(topic) != nil || strings.ContainsAny(topic, "*?")
 }
 
 // waitForReplicas returns a reason that ends when all replicas run and are in sync.

@@ -251,6 +251,15 @@ func TestWorstTopicsComeFirst(t *testing.T) {
 	require.Equal(t, 30, lagging)
 }
 
+func TestAdviceIgnoresExactlyTheTopic(t *testing.T) {
+	for name, want := range map[string]string{
+		"a.b_c-1": " a.b_c-1", "-a": "=-a",
+		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
+	} {
+		require.Contains(t, judge(two, topic(name, "2", "2", 1)).Advice, " --ignore-topic"+want+". ")
+	}
+}
+
 // A guess at a name that the caller may not see must not change the answer.
 func TestPatternsDoNotRevealNames(t *testing.T) {
 	ask := func(pattern string) *Report {
