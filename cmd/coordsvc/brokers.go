@@ -110,17 +110,19 @@ func addressText(b *coordsvcv1.Broker) string {
 // printBrokers has the column RACK only if the cluster uses racks.
 func printBrokers(w io.Writer, list []*coordsvcv1.Broker) error {
 	racks := slices.ContainsFunc(list, func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
-	rack := func(text string) string {
-		if !racks {
-			return ""
-		}
-		return displayText(cmp.Or(text, none)) + "\t"
-	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tADDRESS\tSTATE\t"+rack("RACK")+"FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
+	rack := func(text string) {
+		if racks {
+			printf(table, "%s\t", cmp.Or(text, none))
+		}
+	}
+	fmt.Fprint(table, "NODE\tADDRESS\tSTATE\t")
+	rack("RACK")
+	fmt.Fprintln(table, "FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
 	for _, b := range list {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s%s\t%s\t%s\t%s\t%d\t%s\n",
-			nodeText(b), displayText(addressText(b)), stateTexts[b.GetState()], rack(b.GetRack()),
+		printf(table, "%s\t%s\t%s\t", nodeText(b), addressText(b), stateTexts[b.GetState()])
+		rack(b.GetRack())
+		printf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
 			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), lastErrorText(b.GetLastError()))
 	}
 	return table.Flush()
@@ -172,5 +174,5 @@ func lastErrorText(e *coordsvcv1.BrokerError) string {
 	if e == nil {
 		return none
 	}
-	return fmt.Sprintf("%s: %s (%s)", displayText(e.GetReason()), displayText(e.GetMessage()), e.GetTime().AsTime().Local().Format(time.DateTime))
+	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), e.GetMessage(), e.GetTime().AsTime().Local().Format(time.DateTime))
 }

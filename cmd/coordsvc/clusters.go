@@ -168,7 +168,7 @@ func printClusters(w io.Writer, list *coordsvcv1.ListClustersResponse) error {
 		if cluster.GetReachable() {
 			state = "up"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", displayText(cmp.Or(cluster.GetName(), none)), state, displayText(cmp.Or(cluster.GetClusterId(), none)), lastErrorText(cluster.GetLastError()))
+		printf(table, "%s\t%s\t%s\t%s\n", cmp.Or(cluster.GetName(), none), state, cmp.Or(cluster.GetClusterId(), none), lastErrorText(cluster.GetLastError()))
 	}
 	return table.Flush()
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 type configCmd struct {
@@ -124,7 +125,7 @@ func printSettings(inv *invocation, format string, entries []config.Entry) error
 		if err := app.WriteSettings(&text, entries); err != nil {
 			return err
 		}
-		_, err := inv.out.Write(escapeJSON(text.Bytes()))
+		_, err := inv.out.Write(keytext.EscapeJSON(text.Bytes()))
 		return err
 	case "yaml":
 		return settingsYAML(inv.out, entries)

@@ -76,9 +76,9 @@ func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) err
 }
 
 func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
-	fmt.Fprintln(w, displayText(e.GetMessage()))
+	printf(w, "%s\n", e.GetMessage())
 	if e.GetAdvice() != "" {
-		fmt.Fprintln(w, displayText(e.GetAdvice()))
+		printf(w, "%s\n", e.GetAdvice())
 	}
 	printCommand(w, e.GetCommand())
 	if err := printDescription(w, e.GetDescription()); err != nil {
@@ -94,7 +94,7 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN")
-	fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()))
+	printf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()))
 	return table.Flush()
 }
 
@@ -103,7 +103,7 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 	if !d.GetExists() {
 		return nil
 	}
-	fmt.Fprintln(w, "\nState: "+displayText(cmp.Or(d.GetSummary(), d.GetState(), "not known")))
+	printf(w, "\nState: %s\n", cmp.Or(d.GetSummary(), d.GetState(), "not known"))
 	if since := d.GetOpenSince(); since != nil {
 		fmt.Fprintf(w, "Open since: %s (%s ago)\n", since.AsTime().Local().Format(time.DateTime), max(0, time.Since(since.AsTime())).Round(time.Second))
 	}
@@ -113,10 +113,10 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nCLIENT ID\tHOST\tMEMBER")
 	for _, m := range d.GetMembers() {
-		fmt.Fprintf(table, "%s\t%s\t%s\n", displayKey(m.GetClientId()), displayText(cmp.Or(m.GetHost(), none)), displayText(cmp.Or(m.GetInstanceId(), m.GetMemberId(), none)))
+		printf(table, "%s\t%s\t%s\n", displayKey(m.GetClientId()), cmp.Or(m.GetHost(), none), cmp.Or(m.GetInstanceId(), m.GetMemberId(), none))
 	}
 	if more := int(d.GetMemberCount()) - len(d.GetMembers()); more > 0 {
-		fmt.Fprintf(table, "and %s more\n", english.Number(more))
+		printf(table, "and %s more\n", english.Number(more))
 	}
 	return table.Flush()
 }

@@ -112,7 +112,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 			state += fmt.Sprintf(" Checking that this holds for %s.", g.stableFor)
 		}
 		if state != last {
-			fmt.Fprintln(g.progress, time.Now().Format(time.TimeOnly)+" "+displayText(state))
+			printf(g.progress, "%s %s\n", time.Now().Format(time.TimeOnly), state)
 			last = state
 		}
 		if !asked.Before(end) {
@@ -169,7 +169,7 @@ func sentencesOf(a gateAnswer) string {
 	}
 	var text strings.Builder
 	for _, line := range lines {
-		text.WriteString(displayText(line) + "\n")
+		printf(&text, "%s\n", line)
 	}
 	return text.String()
 }

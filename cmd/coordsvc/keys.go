@@ -141,8 +141,8 @@ func printKeys(w io.Writer, keys []*coordsvcv1.CoordinatedKey) error {
 		if key.GetPartition() >= 0 {
 			partition = strconv.Itoa(int(key.GetPartition()))
 		}
-		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\n", displayKey(key.GetKey()), key.GetNodeId(), partition,
-			displayText(cmp.Or(key.GetState(), none)), displayText(cmp.Or(key.GetType(), none)))
+		printf(table, "%s\t%d\t%s\t%s\t%s\n", displayKey(key.GetKey()), key.GetNodeId(), partition,
+			cmp.Or(key.GetState(), none), cmp.Or(key.GetType(), none))
 	}
 	return table.Flush()
 }

@@ -92,11 +92,11 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 		if t.GetWaitingHelps() {
 			helps = "yes"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", displayText(t.GetTopic()), cmp.Or(effectTexts[t.GetEffect()], t.GetEffect().String()),
+		printf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", t.GetTopic(), cmp.Or(effectTexts[t.GetEffect()], t.GetEffect().String()),
 			t.GetPartitions(), t.GetExamplePartition(), nodesText(t.GetReplicas()), nodesText(t.GetInSync()), needed, helps)
 	}
 	if more := int(topics.GetAffectedTopics()) - len(topics.GetWorst()); more > 0 {
-		fmt.Fprintf(table, "and %s more\n", english.Number(more))
+		printf(table, "and %s more\n", english.Number(more))
 	}
 	return table.Flush()
 }
@@ -104,13 +104,13 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(resp.GetOutcomes()) > 0 {
-		fmt.Fprintf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t\n",
+		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t\n",
 			english.Form(len(nodes), "BROKER", "BROKERS"), nodesText(nodes), english.Form(len(nodes), "STOPS", "STOP"))
 	}
 	for _, o := range resp.GetOutcomes() {
 		what, names := outcomeTexts(o)
-		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\n", what, len(o.GetPartitions()),
-			keysText(o, coordsvcv1.KeyType_GROUP, o.GetGroups()), keysText(o, coordsvcv1.KeyType_TRANSACTION, o.GetTransactionalIds()), displayText(names))
+		printf(table, "%s\t%d\t%s\t%s\t%s\n", what, len(o.GetPartitions()),
+			keysText(o, coordsvcv1.KeyType_GROUP, o.GetGroups()), keysText(o, coordsvcv1.KeyType_TRANSACTION, o.GetTransactionalIds()), names)
 	}
 	return table.Flush()
 }

@@ -91,7 +91,7 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })
 	err := inv.printList(c.Output, resp, func() (names []string) {
 		for _, p := range resp.GetPartitions() {
-			names = append(names, partitionName(p))
+			names = append(names, displayText(partitionName(p)))
 		}
 		return names
 	}, func(w io.Writer) error {
@@ -123,14 +123,14 @@ func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
 	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN\tKEYS\tIF THE LEADER STOPS")
 	for _, p := range list {
 		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
+		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
 			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()), countText(p.GetKeys(), notCounted), fateText(p))
 	}
 	return table.Flush()
 }
 
 func partitionName(p *coordsvcv1.KeyPartition) string {
-	return fmt.Sprintf("%s-%d", displayText(p.GetTopic()), p.GetPartition())
+	return fmt.Sprintf("%s-%d", p.GetTopic(), p.GetPartition())
 }
 
 func leaderText(p *coordsvcv1.KeyPartition) string {

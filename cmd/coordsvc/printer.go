@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // printer prints the results of a lookup as they arrive. Its writer is a bufio.Writer, which
@@ -49,7 +50,7 @@ func (p *jsonPrinter) end(failed int) {
 	fmt.Fprintf(p.w, `],"failed":%d`, failed)
 	if p.warned != nil {
 		text, _ := json.Marshal(*p.warned) // every string has a JSON form
-		fmt.Fprintf(p.w, `,"warning":%s`, escapeJSON(text))
+		fmt.Fprintf(p.w, `,"warning":%s`, keytext.EscapeJSON(text))
 	}
 	fmt.Fprintln(p.w, "}")
 }

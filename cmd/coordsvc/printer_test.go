@@ -78,7 +78,7 @@ func TestJSONIsTheAnswerOfREST(t *testing.T) {
 	p.end(2)
 	want, err := apicodec.MarshalJSON(whole)
 	require.NoError(t, err)
-	require.Equal(t, string(want)+"\n", out.String())
+	require.Equal(t, strings.ReplaceAll(string(want), "\u2028", `\u2028`)+"\n", out.String())
 }
 
 func TestDisplayText(t *testing.T) {
@@ -88,11 +88,13 @@ func TestDisplayText(t *testing.T) {
 		`say "hi"`:     `say "hi"`,
 		"größe 日本":     "größe 日本",
 		"a\nb":         `a\nb`,
+		"\ufffd\n":     "\ufffd\\n",
 		"\"\x00\"":     `"\x00"`,
 		"\u202eevil":   `\u202eevil`,
 		"bad \xff utf": `bad \xff utf`,
 	} {
 		require.Equal(t, want, displayText(in))
+		require.Equal(t, want, displayText(want))
 	}
 }
 

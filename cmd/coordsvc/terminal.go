@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/term"
 	"google.golang.org/protobuf/proto"
@@ -49,10 +50,22 @@ func (s style) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
+// printf is fmt.Fprintf with displayText for each string in args. So only the format can start a line
+// or a cell. Use it for all text from outside.
+func printf(w io.Writer, format string, args ...any) {
+	for i, arg := range args {
+		if text, ok := arg.(string); ok {
+			args[i] = displayText(text)
+		}
+	}
+	fmt.Fprintf(w, format, args...)
+}
+
 // displayText escapes the characters that could move the cursor or change the direction of
-// writing. Use it for all text from outside.
+// writing. It does not change its own result, or that of displayKey.
 func displayText(text string) string {
-	if !strings.ContainsFunc(text, unsafeRune) {
+	unprintable := func(r rune) bool { return !unicode.IsPrint(r) }
+	if utf8.ValidString(text) && !strings.ContainsFunc(text, unprintable) {
 		return text
 	}
 	quoted := strconv.Quote(text)
@@ -80,7 +93,7 @@ func printCommand(w io.Writer, command string) {
 // printNotSeen prints the facts that coordsvc could not see, and then the commands that show them.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	for _, what := range notSeen {
-		fmt.Fprintln(w, "not seen: "+displayText(what))
+		printf(w, "not seen: %s\n", what)
 	}
 	printed := map[string]bool{}
 	for _, gap := range gaps {
@@ -102,13 +115,13 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 
 func printProblems(w io.Writer, prefix string, problems []*coordsvcv1.AddressProblem) {
 	for _, problem := range problems {
-		fmt.Fprintln(w, "problem: "+displayText(strings.TrimSpace(prefix+problem.GetMessage()+" "+problem.GetAdvice())))
+		printf(w, "problem: %s\n", strings.TrimSpace(prefix+problem.GetMessage()+" "+problem.GetAdvice()))
 	}
 }
 
 func printWarning(w io.Writer, warning string) {
 	if warning != "" {
-		fmt.Fprintln(w, "warning: "+displayText(warning))
+		printf(w, "warning: %s\n", warning)
 	}
 }
 

@@ -155,7 +155,7 @@ func (w *watcher) show(now time.Time, result *coordsvcv1.CoordinatorResult) (cha
 	if w.json {
 		fmt.Fprintf(w.out, `{"time":%q,%s`+"\n", now.Format(time.RFC3339), mustJSON(result)[1:])
 	} else {
-		fmt.Fprintf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), displayText(text))
+		printf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), text)
 	}
 	return true
 }
@@ -171,7 +171,7 @@ func (w *watcher) showFailure(now time.Time, err error) {
 	case w.json:
 		fmt.Fprintf(w.out, `{"time":%q,"error":%s}`+"\n", now.Format(time.RFC3339), mustJSON(lookupErrorOf(err)))
 	default:
-		fmt.Fprintf(w.out, "%s  %s\n", now.Format(time.TimeOnly), text)
+		printf(w.out, "%s  %s\n", now.Format(time.TimeOnly), text)
 	}
 	w.lastFailure = text
 }

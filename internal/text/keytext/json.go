@@ -1,0 +1,28 @@
+package keytext
+
+import (
+	"bytes"
+	"fmt"
+	"unicode"
+	"unicode/utf16"
+)
+
+// EscapeJSON escapes the control, format and separator characters that JSON allows. They could move the
+// cursor or change the direction of writing. They occur only in strings, so the values stay the same.
+func EscapeJSON(text []byte) []byte {
+	hidden := func(r rune) bool { return r > '~' && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) }
+	if !bytes.ContainsFunc(text, hidden) {
+		return text
+	}
+	var escaped bytes.Buffer
+	for _, r := range string(text) {
+		if !hidden(r) {
+			escaped.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			fmt.Fprintf(&escaped, `\u%04x`, unit)
+		}
+	}
+	return escaped.Bytes()
+}
