@@ -16,9 +16,14 @@ var files embed.FS
 
 // templates parses them on first use, because the commands for the terminal do not need them.
 var templates = sync.OnceValue(func() *template.Template {
-	return template.Must(template.New("").Funcs(template.FuncMap{
+	all := template.Must(template.New("page.html").Funcs(template.FuncMap{
 		"number": english.Number, "capitalized": english.Capitalized, "version": assetVersion, "words": commandWords, "isGrant": isGrant,
+		"lines": commandLines, "visible": visible, "exact": exact,
 	}).ParseFS(files, "templates/*.html"))
+	for _, t := range all.Templates() {
+		addVisible(t.Tree.Root)
+	}
+	return all
 })
 
 // assetTypes has the content type of each file in assets.

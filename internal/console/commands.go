@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/internal/apicodec"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
@@ -36,7 +37,8 @@ func (c *copies) json() template.HTML {
 	if !c.resp.ProtoReflect().IsValid() { // the call failed
 		return ""
 	}
-	body, _ := apicodec.MarshalJSON(c.resp)                 // fails only if a broker sent text that is not UTF-8
+	body, _ := apicodec.MarshalJSON(c.resp) // fails only if a broker sent text that is not UTF-8
+	body = keytext.EscapeJSON(body)
 	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
 }
 
@@ -90,6 +92,9 @@ func (p *page) curl(path string, params url.Values, options ...string) string {
 	}
 	return line + shell.Line(append([]string{p.serviceURL() + withQuery(path, params)}, options...)...)
 }
+
+// commandLines splits a box with several commands, because visible would show a line break as a label.
+func commandLines(commands string) []string { return strings.Split(commands, "\n") }
 
 type commandWord struct {
 	Text  string

@@ -9,7 +9,7 @@
 //  3. The screen makes its calls and returns an answer (answer.go). If it returns an error
 //     instead, failure.go makes the answer.
 //  4. The templates write the top bar, the question and the answer. If step 3 is slow, the
-//     first two do not wait for it.
+//     first two do not wait for it. They show each invisible character as a label (visible.go).
 //
 // To add a screen, implement the interface screen in a file of its own, add its templates to
 // templates/, and add a row to screens.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
 // failureHeadlines has the headlines of errors, by their cause, their reason or their gRPC code.
@@ -170,9 +171,9 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 func (p *page) policyRule(kind *keyKind, keys []string) string {
 	var prefixes []string
 	for _, key := range keys {
-		prefixes = append(prefixes, strconv.Quote(key))
+		prefixes = append(prefixes, keytext.Quote(key))
 	}
-	rule := fmt.Sprintf("rules:\n  - callers: [%q]\n", p.Caller)
+	rule := fmt.Sprintf("rules:\n  - callers: [%s]\n", keytext.Quote(p.Caller))
 	if p.Name() != "" {
 		rule += fmt.Sprintf("    clusters: [%q]\n", p.Cluster.GetName())
 	}

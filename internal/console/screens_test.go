@@ -167,6 +167,10 @@ func TestHostileNames(t *testing.T) {
 		}
 	}
 	c.get("explain?cluster=staging&key=%E2%80%AEa").says(t, http.StatusOK, "[U+202E]a", "1 key has an invisible character")
+	for _, question := range []string{"explain?key=", "lookup?keys=", "keys?contains=", "keys?states=", "ok-to-stop?hosts=", "ok-to-stop?ignoreTopics="} {
+		fields := c.get(question + "%E2%80%AEa&cluster=staging").all(`(?:value="|>\n)(.a)(?:"|</textarea>)`)
+		require.Equal(t, []string{"\u202ea"}, fields, "the form of %s must ask the same question again", question)
+	}
 	long := strings.Repeat("k", 32_767)
 	c.get("explain?cluster=staging&key="+long).says(t, http.StatusOK, "The whole key 32,767 bytes "+long)
 }

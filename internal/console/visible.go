@@ -1,0 +1,54 @@
+package console
+
+import (
+	"fmt"
+	"html/template"
+	"strings"
+	"text/template/parse"
+
+	"github.com/coordsvc/coordsvc/internal/text/keytext"
+)
+
+// exactText is the value of a form field. It keeps its invisible characters, because the browser sends it back.
+type exactText string
+
+func exact(text string) exactText { return exactText(text) }
+
+// visible replaces each invisible character in a value with its label, such as [U+202E].
+func visible(value any) any {
+	switch value.(type) {
+	case exactText, template.HTML:
+		return value
+	}
+	text := fmt.Sprint(value)
+	if !strings.ContainsFunc(text, keytext.Invisible) {
+		return value
+	}
+	return wholeName(text).String()
+}
+
+// addVisible appends "| visible" to every action that writes a value, so that no template can forget it.
+// html/template adds its own escapes in the same way, and later.
+func addVisible(list *parse.ListNode) {
+	if list == nil {
+		return
+	}
+	for _, node := range list.Nodes {
+		var branch parse.BranchNode
+		switch node := node.(type) {
+		case *parse.ActionNode:
+			if len(node.Pipe.Decl) == 0 {
+				call := &parse.CommandNode{NodeType: parse.NodeCommand, Args: []parse.Node{parse.NewIdentifier("visible")}}
+				node.Pipe.Cmds = append(node.Pipe.Cmds, call)
+			}
+		case *parse.IfNode:
+			branch = node.BranchNode
+		case *parse.RangeNode:
+			branch = node.BranchNode
+		case *parse.WithNode:
+			branch = node.BranchNode
+		}
+		addVisible(branch.List)
+		addVisible(branch.ElseList)
+	}
+}
