@@ -1,0 +1,209 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
+	"github.com/grpc-ecosystem/grpc-gateway/v2/utilities"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	statuspb "google.golang.org/genproto/googleapis/rpc/status"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/console"
+)
+
+// oddCharacters has C0 and C1 controls, direction marks, separators and a tag. lineBreak is not among
+// them, because some outputs omit a text that has one.
+const (
+	oddCharacters = "\x1b[2J\a\r\b\x00\x7f\u0085\u009b\u061c\u200f\u2028\u202e\u2066\U000e0041~\t~"
+	lineBreak     = "~\n~"
+)
+
+// steeringWords has the values that make the terminal or the console show other fields.
+var steeringWords = map[string][]string{
+	"Explanation.finding":    {"SERVING", "SERVING", "NO_LEADER", "NOT_ALLOWED"},
+	"LookupError.reason":     {"UNSUPPORTED_VERSION"},
+	"Gap.kind":               {"PARTITIONS"},
+	"Acl.resource_type":      {"TOPIC"},
+	"ErrorInfo.domain":       {"coordsvc", "coordsvc", "coordsvc"},
+	"ErrorInfo.reason":       {"BROKER_UNREACHABLE", "UNAUTHENTICATED", "UNKNOWN_FIELD", "SERVICE_TOO_OLD"},
+	"MetadataEntry.key":      {"cause", "retriable"},
+	"FieldViolation.field":   {"keys[0]", "node_ids"},
+	"KeyDescription.summary": {""},
+}
+
+// An oddAPI puts odd text into every string of its responses and errors. All other values are random,
+// so that many responses together reach all branches. Its calls must not overlap.
+type oddAPI struct {
+	console.API
+
+	random *rand.Rand
+	odd    string
+	fields []string // the texts begin with an index of this list
+}
+
+func fieldName(field protoreflect.FieldDescriptor) string {
+	return fmt.Sprintf("%s.%s", field.Parent().Name(), field.Name())
+}
+
+// text returns one of two texts of a field.
+func (a *oddAPI) text(field string, variant int) string {
+	if !slices.Contains(a.fields, field) {
+		a.fields = append(a.fields, field)
+	}
+	return fmt.Sprintf("F%dF%s%d", slices.Index(a.fields, field), a.odd, variant)
+}
+
+func (a *oddAPI) fill(m protoreflect.Message) {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		field := fields.Get(i)
+		switch {
+		case a.random.IntN(6) == 0: // the field stays empty
+		case field.IsMap():
+			entries := m.Mutable(field).Map()
+			entries.Set(a.value(field.MapKey(), protoreflect.Value{}).MapKey(), a.value(field.MapValue(), entries.NewValue()))
+		case field.IsList():
+			list := m.Mutable(field).List()
+			for range 1 + a.random.IntN(4) {
+				list.Append(a.value(field, list.NewElement()))
+			}
+		default:
+			m.Set(field, a.value(field, m.NewField(field)))
+		}
+	}
+}
+
+// value returns a value of the same type as empty.
+func (a *oddAPI) value(field protoreflect.FieldDescriptor, empty protoreflect.Value) protoreflect.Value {
+	number := a.random.IntN(4)
+	switch field.Kind() {
+	case protoreflect.StringKind:
+		name := fieldName(field)
+		choices := append([]string{a.text(name, number%2)}, steeringWords[name]...)
+		return protoreflect.ValueOf(choices[a.random.IntN(len(choices))])
+	case protoreflect.MessageKind:
+		a.fill(empty.Message())
+		return empty
+	case protoreflect.EnumKind:
+		values := field.Enum().Values()
+		return protoreflect.ValueOf(values.Get(a.random.IntN(values.Len())).Number())
+	case protoreflect.BoolKind:
+		return protoreflect.ValueOf(number > 1)
+	case protoreflect.Int32Kind:
+		return protoreflect.ValueOf(int32(number))
+	case protoreflect.Uint32Kind:
+		return protoreflect.ValueOf(uint32(number))
+	default:
+		return empty
+	}
+}
+
+// respond fills resp. It sometimes returns an error too, which then counts.
+func (a *oddAPI) respond(resp proto.Message) error {
+	a.fill(resp.ProtoReflect())
+	if a.random.IntN(8) > 0 {
+		return nil
+	}
+	failures := []codes.Code{codes.InvalidArgument, codes.Unauthenticated, codes.PermissionDenied, codes.Unavailable, codes.Internal}
+	failed := &statuspb.Status{Code: int32(failures[a.random.IntN(len(failures))]), Message: a.text("Status.message", 0)}
+	for _, detail := range []proto.Message{new(errdetails.ErrorInfo), new(errdetails.BadRequest)} {
+		a.fill(detail.ProtoReflect())
+		packed, err := anypb.New(detail)
+		if err != nil {
+			return err
+		}
+		failed.Details = append(failed.Details, packed)
+	}
+	return status.ErrorProto(failed)
+}
+
+func (a *oddAPI) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	resp := new(coordsvcv1.FindCoordinatorsResponse)
+	err := a.respond(resp)
+	resp.Results = make([]*coordsvcv1.CoordinatorResult, len(req.GetKeys()))
+	for i := range resp.Results {
+		resp.Results[i] = new(coordsvcv1.CoordinatorResult)
+		a.fill(resp.Results[i].ProtoReflect())
+	}
+	return resp, err
+}
+
+// ListBrokers returns nothing that makes the terminal wait and ask again.
+func (a *oddAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	resp := new(coordsvcv1.ListBrokersResponse)
+	err := a.respond(resp)
+	resp.Gaps = slices.DeleteFunc(resp.Gaps, func(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl() == nil })
+	for _, b := range resp.GetBrokers() {
+		b.State = max(b.GetState(), coordsvcv1.BrokerState_BROKER_STATE_UP)
+	}
+	return resp, err
+}
+
+// ListClusters returns nothing that makes the terminal wait and ask again.
+func (a *oddAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
+	resp := new(coordsvcv1.ListClustersResponse)
+	err := a.respond(resp)
+	resp.Clusters = append(resp.Clusters, &coordsvcv1.Cluster{Name: a.text("Cluster.name", 0)})
+	for _, c := range resp.GetClusters() {
+		c.Reachable = c.GetReachable() || c.GetLastError() == nil
+	}
+	return resp, err
+}
+
+func (a *oddAPI) ListKeys(_ context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
+	resp := new(coordsvcv1.ListKeysResponse)
+	err := a.respond(resp)
+	if req.GetPageToken() != "" {
+		resp.NextPageToken = ""
+	}
+	return resp, err
+}
+
+func (a *oddAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	resp := new(coordsvcv1.ListPartitionsResponse)
+	return resp, a.respond(resp)
+}
+
+// OkToStop names a broker, and only partitions that the response has. The console relies on both.
+func (a *oddAPI) OkToStop(context.Context, *coordsvcv1.OkToStopRequest) (*coordsvcv1.OkToStopResponse, error) {
+	resp := new(coordsvcv1.OkToStopResponse)
+	err := a.respond(resp)
+	resp.NodeIds = append(resp.NodeIds, 7)
+	for _, outcome := range resp.GetOutcomes() {
+		outcome.Partitions = nil
+		for _, p := range resp.GetPartitions() {
+			outcome.Partitions = append(outcome.Partitions, fmt.Sprintf("%s-%d", p.GetTopic(), p.GetPartition()))
+		}
+	}
+	return resp, err
+}
+
+func (a *oddAPI) IsWhole(context.Context, *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	resp := new(coordsvcv1.IsWholeResponse)
+	return resp, a.respond(resp)
+}
+
+func (a *oddAPI) Caller(context.Context) string { return a.text("caller", 0) }
+
+func (*oddAPI) WithAuthorization(ctx context.Context, _ []string) context.Context { return ctx }
+
+func (*oddAPI) WriteErrorHeader(http.ResponseWriter, *status.Status) {}
+
+func (*oddAPI) ReadQuery(query string, req proto.Message) error {
+	values, err := url.ParseQuery(query)
+	if err != nil {
+		return err
+	}
+	return runtime.PopulateQueryParameters(req, values, utilities.NewDoubleArray(nil))
+}
