@@ -101,15 +101,6 @@ func TestListOfTheWrongBrokerIsDropped(t *testing.T) {
 	require.Contains(t, keys.GetNotSeen()[0], "groups of broker 2: it returned the same list as broker 1")
 }
 
-func TestSuggestionsObeyThePolicy(t *testing.T) {
-	s := serviceOfLayout(t, democluster.Layout{Brokers: 1, Groups: []string{"team-a-orders", "team-b-order"}})
-	ctx := WithKeyFilter(t.Context(), func(key string) bool { return key != "team-b-order" })
-	resp, err := s.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: "team-b-ordre", Explain: true})
-	require.NoError(t, err)
-	require.Equal(t, "team-b-order", explainAll(t, s, coordsvcv1.KeyType_GROUP, "team-b-ordre")[0].GetDescription().GetSimilarKey())
-	require.NotContains(t, resp.String(), `team-b-order"`)
-}
-
 // teamOnly returns a service whose principal may describe only the groups team-N, or no group. Brokers 1 and 2
 // advertise each other's address. Kafka is older than 4.4.
 func teamOnly(t *testing.T, allowed string) (s *CoordinatorService, groups []string) {

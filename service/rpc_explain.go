@@ -19,7 +19,7 @@ import (
 func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, keys []string, timeout *durationpb.Duration) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, timeout)))
 	defer cancel()
-	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce, MaySee: keyFilter(ctx)})
+	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce, MaySee: keyFilter(ctx), Caller: callerID(ctx)})
 	if errors.Is(err, kafkawire.ErrKeyType) {
 		return nil, statusOf(failure(ReasonUnsupportedKeyType, ""))
 	}

@@ -4,6 +4,7 @@ import "context"
 
 type (
 	keyFilterKey     struct{}
+	callerIDKey      struct{}
 	clusterFilterKey struct{}
 )
 
@@ -17,6 +18,18 @@ func WithKeyFilter(ctx context.Context, maySee func(key string) bool) context.Co
 func keyFilter(ctx context.Context) func(key string) bool {
 	maySee, _ := ctx.Value(keyFilterKey{}).(func(string) bool)
 	return maySee
+}
+
+// WithCallerID returns a context whose calls may reuse the suggestions for earlier calls with the same id.
+// Callers with different key filters need different ids. Without an id, each call with a key filter
+// lists all keys again for its suggestions.
+func WithCallerID(ctx context.Context, id string) context.Context {
+	return context.WithValue(ctx, callerIDKey{}, id)
+}
+
+func callerID(ctx context.Context) string {
+	id, _ := ctx.Value(callerIDKey{}).(string)
+	return id
 }
 
 // WithClusterFilter returns a context for a caller who may see only some clusters. [Clusters] answers

@@ -9,17 +9,28 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // TestAPolicyHidesClustersAndKeys asks every RPC and every page of the console.
 func TestAPolicyHidesClustersAndKeys(t *testing.T) {
 	t.Parallel()
-	cluster, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: []string{"orders-1", "secret-group"}})
+	groups := []string{"orders-1", "secret-group", "Orders-2"}
+	for n := range 5_000 { // the service keeps only suggestions from long lists
+		groups = append(groups, fmt.Sprint("secret-", n))
+	}
+	var lists atomic.Int32
+	cluster, err := democluster.Start(democluster.Layout{Brokers: 3, Groups: groups, Alter: func(_ int32, resp kafkawire.Response) {
+		if _, ok := resp.(*kafkawire.ListGroupsResponse); ok {
+			lists.Add(1)
+		}
+	}})
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
 	file := func(name, content string) string {
@@ -82,5 +93,15 @@ rules:
 	require.NotContains(t, body, "secret")
 	_, body = get("shop", "/v1/keys")
 	require.Contains(t, body, "orders-1")
-	require.Contains(t, body, "1 key: the policy")
+	require.Contains(t, body, "5,002 keys: the policy")
+
+	const absent = "/v1/coordinator?key=orders-2&explain=true&cluster=eu"
+	_, body = get("admin", absent)
+	require.Contains(t, body, "Orders-2")
+	_, body = get("shop", absent)
+	require.Contains(t, body, "orders-1")
+	before := lists.Load()
+	_, body = get("shop", absent)
+	require.Contains(t, body, "orders-1")
+	require.Equal(t, before, lists.Load(), "the service keeps the suggestion for each caller")
 }

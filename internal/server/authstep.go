@@ -98,6 +98,9 @@ func (a *access) withNameFilters(ctx context.Context, caller auth.Caller, cluste
 	if r, ok := req.(interface{ GetKeyType() coordsvcv1.KeyType }); ok {
 		if maySee := a.auth.KeyFilter(caller, cluster, r.GetKeyType()); maySee != nil {
 			ctx = service.WithKeyFilter(ctx, maySee)
+			if !service.IsLookup(req) {
+				ctx = service.WithCallerID(ctx, fmt.Sprintf("%q", caller.Names))
+			}
 		}
 	}
 	return ctx

@@ -107,6 +107,8 @@ type Question struct {
 	LookUp  LookUp
 	// MaySee reports whether the caller may see the name of another key. Nil allows all names.
 	MaySee func(key string) bool
+	// Caller is the same for all questions with the same MaySee. It may be "".
+	Caller string
 }
 
 // MaxDetailed is the maximum number of keys in a Question whose descriptions have members and similar keys.
@@ -168,7 +170,7 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 	}
 	i.checkShareGroups(ctx, all)
 	if len(all) <= MaxDetailed {
-		i.suggest(ctx, view, all, q.MaySee)
+		i.suggest(ctx, view, all, q)
 	}
 	return all, nil
 }

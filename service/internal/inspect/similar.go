@@ -1,9 +1,7 @@
 package inspect
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,9 +12,8 @@ import (
 )
 
 const (
-	// searchTimeout limits the time that a suggestion adds to a call.
+	// searchTimeout limits the time that a suggestion waits for the lists of keys.
 	searchTimeout = 2 * time.Second
-	maxSimilar    = 20
 	// A search in more than longList keys counts for keepSimilar. Otherwise "coordsvc watch" with a key
 	// that does not exist would make the brokers list all keys every second.
 	longList    = 5_000
@@ -25,49 +22,69 @@ const (
 )
 
 // suggest finds a close name for each key that does not exist.
-func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, maySee func(string) bool) {
-	ctx, cancel := context.WithTimeout(reads.Optional(reads.WithoutLinger(ctx)), searchTimeout)
-	defer cancel()
-	topic := &view.Topics[0]
-	lists := sync.OnceValue(func() []Keys { return i.Keys(ctx, view, topic, view.Brokers) })
+func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, q Question) {
+	maySee := func(name string) bool { return q.MaySee == nil || q.MaySee(name) }
+	var open []*Explanation
 	for n := range all {
 		e := &all[n]
 		if e.Description == nil || e.Description.Exists {
 			continue
 		}
-		id := searchID{topic.KeyType, e.Key}
-		names, known := i.searches.get(id)
-		if !known {
-			var searched int
-			if names, searched = similar(e.Key, lists()); searched > longList {
-				i.searches.put(id, names)
-			}
+		name, known := i.searches.get(searchID{q.KeyType, e.Key, q.Caller})
+		allowed := name == "" || maySee(name) // the policy may have changed
+		if known && allowed {
+			e.Description.Similar = name
+		} else {
+			open = append(open, e)
 		}
-		if at := slices.IndexFunc(names, func(name string) bool { return maySee == nil || maySee(name) }); at >= 0 {
-			e.Description.Similar = names[at]
+	}
+	if open == nil {
+		return
+	}
+	soon, cancel := context.WithTimeout(reads.Optional(reads.WithoutLinger(ctx)), searchTimeout)
+	defer cancel()
+	lists := i.Keys(soon, view, &view.Topics[0], view.Brokers)
+	names, searched := closest(ctx, keysOfAll(open), lists, maySee)
+	reusable := q.MaySee == nil || q.Caller != "" // other callers must not get the result of this filter
+	for n, name := range names {
+		open[n].Description.Similar = name
+		if reusable && searched > longList {
+			i.searches.put(searchID{q.KeyType, open[n].Key, q.Caller}, name)
 		}
 	}
 }
 
-// similar returns the names that differ from key by a slip, the closest first.
-func similar(key string, lists []Keys) (names []string, searched int) {
-	type candidate struct {
-		name  string
-		slips int
+// closest returns for each key the visible name that differs by the fewest slips, or "". Of equally close
+// names it takes the first in sort order. If ctx ends during the search of a long list, it returns nil.
+func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
+	typed := make([]*spelling.Typed, len(keys))
+	for n, key := range keys {
+		typed[n] = spelling.NewTyped(key)
 	}
-	var found []candidate
-	typed := spelling.NewTyped(key)
+	names = make([]string, len(keys))
+	fewest := make([]int, len(keys))
 	for _, of := range lists {
-		searched += len(of.List)
 		for _, other := range of.List {
-			if slips, ok := typed.Slips(other.ID); ok && other.ID != key {
-				found = append(found, candidate{other.ID, slips})
+			searched++
+			if searched%longList == 0 && ctx.Err() != nil {
+				return nil, searched
+			}
+			if !maySee(other.ID) {
+				continue
+			}
+			folded := spelling.Fold(other.ID)
+			for n, key := range keys {
+				slips, ok := typed[n].SlipsTo(folded)
+				if !ok || other.ID == key {
+					continue
+				}
+				winsTie := slips == fewest[n] && other.ID < names[n]
+				if names[n] == "" || slips < fewest[n] || winsTie {
+					names[n] = strings.Clone(other.ID)
+					fewest[n] = slips
+				}
 			}
 		}
-	}
-	slices.SortFunc(found, func(a, b candidate) int { return cmp.Or(a.slips-b.slips, cmp.Compare(a.name, b.name)) })
-	for _, c := range found[:min(len(found), maxSimilar)] {
-		names = append(names, strings.Clone(c.name))
 	}
 	return names, searched
 }
@@ -76,26 +93,27 @@ func similar(key string, lists []Keys) (names []string, searched int) {
 type searches struct {
 	mu     sync.Mutex
 	since  time.Time
-	result map[searchID][]string
+	result map[searchID]string
 }
 
 type searchID struct {
 	keyType kafkawire.KeyType
 	key     string
+	caller  string
 }
 
-func (s *searches) get(id searchID) ([]string, bool) {
+func (s *searches) get(id searchID) (string, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	names, known := s.result[id]
-	return names, known && time.Since(s.since) < keepSimilar
+	name, known := s.result[id]
+	return name, known && time.Since(s.since) < keepSimilar
 }
 
-func (s *searches) put(id searchID, names []string) {
+func (s *searches) put(id searchID, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if time.Since(s.since) >= keepSimilar || len(s.result) == maxSearches {
-		s.since, s.result = time.Now(), map[searchID][]string{}
+		s.since, s.result = time.Now(), map[searchID]string{}
 	}
-	s.result[id] = names
+	s.result[id] = name
 }
