@@ -262,10 +262,23 @@ func (a *Authenticator) KeyFilter(caller Caller, cluster string, keyType coordsv
 
 // hasPrefix returns a filter of names. It finds the prefixes at its first use, because most calls never use it.
 func hasPrefix(find func() []string) func(name string) bool {
-	prefixes := sync.OnceValue(find)
-	return func(name string) bool {
-		return slices.ContainsFunc(prefixes(), func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+	shortest := sync.OnceValue(func() []string { return shortestPrefixes(find()) })
+	return func(name string) bool { // a list calls it for each key of the cluster
+		prefixes := shortest()
+		at, found := slices.BinarySearch(prefixes, name)
+		return found || at > 0 && strings.HasPrefix(name, prefixes[at-1])
 	}
+}
+
+// shortestPrefixes sorts the prefixes, and drops each one that begins with another. If a name has one
+// of them, it is then the last one that does not sort after the name.
+func shortestPrefixes(prefixes []string) (kept []string) {
+	for _, prefix := range slices.Sorted(slices.Values(prefixes)) {
+		if kept == nil || !strings.HasPrefix(prefix, kept[len(kept)-1]) {
+			kept = append(kept, prefix)
+		}
+	}
+	return kept
 }
 
 // ClusterFilter returns a function that reports whether the caller may see a cluster. It returns nil if every
