@@ -17,7 +17,9 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
+	timeout := s.timeout(ctx, req.GetTimeout())
+	interrupted := interruption(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	facts, err := s.inspector.Facts(ctx)
 	if err != nil {
@@ -32,7 +34,11 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 		}
 	}
 	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) []int32 { return nil }, s.finder.findOnce)
-	r := verdict.NewJudge(facts, options).Whole(nodes, absent)
+	judge, err := verdict.NewJudge(facts, options, interrupted)
+	if err != nil {
+		return nil, err
+	}
+	r := judge.Whole(nodes, absent)
 	resp := &coordsvcv1.IsWholeResponse{
 		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,
 		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,

@@ -21,7 +21,9 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
+	timeout := s.timeout(ctx, req.GetTimeout())
+	interrupted := interruption(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if req.GetKeyType() != coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED { // a verdict needs all types
 		view, err := s.inspector.View(ctx, keyType)
@@ -35,9 +37,16 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		return nil, inspectionFailure(err)
 	}
 	s.inspector.Complete(ctx, facts, facts.Brokers, (*inspect.Topic).Leaders, s.finder.findOnce)
+	judge, err := verdict.NewJudge(facts, options, interrupted)
+	if err != nil {
+		return nil, err
+	}
 	adviser := s.adviser()
-	resp, judge := adviser.listPartitions(facts.View, facts.Survey), verdict.NewJudge(facts, options)
+	resp := adviser.listPartitions(facts.View, facts.Survey)
 	for _, node := range facts.Brokers {
+		if err := interrupted(); err != nil {
+			return nil, err
+		}
 		resp.Brokers = append(resp.Brokers, adviser.runningBroker(node, judge.Stop([]int32{node}), facts.Survey))
 	}
 	return resp, nil

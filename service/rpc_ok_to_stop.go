@@ -26,7 +26,9 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout(ctx, req.GetTimeout()))
+	timeout := s.timeout(ctx, req.GetTimeout())
+	interrupted := interruption(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	facts, err := s.inspector.Facts(ctx)
 	if err != nil {
@@ -46,7 +48,11 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	}
 	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers), s.finder.findOnce)
 	options.ByRack = len(racks) > 0
-	return s.adviser().reportToProto(verdict.NewJudge(facts, options).Stop(nodes), facts), nil
+	judge, err := verdict.NewJudge(facts, options, interrupted)
+	if err != nil {
+		return nil, err
+	}
+	return s.adviser().reportToProto(judge.Stop(nodes), facts), nil
 }
 
 // findNodes returns the nodes that a request names, or the status for its first wrong name.

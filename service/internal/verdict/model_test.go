@@ -131,14 +131,14 @@ func TestVerdictAgreesWithAModel(t *testing.T) {
 		if stopping == 0 || m.running&^stopping == 0 {
 			continue
 		}
-		judge := NewJudge(m.facts(), Options{})
+		judge := judgeOf(m.facts(), Options{})
 		got := judge.Stop(members(stopping))
 		seen[got.Verdict]++
 		require.Equal(t, m.stop(stopping), got.Verdict, "%+v: %s", m, got.Message)
 		if got.Verdict != Safe {
 			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
 		}
-		require.Equal(t, Safe, NewJudge(m.healed().facts(), Options{}).Whole(nil, nil).Verdict, "%+v", m)
+		require.Equal(t, Safe, judgeOf(m.healed().facts(), Options{}).Whole(nil, nil).Verdict, "%+v", m)
 	}
 	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
 		require.Greater(t, seen[verdict], 1000, "the layouts must reach each verdict")

@@ -1,14 +1,10 @@
 package verdict
 
 import (
-	"fmt"
-	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
-	"github.com/coordsvc/coordsvc/internal/text/keytext"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
@@ -30,19 +26,6 @@ type Options struct {
 	MaySee func(topic string) bool
 }
 
-// validPattern has the characters and the length of Kafka's topic names, and the wildcards.
-var validPattern = regexp.MustCompile(`^[a-zA-Z0-9._*?-]{1,249}$`)
-
-// CheckPattern returns an error for a pattern that no topic can match.
-func CheckPattern(pattern string) error {
-	if validPattern.MatchString(pattern) {
-		return nil
-	}
-	const shownBytes = 60
-	return fmt.Errorf("%s is not a topic name or a pattern; write * for any text and ? for one character, as in scratch-*",
-		keytext.Quote(keytext.Shorten(pattern, shownBytes)))
-}
-
 // A Judge answers questions about one set of facts.
 type Judge struct {
 	Options
@@ -50,45 +33,77 @@ type Judge struct {
 	facts   *inspect.Facts
 	ignored map[string]bool // topics, by name
 	used    map[string]bool // patterns that match a topic
+
 }
 
-// NewJudge takes facts that are complete for every broker that it will judge.
-func NewJudge(facts *inspect.Facts, options Options) *Judge {
+// NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted
+// while it compares patterns and topics, and returns the first error.
+func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	if len(j.IgnoreTopics) == 0 {
-		return j
+		return j, nil
 	}
+	given := map[string]bool{}
+	for _, pattern := range j.IgnoreTopics {
+		given[pattern] = true
+	}
+	var internal, visible []string
 	for _, topic := range facts.Topics {
-		// A star alone must not give up the groups.
-		j.ignore(topic.Name, func(pattern string) bool { return strings.HasPrefix(pattern, "__") && matches(pattern, topic.Name) })
+		internal = append(internal, topic.Name)
 	}
-	// Patterns could spell out a name letter by letter. So they match only names that the caller may see.
 	for _, topic := range facts.UserTopics {
-		visible := j.maySee(topic.Name)
-		j.ignore(topic.Name, func(pattern string) bool { return pattern == everyTopic || visible && matches(pattern, topic.Name) })
+		if given[everyTopic] {
+			j.ignore(topic.Name, everyTopic)
+		}
+		// Patterns could spell out a name letter by letter. So they match only names that the caller may see.
+		if j.maySee(topic.Name) {
+			visible = append(visible, topic.Name)
+		}
 	}
 	for _, v := range facts.Visibility {
 		for _, topic := range v.Hidden {
-			j.ignore(topic, func(pattern string) bool { return pattern == everyTopic || pattern == topic && j.maySee(topic) })
+			if given[everyTopic] {
+				j.ignore(topic, everyTopic)
+			}
+			if given[topic] && j.maySee(topic) {
+				j.ignore(topic, topic)
+			}
 		}
 	}
-	return j
+	// A star alone must not give up the groups.
+	j.ignoreMatches(internal, filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
+	for topics := range slices.Chunk(visible, batchSize) {
+		if err := interrupted(); err != nil {
+			return nil, err
+		}
+		j.ignoreMatches(topics, j.IgnoreTopics)
+	}
+	return j, nil
 }
 
 // everyTopic is the pattern for all topics of users, even those that coordsvc cannot see.
 const everyTopic = "*"
 
-func (j *Judge) ignore(topic string, match func(pattern string) bool) {
-	for _, pattern := range j.IgnoreTopics {
-		if match(pattern) {
-			j.ignored[topic], j.used[pattern] = true, true
-		}
-	}
+func (j *Judge) ignore(topic, pattern string) {
+	j.ignored[topic] = true
+	j.used[pattern] = true
 }
 
-func matches(pattern, topic string) bool {
-	ok, _ := path.Match(pattern, topic) // CheckPattern refuses what path does not accept
-	return ok
+// ignoreMatches takes at most batchSize topics.
+func (j *Judge) ignoreMatches(topics, patterns []string) {
+	b := newBatch(topics)
+	var matched nameSet
+	for _, pattern := range patterns {
+		if found := b.match(pattern); found != 0 {
+			j.used[pattern] = true
+			matched |= found
+		}
+	}
+	for n, topic := range topics {
+		if matched&(1<<n) != 0 {
+			j.ignored[topic] = true
+		}
+	}
 }
 
 func (j *Judge) maySee(topic string) bool {

@@ -10,6 +10,7 @@
 //	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not see, and which of them decide
 //	options.go     strictness and exceptions
+//	patterns.go    the patterns of ignored topics
 //	advice.go      what helps against failing partitions
 //	warnings.go    what the operator should know, whatever the verdict is
 //	partitions.go  lists of internal partitions, and their keys

@@ -40,7 +40,12 @@ func newJudge(changes ...change) *Judge {
 	}
 	c.view.Topics[0].Partitions, _ = partitions.Read(&kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{{Partitions: c.parts}}}, release, "")
 	c.View, c.Survey = &c.view, &c.survey
-	return NewJudge(&c.Facts, c.options)
+	return judgeOf(&c.Facts, c.options)
+}
+
+func judgeOf(facts *inspect.Facts, options Options) *Judge {
+	j, _ := NewJudge(facts, options, func() error { return nil })
+	return j
 }
 
 func judge(nodes []int32, changes ...change) *Report { return newJudge(changes...).Stop(nodes) }
