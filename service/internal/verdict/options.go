@@ -34,12 +34,14 @@ type Judge struct {
 	ignored map[string]bool // topics, by name
 	used    map[string]bool // patterns that match a topic
 
+	oddBrokers []string // warnings that are the same for every stop
 }
 
 // NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted
 // while it compares patterns and topics, and returns the first error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
+	j.oddBrokers = j.oddIgnoredBrokers()
 	if len(j.IgnoreTopics) == 0 {
 		return j, nil
 	}

@@ -18,7 +18,7 @@ func (s *Stop) warnings() (list []string) {
 		list = append(list, "Kafka does not show the rack of "+english.Nodes(others, others)+". Name each controller that stops with the rack.")
 	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
-		list = slices.Concat(list, s.unusedPatterns(), s.oddIgnoredBrokers())
+		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
 	}
 	return list
 }
@@ -37,12 +37,23 @@ func (s *Stop) unusedPatterns() (list []string) {
 	return list
 }
 
-func (s *Stop) oddIgnoredBrokers() (list []string) {
-	for _, node := range s.Ignored.Brokers {
-		hasReplica := func(t inspect.UserTopic) bool { return t.IsOn([]int32{node}) }
-		if s.runs(node) {
+func (j *Judge) oddIgnoredBrokers() (list []string) {
+	if len(j.IgnoreBrokers) == 0 {
+		return nil
+	}
+	hosts := map[int32]bool{} // brokers with a replica of a user's topic
+	for i := range j.facts.UserTopics {
+		for p := range j.facts.UserTopics[i].All() {
+			for _, node := range p.Replicas {
+				hosts[node] = true
+			}
+		}
+	}
+	for _, node := range distinct(j.IgnoreBrokers) {
+		known := hosts[node] || j.facts.HasReplica(node) || slices.Contains(j.facts.Quorum.Voters, node)
+		if j.runs(node) {
 			list = append(list, fmt.Sprintf("The ignored broker %d is running.", node))
-		} else if !s.facts.HasReplica(node) && !slices.Contains(s.facts.Quorum.Voters, node) && !slices.ContainsFunc(s.facts.UserTopics, hasReplica) {
+		} else if !known {
 			list = append(list, fmt.Sprintf("The ignored broker %d has no replica that coordsvc can see.", node))
 		}
 	}
