@@ -38,7 +38,7 @@ func TestTooManyWaitingKeysAreCounted(t *testing.T) {
 	overGRPC := status.Convert(err)
 	require.Equal(t, codes.ResourceExhausted, overGRPC.Code())
 	require.Contains(t, overGRPC.Message(), "more than 2 keys would wait (setting limits.max-waiting-keys)")
-	require.Equal(t, map[string]string{"retriable": "true", "setting": "limits.max-waiting-keys", "limit": "2"},
+	require.Equal(t, map[string]string{"cause": "WAITING_KEYS", "retriable": "true", "setting": "limits.max-waiting-keys", "limit": "2"},
 		overGRPC.Details()[0].(*errdetails.ErrorInfo).GetMetadata())
 
 	httpStatus, body := r.get(t, r.HTTPAddr(), "/v1/coordinators?keys=a&keys=b&keys=c")
