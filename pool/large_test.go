@@ -67,19 +67,21 @@ func expectingSlow(t *testing.T, c *Cluster) *Lease {
 }
 
 func TestExpectSlowAllowsLargeResponsesUntilRelease(t *testing.T) {
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB
-	for i := range large.Topics {
-		large.Topics[i].Name = strings.Repeat("t", 30_000)
-	}
-	stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(large) })
-	c := newCluster(t, nil, kafkatest.Addrs(stub), oneConnection)
-	require.NoError(t, allTopics(t, expectingSlow(t, c)))
-	require.ErrorContains(t, allTopics(t, acquire(t, c)), "announces a frame")
-	require.Equal(t, 1, stub.Accepted(), "both leases had the same connection")
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		large := &kafkawire.MetadataResponse{Topics: make([]kafkawire.MetadataTopic, 600)} // 17 MiB
+		for i := range large.Topics {
+			large.Topics[i].Name = strings.Repeat("t", 30_000)
+		}
+		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(large) })
+		c := newCluster(t, network, kafkatest.Addrs(stub), oneConnection)
+		require.NoError(t, allTopics(t, expectingSlow(t, c)))
+		require.ErrorContains(t, allTopics(t, acquire(t, c)), "announces a frame")
+		require.Equal(t, 1, stub.Accepted(), "both leases had the same connection")
 
-	stub.On(kafkawire.APIKeyMetadata, announce(32<<20+1))
-	require.ErrorContains(t, allTopics(t, expectingSlow(t, c)), "the maximum is 33554432")
+		stub.On(kafkawire.APIKeyMetadata, announce(32<<20+1))
+		require.ErrorContains(t, allTopics(t, expectingSlow(t, c)), "the maximum is 33554432")
+	})
 }
 
 func TestExpectSlowKeepsASilentBrokerHealthy(t *testing.T) {
