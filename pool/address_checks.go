@@ -100,7 +100,7 @@ func (c *Cluster) compareBootstrap(k *check) {
 		if !slices.Contains(c.brokersWith(unchecked), b) || lease.conn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
 			return
 		}
-		if _, err := c.id.brokers(c.base, lease.conn.Conn); err != nil {
+		if _, err := pingOrReplace(c.base, c, b, lease.conn, c.id.brokers); err != nil {
 			c.exchangeFailed(b, lease.conn, err)
 		}
 	})
@@ -197,6 +197,7 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 		lease.Release()
 		return nil, err
 	}
+	lease.required = &node
 	return lease, nil
 }
 

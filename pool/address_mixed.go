@@ -187,7 +187,7 @@ func (c *Cluster) portraits(ctx context.Context, first, second *broker, read fun
 			return nil, err
 		}
 		defer lease.Release()
-		resp, err := c.id.brokers(ctx, lease.conn.Conn)
+		resp, err := pingOrReplace(ctx, c, of, lease.conn, c.id.brokers)
 		if err != nil {
 			c.exchangeFailed(of, lease.conn, err)
 			return nil, err

@@ -96,11 +96,12 @@ func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, sett
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
 		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(node)), Settings: settings},
 	}}
-	var resp kafkawire.DescribeConfigsResponse
-	if _, err := l.conn.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{&resp}, v, 1); err != nil {
+	resp, err := pingOrReplace(ctx, c, l.broker, l.conn, pingWith[kafkawire.DescribeConfigsResponse](req, v))
+	if err != nil {
 		c.exchangeFailed(l.broker, l.conn, err)
 		return nil, err
 	}
+	l.responded = true
 	if len(resp.Resources) != 1 {
 		return nil, nil //nolint:nilnil // no error of the connection
 	}
@@ -137,6 +138,9 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 	id := c.id.id.Load()
 	if id == nil || l.conn.Versions().Common(kafkawire.APIKeyAPIVersions) < withNodeID {
 		return kafkawire.NoNode, nil
+	}
+	if err := l.checkAlive(ctx); err != nil {
+		return kafkawire.NoNode, err
 	}
 	for _, node := range append([]int32{nobody, expected}, c.listedNodes()...) {
 		req, resp := c.connections.APIVersionsRequest(), new(kafkawire.APIVersionsResponse)

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/puddle/v2"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 const (
@@ -175,6 +176,9 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 		}
 		return b.pingedAt + int64(unhealthyPingInterval)
 	}
+	if max(b.activity.respondedAt.Load(), b.pingedAt) < c.forgottenAt {
+		return now
+	}
 	every := c.pingEvery()
 	switch {
 	case !b.health.accepted && b.pingedAt == 0 && !c.discovery.running: // a refresh uses one of them
@@ -193,7 +197,7 @@ func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
 		c.closeInUse(b, res, why)
 	} else {
-		if err := c.sendPing(c.base, cn); err != nil {
+		if _, err := pingOrReplace(c.base, c, b, cn, c.sendPing); err != nil {
 			c.exchangeFailed(b, cn, err)
 		}
 		c.giveBack(b, res, true)
@@ -204,12 +208,12 @@ func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	c.wake()
 }
 
-func (c *Cluster) sendPing(ctx context.Context, cn *conn) error {
+// sendPing returns no response if the broker does not offer Metadata.
+func (c *Cluster) sendPing(ctx context.Context, cn *kafkaconn.Conn) (*kafkawire.MetadataResponse, error) {
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
-		return cn.AskVersions(ctx)
+		return nil, cn.AskVersions(ctx)
 	}
-	_, err := c.id.brokers(ctx, cn.Conn)
-	return err
+	return c.id.brokers(ctx, cn)
 }
 
 // sweep closes the idle connections that have expired.

@@ -45,7 +45,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			c.serveQueue()
 		}
 	})
-	cn, err := c.connect(b)
+	cn, err := c.connect(b.base, b)
 	hedge.Stop()
 	c.count.dial(err)
 
@@ -81,13 +81,13 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 }
 
 // connect makes a connection ready. It recovers from panics in the functions of the configuration.
-func (c *Cluster) connect(b *broker) (cn *conn, err error) {
+func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			cn, err = nil, &Error{Kind: Unreachable, Addr: b.addr, Op: "connect", Err: fmt.Errorf("panic: %v", p)}
 		}
 	}()
-	ctx, cancel := context.WithTimeout(b.base, connectSteps*c.cfg.DialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, connectSteps*c.cfg.DialTimeout)
 	defer cancel()
 	created := c.clock.now()
 	ready, err := b.dialer.Connect(ctx)

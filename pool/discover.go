@@ -96,7 +96,7 @@ func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) 
 	if _, err := lease.Version(kafkawire.APIKeyMetadata); err != nil {
 		return nil, lease.Addr(), err
 	}
-	resp, err = c.id.brokers(ctx, lease.conn.Conn)
+	resp, err = pingOrReplace(ctx, c, lease.broker, lease.conn, c.id.brokers)
 	if err != nil {
 		c.exchangeFailed(lease.broker, lease.conn, err)
 		return nil, lease.Addr(), err

@@ -12,6 +12,7 @@
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	yield.go        the share of callers that yield to lookups
 //	lanes.go        which requests can wait inside a broker; overdue.go keeps them from piling up
+//	alive.go        pings before requests, and replaces connections that a firewall has forgotten
 //	connections.go  makes connections, takes them back, closes them
 //	conn.go         a connection and its limits; session.go has those of its SASL session
 //

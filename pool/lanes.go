@@ -108,20 +108,6 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, reqs []kafkawire.Reque
 	return done, err
 }
 
-// checkAlive pings the broker, unless it has responded on this lease. A frozen broker, or a connection that a firewall
-// has forgotten, would otherwise keep the lane.
-func (l *Lease) checkAlive(ctx context.Context) error {
-	if l.responded || l.conn.Err() != nil {
-		return l.conn.Err()
-	}
-	slow := l.conn.Slow
-	l.conn.Slow = false // a late ping is the broker's fault
-	err := l.cluster.sendPing(ctx, l.conn)
-	l.noteResult(err)
-	l.conn.Slow = slow
-	return err
-}
-
 // forgetRequests frees the lanes from a broker that has left the cluster. c.mu is held.
 func (c *Cluster) forgetRequests(b *broker) {
 	c.zooKeeper.forget(b)

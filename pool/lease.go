@@ -20,7 +20,8 @@ type Lease struct {
 	conn    *conn
 	node    int32
 
-	responded        bool // the broker has responded on this lease
+	required         *int32 // the node that the connection must lead to, or nil
+	responded        bool   // the broker has responded on this lease
 	expectsZooKeeper bool
 }
 
@@ -101,6 +102,9 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 //
 // Some requests can wait inside a broker, for ZooKeeper, a disk or a lock. The pool sends one of each kind at a time,
 // after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError].
+//
+// If a firewall has forgotten the connection before the first exchange, the lease gets a new one. This does not apply
+// to the lookups of a caller that does not yield.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	if err := l.refuse(reqs, v); err != nil {
@@ -108,6 +112,14 @@ func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 	}
 	if ln := l.laneOf(reqs); ln != nil {
 		return l.exchangeIn(ctx, ln, reqs, resps, v, window)
+	}
+	if !l.responded && l.servesAsPing(reqs, resps, v) {
+		return l.exchangeAsPing(ctx, reqs[0], resps[0].(*kafkawire.MetadataResponse), v)
+	}
+	if l.needsPing(ctx, reqs) {
+		if err := l.checkAlive(ctx); err != nil {
+			return 0, err
+		}
 	}
 	return l.exchange(ctx, reqs, resps, v, window)
 }

@@ -53,6 +53,8 @@ type Cluster struct {
 	open       map[*conn]struct{}  // all connections, idle or in use
 	departed   map[int32]departure // brokers that Metadata listed before, by node id
 
+	forgottenAt int64 // when the pool last replaced a silent connection, see alive.go
+
 	bootstrapCheck *check // nil: not begun
 	brokerCheck    *check // nil: not running
 	comparison     comparison

@@ -1,0 +1,110 @@
+package pool
+
+import (
+	"context"
+	"net"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// inspect sends a request that needs a ping.
+func inspect(ctx context.Context, c *Cluster, want Want) error {
+	ctx, cancel := context.WithTimeout(Yielding(ctx, nil), 5*time.Second)
+	defer cancel()
+	lease, err := c.AcquireFor(ctx, want)
+	if err != nil {
+		return err
+	}
+	defer lease.Release()
+	_, err = lookup(ctx, lease, "key")
+	return err
+}
+
+func TestSlowBrokerKeepsItsConnection(t *testing.T) {
+	for name, slowDown := range map[string]func(*kafkatest.Stub){
+		"slow": func(stub *kafkatest.Stub) {
+			stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
+				time.Sleep(2 * time.Second)
+				kafkatest.Default(r)
+			})
+		},
+		"paused": func(stub *kafkatest.Stub) {
+			stub.Pause()
+			time.AfterFunc(2*time.Second, stub.Resume)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulated(t, func(t *testing.T, network *kafkatest.Network) {
+				defer time.Sleep(time.Minute) // until the handlers have ended
+				stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+				c := newCluster(t, network, kafkatest.Addrs(stub))
+				require.NoError(t, inspect(t.Context(), c, Want{}))
+				before := c.brokers[0].newest.Conn
+				slowDown(stub)
+				require.NoError(t, inspect(t.Context(), c, Want{}))
+				require.Same(t, before, acquire(t, c).conn.Conn)
+				require.Nil(t, c.Brokers()[0].LastError)
+			})
+		})
+	}
+}
+
+func TestFrozenBrokerGetsOneMoreDial(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stub))
+		require.NoError(t, inspect(t.Context(), c, Want{}))
+		stub.Pause()
+		state := make(chan BrokerState, 1)
+		time.AfterFunc(lateAfter+time.Millisecond, func() { state <- c.Brokers()[0].State })
+		requireKind(t, inspect(t.Context(), c, Want{}), Timeout)
+		require.Equal(t, BrokerSuspect, <-state)
+		require.Equal(t, 2, network.Dials(stub.Addr()))
+	})
+}
+
+// A forgottenConn drops all requests while forgotten is true.
+type forgottenConn struct {
+	net.Conn
+
+	forgotten *atomic.Bool
+}
+
+func (c forgottenConn) Write(p []byte) (int, error) {
+	if c.forgotten.Load() {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
+		for _, stub := range stubs {
+			stub.SetAPI(kafkawire.APIKeyDescribeConfigs, kafkawire.Supported(kafkawire.APIKeyDescribeConfigs))
+		}
+		var forgotten atomic.Bool
+		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), func(cfg *Config) {
+			cfg.Dial = func(ctx context.Context, kind, addr string) (net.Conn, error) {
+				if forgotten.Load() {
+					return network.DialContext(ctx, kind, stubs[1].Addr())
+				}
+				nc, err := network.DialContext(ctx, kind, addr)
+				return forgottenConn{nc, &forgotten}, err
+			}
+		})
+		first := Want{Node: new(stubs[0].Broker().NodeID)}
+		require.NoError(t, inspect(t.Context(), c, first))
+		forgotten.Store(true)
+		var problem *AddressProblem
+		require.ErrorAs(t, inspect(t.Context(), c, first), &problem)
+		require.Equal(t, WrongBroker, problem.Kind)
+		require.Empty(t, stubs[1].Lookups())
+	})
+}

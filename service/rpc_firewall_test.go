@@ -1,0 +1,151 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+const roundTrip = time.Millisecond
+
+// A firewall drops the requests on connections that it has forgotten. It does not close them.
+type firewall struct {
+	network *kafkatest.Network
+	losses  atomic.Int32
+}
+
+func (f *firewall) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	nc, err := f.network.DialContext(ctx, network, addr)
+	if err != nil {
+		return nil, err
+	}
+	return &filteredConn{Conn: nc, firewall: f, losses: f.losses.Load()}, nil
+}
+
+func (f *firewall) forget() { f.losses.Add(1) }
+
+type filteredConn struct {
+	net.Conn
+
+	firewall *firewall
+	losses   int32 // before the dial
+}
+
+func (c *filteredConn) Write(p []byte) (int, error) {
+	time.Sleep(roundTrip)
+	if c.losses < c.firewall.losses.Load() {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+// behindFirewall returns a service whose pool has all the connections that it may have.
+func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*CoordinatorService, *firewall) {
+	f := &firewall{network: kafkatest.NewNetwork()}
+	layout.Listen = func(node int32) (net.Listener, error) {
+		return f.network.Listen("tcp", fmt.Sprintf("broker-%d:9092", node))
+	}
+	brokers, err := democluster.Start(layout)
+	require.NoError(t, err)
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: brokers.Addrs()[:1], DiscoverBrokers: true, MaxConnectionsPerBroker: connections, Dial: f.dial})
+	require.NoError(t, err)
+	cluster.Start()
+	finder := NewFinder(cluster, FinderConfig{})
+	t.Cleanup(func() {
+		finder.Close(context.Background())
+		cluster.Close(context.Background())
+		brokers.Close()
+		time.Sleep(time.Minute) // until shared reads have ended
+	})
+	time.Sleep(time.Second)
+	for _, addr := range brokers.Addrs() {
+		for range connections {
+			lease, err := cluster.AcquireFor(t.Context(), pool.Want{Addr: addr})
+			require.NoError(t, err)
+			defer lease.Release()
+		}
+	}
+	return NewCoordinatorService(finder, cluster, Limits{}), f
+}
+
+// A question makes a call, and returns the parts of its answer that do not change on a healthy cluster.
+type question func(*testing.T, *CoordinatorService) string
+
+func questionOf[Request, Response any](req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error)) question {
+	return func(t *testing.T, s *CoordinatorService) string {
+		resp, err := Call(t.Context(), s, req, method)
+		if err != nil {
+			return err.Error()
+		}
+		switch resp := any(resp).(type) {
+		case *coordsvcv1.ListBrokersResponse:
+			resp.GrantCommand = nil
+			for _, b := range resp.GetBrokers() {
+				b.Connections = nil
+				b.StateSince = nil
+			}
+		case *coordsvcv1.GetCoordinatorResponse:
+			resp.GetResult().AnsweredBy = ""
+		}
+		return prototext.Format(any(resp).(proto.Message))
+	}
+}
+
+func askMetrics(t *testing.T, s *CoordinatorService) string {
+	w := &partitionWatch{inspector: s.inspector, memory: s.memory, denied: map[kafkawire.KeyType]denial{}}
+	return fmt.Sprint(w.read(t.Context()))
+}
+
+func TestCallsSurviveForgottenConnections(t *testing.T) {
+	questions := map[string]question{
+		"explain":    questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", Explain: true}, (*CoordinatorService).GetCoordinator),
+		"read-only":  questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", ReadOnly: true}, (*CoordinatorService).GetCoordinator),
+		"keys":       questionOf(&coordsvcv1.ListKeysRequest{}, (*CoordinatorService).ListKeys),
+		"partitions": questionOf(&coordsvcv1.ListPartitionsRequest{}, (*CoordinatorService).ListPartitions),
+		"ok-to-stop": questionOf(&coordsvcv1.OkToStopRequest{NodeIds: []int32{1}}, (*CoordinatorService).OkToStop),
+		"is-whole":   questionOf(&coordsvcv1.IsWholeRequest{}, (*CoordinatorService).IsWhole),
+		"brokers":    questionOf(&coordsvcv1.ListBrokersRequest{}, (*CoordinatorService).ListBrokers),
+		"metrics":    askMetrics,
+	}
+	for _, c := range []struct {
+		scene       string
+		connections int
+	}{{"staging", 4}, {"staging", 1}, {"old-single", 4}, {"empty", 4}} {
+		for name, ask := range questions {
+			for _, used := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s/%d/%s/used=%t", c.scene, c.connections, name, used), func(t *testing.T) {
+					answer := func(forget bool) (text string) {
+						synctest.Test(t, func(t *testing.T) {
+							s, f := behindFirewall(t, democluster.Scene(c.scene), c.connections)
+							if used {
+								ask(t, s)
+							}
+							if forget {
+								f.forget()
+							}
+							began := time.Now()
+							text = ask(t, s)
+							require.Less(t, time.Since(began), 5*time.Second)
+						})
+						return text
+					}
+					require.Equal(t, answer(false), answer(true))
+				})
+			}
+		}
+	}
+}
