@@ -1,46 +1,69 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
-	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// KeyPartitions counts the partitions behind the keys of one type, by state.
+// KeyPartitions counts the partitions behind the keys of one type, by their health.
 type KeyPartitions struct {
 	KeyType                             kafkawire.KeyType
 	Healthy, CommitsFail, NoCoordinator int
-	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. Healthy and CommitsFail mean nothing then.
+	// NotServed have a leader that is silent, is loading or refuses their keys. NotChecked may be unable to commit.
+	NotServed, NotChecked int
+	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. Healthy means nothing then, and CommitsFail may be too low.
 	CommitsKnown bool
 	// Led has the number of partitions that each running broker leads, by node id.
 	Led map[int32]int
 }
 
-// KeyPartitions returns the last read of WatchKeyPartitions, or nothing if it failed. It omits a key type if its topic
-// is missing or hidden. The caller must not change the result.
-func (s *CoordinatorService) KeyPartitions() []KeyPartitions {
-	if last := s.keyPartitions.Load(); last != nil {
-		return *last
-	}
-	return nil
+// ClusterHealth is what WatchKeyPartitions knows besides the partitions.
+type ClusterHealth struct {
+	// QuorumUp reports that the KRaft quorum or ZooKeeper works. It means nothing unless QuorumKnown is true.
+	QuorumUp, QuorumKnown bool
+	// DiskFailed says for each running broker whether one of its log directories has failed, by node id.
+	DiskFailed map[int32]bool
 }
 
-// WatchKeyPartitions reads the partitions behind keys at an interval, until ctx ends. It lists no keys and creates no topic.
+// watched is the result of one read of WatchKeyPartitions. It is zero if the read failed.
+type watched struct {
+	partitions []KeyPartitions
+	health     ClusterHealth
+}
+
+// KeyPartitions returns the last read of WatchKeyPartitions, or nothing if it failed. It omits a key type if its topic
+// is missing or hidden. The caller must not change the result.
+func (s *CoordinatorService) KeyPartitions() []KeyPartitions { return s.lastWatched().partitions }
+
+// ClusterHealth returns the rest of that read.
+func (s *CoordinatorService) ClusterHealth() ClusterHealth { return s.lastWatched().health }
+
+func (s *CoordinatorService) lastWatched() *watched { return cmp.Or(s.watched.Load(), new(watched)) }
+
+const (
+	// deniedFor is the minimum time before the watch repeats a denied request.
+	deniedFor = 15 * time.Minute
+	// watchTimeout limits one read, and so the age of the counts.
+	watchTimeout = 10 * time.Second
+)
+
+// WatchKeyPartitions reads the health of the cluster at an interval, until ctx ends. It lists no keys and creates no topic.
 func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval time.Duration) {
-	w := &partitionWatch{inspector: s.inspector, memory: s.memory, deniedFor: max(deniedFor, 10*interval), denied: map[kafkawire.KeyType]denial{}}
+	watch := s.inspector.NewWatch(max(deniedFor, 10*interval))
 	for {
-		var counts []KeyPartitions
+		last := new(watched)
 		next := min(interval, time.Second)
 		if s.cluster.Ready() {
-			counts, next = w.read(ctx), interval
+			last = s.readHealth(ctx, watch)
+			next = interval
 		}
-		s.keyPartitions.Store(&counts)
+		s.watched.Store(last)
 		select {
 		case <-time.After(next):
 		case <-ctx.Done():
@@ -49,61 +72,39 @@ func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval ti
 	}
 }
 
-const (
-	// deniedFor is the minimum time before the watch repeats a denied request. Kafka logs each denial.
-	deniedFor = 15 * time.Minute
-	// watchTimeout limits one read, and so the age of the counts.
-	watchTimeout = 10 * time.Second
-)
-
-type partitionWatch struct {
-	inspector *inspect.Inspector
-	memory    *reads.Memory
-	deniedFor time.Duration
-	denied    map[kafkawire.KeyType]denial
-}
-
-// A denial says what coordsvc may not read about an internal topic.
-type denial struct {
-	until        time.Time
-	onlySettings bool
-}
-
-func (w *partitionWatch) read(ctx context.Context) (counts []KeyPartitions) {
+func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watch) *watched {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
-	ctx, end := w.memory.BeginCall(ctx)
+	ctx, end := s.memory.BeginCall(ctx)
 	defer end() //nolint:errcheck // a read without memory counts nothing
-	var allowed []kafkawire.KeyType
-	for _, t := range inspect.AllKeyTypes {
-		if d := w.denied[t]; time.Now().After(d.until) {
-			allowed = append(allowed, t)
-		} else if d.onlySettings {
-			list, _ := w.inspector.Partitions(ctx, t) // empty after an error
-			counts = append(counts, countPartitions(&inspect.Topic{KeyType: t, Partitions: list}, nil))
+	w := new(watched)
+	view, quorum, err := watch.Read(ctx)
+	if err != nil || view.Doubted() {
+		return w
+	}
+	w.health.QuorumUp = !view.Evidence.Frozen
+	w.health.QuorumKnown = view.Evidence.Frozen || showsQuorum(view, quorum)
+	s.roster.Refresh(ctx)
+	disks := s.roster.FailedDisks()
+	for n := range view.Topics {
+		if t := &view.Topics[n]; t.Size() > 0 {
+			w.partitions = append(w.partitions, countPartitions(t, view.Brokers))
+			disks = append(disks, t.FailedDisks()...)
 		}
 	}
-	counts = append(counts, w.readAllowed(ctx, allowed)...)
-	return slices.DeleteFunc(counts, func(k KeyPartitions) bool { return k.Healthy+k.CommitsFail+k.NoCoordinator == 0 })
+	w.health.DiskFailed = map[int32]bool{}
+	for _, node := range view.Brokers {
+		w.health.DiskFailed[node] = slices.Contains(disks, node)
+	}
+	return w
 }
 
-func (w *partitionWatch) readAllowed(ctx context.Context, types []kafkawire.KeyType) (counts []KeyPartitions) {
-	if len(types) == 0 {
-		return nil
+// showsQuorum reports whether a read would have noticed an outage. Only the settings of topics need ZooKeeper.
+func showsQuorum(view *inspect.View, q *inspect.Quorum) bool {
+	if q != nil && q.ZooKeeper {
+		return slices.ContainsFunc(view.Topics, func(t inspect.Topic) bool { return t.MinInSync > 0 })
 	}
-	view, err := w.inspector.MetadataView(pool.OneHandler(ctx), types...)
-	if err != nil {
-		return nil
-	}
-	for i := range view.Topics {
-		t := &view.Topics[i]
-		lacksFacts := t.State == inspect.Hidden || t.State == inspect.Present && t.MinInSync == 0
-		if lacksFacts && !view.ZooKeeper.Failed {
-			w.denied[t.KeyType] = denial{until: time.Now().Add(w.deniedFor), onlySettings: t.State == inspect.Present}
-		}
-		counts = append(counts, countPartitions(t, view.Brokers))
-	}
-	return counts
+	return q != nil && q.Voters != nil
 }
 
 func countPartitions(t *inspect.Topic, running []int32) KeyPartitions {
@@ -112,17 +113,21 @@ func countPartitions(t *inspect.Topic, running []int32) KeyPartitions {
 		k.Led[node] = 0
 	}
 	for i := range t.Partitions {
-		leader, fate := t.Partitions[i].IfStopped(nil, t.MinInSync)
-		switch fate {
-		case partitions.NoCoordinator:
+		p := &t.Partitions[i]
+		switch t.Health(p) {
+		case partitions.NoLeader, partitions.ListenerMissing:
 			k.NoCoordinator++
 			continue
-		case partitions.CommitsFail:
+		case partitions.LeaderSilent, partitions.Loading, partitions.NotServed:
+			k.NotServed++
+		case partitions.CannotCommit:
 			k.CommitsFail++
-		default:
+		case partitions.NotChecked:
+			k.NotChecked++
+		case partitions.Healthy:
 			k.Healthy++
 		}
-		k.Led[leader]++
+		k.Led[p.Leader]++
 	}
 	return k
 }

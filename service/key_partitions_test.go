@@ -32,7 +32,7 @@ func TestDeniedReadOfKeyPartitionsIsRare(t *testing.T) {
 		want  []KeyPartitions
 	}{
 		"topic":    {trioState{topicDenied: true}, nil},
-		"settings": {trioState{settingsDenied: true}, []KeyPartitions{{Healthy: 1, Led: map[int32]int{1: 1}}}},
+		"settings": {trioState{settingsDenied: true}, []KeyPartitions{{NotChecked: 1, Led: map[int32]int{1: 1, 2: 0, 3: 0}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

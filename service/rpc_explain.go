@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -92,6 +93,9 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 		}
 		m.Gaps = append(m.Gaps, x.gaps[gap])
 	}
+	if e.Finding == inspect.Serving && e.Partition != nil {
+		warnOfPartition(m, t, e)
+	}
 	if e.CommitsNotSeen != nil {
 		m.Message += " coordsvc did not check whether it can store " + stored(t) + ", because it cannot see the replicas of its partition, or how many it needs."
 	}
@@ -100,6 +104,24 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	}
 	m.Message = english.Capitalized(m.Message)
 	return m
+}
+
+// warnOfPartition adds what is wrong around a key that its coordinator serves.
+func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.Explanation) {
+	problem, advice := m.GetPartition().GetProblem(), m.GetPartition().GetAdvice()
+	coordinator := []int32{e.Found.NodeID}
+	if problem == "" && slices.Contains(e.Topic.FailedDisks(), e.Found.NodeID) {
+		problem = english.Capitalized(partitions.DiskProblem(coordinator)) + "."
+		advice = partitions.DiskAdvice(coordinator)
+	}
+	if problem == "" {
+		return
+	}
+	m.Message += " " + problem
+	m.Advice = strings.TrimSpace(m.GetAdvice() + " " + advice)
+	if d := m.GetDescription(); d != nil && d.GetProblem() == "" && m.GetPartition().GetHealth() == string(partitions.NotChecked) {
+		d.Problem = "may be unable to store its " + stored(t)
+	}
 }
 
 func (x *explanations) partition(e *inspect.Explanation) *coordsvcv1.KeyPartition {

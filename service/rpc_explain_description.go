@@ -109,7 +109,7 @@ func shareProblem(e *inspect.Explanation) (problem, advice string) {
 	case inspect.NoLeader:
 		return fmt.Sprintf("may get no records, because partition %d of %s has no leader", e.Partition.Index, topic), advice
 	case inspect.CommitsFail:
-		return fmt.Sprintf("may get no records, because partition %d of %s has too few in-sync replicas", e.Partition.Index, topic), advice
+		return fmt.Sprintf("may get no records, because partition %d of %s cannot store anything", e.Partition.Index, topic), advice
 	default:
 		return "gets no records: " + strings.TrimSuffix(message, "."), advice
 	}

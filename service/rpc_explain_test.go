@@ -14,7 +14,7 @@ import (
 )
 
 func TestExplanationTexts(t *testing.T) {
-	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50)}
+	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50), Evidence: new(partitions.Evidence)}
 	at := func(node int32, code kafkawire.ErrorCode) *inspect.Found {
 		return &inspect.Found{Coordinator: kafkawire.Coordinator{NodeID: node, ErrorCode: code}, Addr: "kafka-1.example:9092"}
 	}
@@ -45,7 +45,7 @@ func TestExplanationTexts(t *testing.T) {
 			"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
 			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1}}},
-			`Broker 1 coordinates group "billing's", but cannot store its offsets or transactions: the number of in-sync replicas is 1, and 2 are needed (min.insync.replicas).`,
+			`Broker 1 coordinates group "billing's", but cannot store its offsets. The partition has 1 in-sync replica and needs 2 (min.insync.replicas).`,
 			"Wait until broker 2 is back in sync, or start it if it is down.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestEveryFindingHasWords(t *testing.T) {
 		inspect.InvalidAnswer, inspect.PartitionsChanged, inspect.Unreachable, inspect.NotChecked, inspect.Loading, inspect.NotServing, inspect.CommitsFail, inspect.Serving,
 	} {
 		got := newExplanations(kafkawire.KeyTypeTransaction, new(adviser)).toProto("tx", &inspect.Explanation{
-			Finding: finding, Topic: &inspect.Topic{Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},
+			Finding: finding, Topic: &inspect.Topic{Evidence: new(partitions.Evidence), Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},
 		})
 		require.Regexp(t, `^[A-Z_].*\.$`, got.GetMessage(), finding)
 		require.Equal(t, finding == inspect.Serving, got.GetAdvice() == "", finding)
@@ -83,18 +83,18 @@ func TestExplainMissingTopic(t *testing.T) {
 }
 
 func TestCommitsFailAdvice(t *testing.T) {
-	require.Equal(t, "Start broker 3.", commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
+	require.Equal(t, "Start broker 3.", tooFewAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
 	require.Equal(t, "Wait until brokers 1 and 3 are back in sync, or start them if they are down.",
-		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
+		tooFewAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
 	require.Equal(t, "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
-		commitsFailAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
+		tooFewAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 
 func TestNoLeaderAdvice(t *testing.T) {
 	p := &partitions.Partition{Replicas: []int32{4, 3, 2}, InSync: []int32{3, 2}, Offline: []int32{4, 3, 2}}
-	require.Equal(t, "Start one of brokers 2 and 3.", noLeaderAdvice(p))
+	require.Equal(t, "Start one of brokers 2 and 3.", adviceWithoutLeader(p))
 	p.InSync = nil // from Kafka 4.1 on; broker 4 cannot lead, because it stopped first
-	require.Contains(t, noLeaderAdvice(p), "Start brokers 2, 3 and 4.")
+	require.Contains(t, adviceWithoutLeader(p), "Start brokers 2, 3 and 4.")
 }
 
 // Kafka 0.10 does not show whether it has ACLs. It has no transactions, and 0.10.0 lists no group without members.
@@ -128,4 +128,9 @@ func TestReleasesBefore011(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: Kafka before 0.10.1 does not list them"), keys)
 	}
+}
+
+func adviceWithoutLeader(p *partitions.Partition) string {
+	_, advice := healthWords(nil, p, partitions.NoLeader)
+	return advice
 }

@@ -2,7 +2,6 @@ package service
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -45,10 +44,11 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("the response of %s has no usable coordinator for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."
 	case inspect.NoLeader:
-		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, cause(t, e)), noLeaderAdvice(e.Partition)
+		problem, advice := healthWords(e.Topic, e.Partition, partitions.NoLeader)
+		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, problem), advice
 	case inspect.ListenerMissing:
-		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name),
-			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(e.Partition.ToStart()))
+		_, advice := healthWords(e.Topic, e.Partition, partitions.ListenerMissing)
+		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name), advice
 	case inspect.PartitionsChanged:
 		return partitionsChangedWords(t, name, e)
 	case inspect.Unreachable:
@@ -59,8 +59,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
 				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
 		}
-		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text),
-			"Wait 20 seconds, until Kafka has noticed this and chosen another broker. If this persists, check that the cluster has a controller and that coordsvc can reach the broker."
+		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text), silentAdvice(e.Topic.Evidence)
 	case inspect.NotChecked:
 		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer timeout, or with fewer keys."
 	case inspect.Loading:
@@ -70,10 +69,10 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
 		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
-			"Try again in some seconds, because the coordinator may be moving. If this persists, check its log. If it could not load the partition, restart it when coordsvc ok-to-stop allows that."
+			"Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
 	case inspect.CommitsFail:
-		return fmt.Sprintf("%s coordinates %s, but cannot store its offsets or transactions: the number of in-sync replicas is %d, and %d are needed (min.insync.replicas).", broker, name, len(e.Partition.InSync), e.Partition.Required(e.Topic.MinInSync)),
-			commitsFailAdvice(e.Partition)
+		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
+		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
 	case inspect.Serving:
 		if e.OnlyPinged {
 			return fmt.Sprintf("%s coordinates %s and responds. Kafka does not show whether it has loaded the key.", broker, name), ""
@@ -107,14 +106,16 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.NotAllowed:
 		return "The principal of coordsvc lacks a permission in Kafka."
 	case inspect.NoLeader:
-		return whyNoLeader(slices.Sorted(slices.Values(e.Partition.ToStart())), e.Partition.InSync)
+		problem, _ := healthWords(e.Topic, e.Partition, partitions.NoLeader)
+		return problem
 	case inspect.Unreachable:
 		if p := e.Trouble.Problem; p != nil {
 			return english.Capitalized(p.Message) + "."
 		}
 		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
 	case inspect.CommitsFail:
-		return fmt.Sprintf("The partition has %s and needs %d.", english.Count(len(e.Partition.InSync), "in-sync replica"), e.Partition.Required(e.Topic.MinInSync))
+		problem, _ := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
+		return problem
 	default:
 		message, _ := words(t, "the key", e)
 		return english.Capitalized(message)
@@ -130,43 +131,6 @@ func codeAdvice(t kafkawire.KeyType, code kafkawire.ErrorCode) string {
 		return "Correct the key."
 	}
 	return english.Capitalized(ContractOfCode(code).Do) + "."
-}
-
-func commitsFailAdvice(p *partitions.Partition) string {
-	lagging := slices.Sorted(slices.Values(p.Lagging()))
-	if len(lagging) == 0 {
-		return "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
-	}
-	if down := slices.DeleteFunc(slices.Clone(lagging), func(n int32) bool { return !slices.Contains(p.Offline, n) }); len(down) > 0 {
-		return "Start " + english.Brokers(down) + "."
-	}
-	return "Wait until " + english.Brokers(lagging) +
-		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
-}
-
-// noLeaderAdvice names all brokers if no replica is in sync. Metadata then does not show which ones can lead: the
-// eligible leader replicas from Kafka 4.1 on, or the last in-sync replica up to Kafka 1.0.
-func noLeaderAdvice(p *partitions.Partition) string {
-	start := slices.Sorted(slices.Values(p.ToStart()))
-	if len(start) > 1 && len(p.InSync) == 0 {
-		return "Start " + english.Brokers(start) + ". Kafka waits for a replica that has all records, so one broker may not be enough."
-	}
-	return "Start " + anyOf(start) + "."
-}
-
-// whyNoLeader says what the partition waits for.
-func whyNoLeader(start, inSync []int32) string {
-	who := english.Capitalized(english.Brokers(start))
-	switch {
-	case len(start) > 1 && len(inSync) > 0:
-		return who + " have the only in-sync replicas and are down."
-	case len(start) > 1:
-		return who + " are down, and no other replica is complete."
-	case len(inSync) > 0:
-		return who + " has the only in-sync replica and is down."
-	default:
-		return who + " is down, and no other replica is complete."
-	}
 }
 
 // anyOf returns "broker 2", or "one of brokers 2 and 3".

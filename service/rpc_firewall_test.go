@@ -16,7 +16,6 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
-	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -106,8 +105,7 @@ func questionOf[Request, Response any](req Request, method func(*CoordinatorServ
 }
 
 func askMetrics(t *testing.T, s *CoordinatorService) string {
-	w := &partitionWatch{inspector: s.inspector, memory: s.memory, denied: map[kafkawire.KeyType]denial{}}
-	return fmt.Sprint(w.read(t.Context()))
+	return fmt.Sprint(s.readHealth(t.Context(), s.inspector.NewWatch(0)))
 }
 
 func TestCallsSurviveForgottenConnections(t *testing.T) {

@@ -14,12 +14,18 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // ListBrokers implements the RPC of that name.
 func (s *CoordinatorService) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	brokers, gaps := s.checkedBrokers(ctx)
 	resp := &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(brokers), Departed: brokersToProto(s.cluster.Departed()), Problems: s.addressProblems()}
+	if disks := s.roster.FailedDisks(); len(disks) > 0 {
+		resp.Problems = append(resp.Problems, &coordsvcv1.AddressProblem{
+			Kind: "DISK_FAILED", Message: english.Capitalized(partitions.DiskProblem(disks)) + ".", Advice: partitions.DiskAdvice(disks), Brokers: disks,
+		})
+	}
 	adviser := s.adviser()
 	resp.Gaps, _ = adviser.gapsToProto(gaps)
 	resp.GrantCommand = adviser.tool()

@@ -139,15 +139,15 @@ func TestBrokerWithReplicasIsDownAndNotGone(t *testing.T) {
 			require.Equal(t, []string{"1 broker-1 UP", "2 broker-2 UP", "3 broker-3 UP"}, c.rows(t))
 			time.Sleep(time.Minute)
 		}
-		require.Equal(t, 1, c.state().fullReads)
+		require.Equal(t, 10, c.state().fullReads, "for failed disks, because the cluster is small")
 
 		c.change(func() { c.down = []int32{2, 3} })
 		for range 30 {
 			time.Sleep(time.Second)
 			require.Len(t, c.Brokers(), 3, "the metrics never lose a broker")
 		}
+		require.Equal(t, 11, c.state().fullReads, "the metrics read only after a change")
 		require.Equal(t, []string{"1 broker-1 UP", "2 broker-2 DOWN", "3 broker-3 DOWN"}, c.rows(t))
-		require.Equal(t, 2, c.state().fullReads)
 
 		c.change(func() { c.replicas = [][]int32{{1, 2}} })
 		time.Sleep(2 * time.Minute)

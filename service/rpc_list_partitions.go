@@ -30,6 +30,7 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		if err != nil {
 			return nil, inspectionFailure(err)
 		}
+		s.inspector.AddQuorum(ctx, view)
 		return s.adviser().listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
 	}
 	facts, err := s.inspector.Facts(ctx)
@@ -57,7 +58,7 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		count := survey.Counts[topic.KeyType]
-		resp.Incomplete = resp.GetIncomplete() || count.Cut || view.Mixed != nil
+		resp.Incomplete = resp.GetIncomplete() || count.Cut || view.Doubted()
 		gaps = slices.Concat(gaps, count.Gaps, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
@@ -94,7 +95,9 @@ func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fat
 	m := &coordsvcv1.KeyPartition{
 		KeyType: keyTypeToProto(t.KeyType), Topic: t.Name, Partition: p.Index, PartitionCount: t.Size(),
 		Replicas: p.Replicas, InSync: p.InSync, Offline: p.Offline, Fate: coordsvcv1.Fate(fate),
+		Health: string(t.Health(p)), OnFailedDisk: p.OnFailedDisk,
 	}
+	m.Problem, m.Advice = healthWords(t, p, t.Health(p))
 	if p.Leader != kafkawire.NoNode {
 		m.Leader = &p.Leader
 	}

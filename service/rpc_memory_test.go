@@ -34,6 +34,7 @@ func simulatedService(t *testing.T, brokers, connections, groupsEach int) (*Coor
 			stub.SetAPI(key, kafkawire.Supported(key))
 		}
 		stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(list) })
+		stub.On(kafkawire.APIKeyOffsetFetch, func(r *kafkatest.Request) { r.Reply(new(kafkawire.OffsetFetchResponse)) })
 	}
 	for _, stub := range stubs {
 		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {

@@ -34,17 +34,13 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	if err != nil {
 		return nil, inspectionFailure(err)
 	}
-	nodes, err := findNodes(facts, ids, hosts, racks)
-	brokers := slices.DeleteFunc(slices.Clone(facts.Brokers), func(node int32) bool { return !slices.Contains(nodes, node) })
+	nodes, err := s.stoppingNodes(ctx, facts, ids, hosts, racks)
+	brokers := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return !facts.IsBroker(node) })
 	switch {
 	case facts.Mixed != nil: // the names may be right for the other cluster
 		nodes, brokers = ids, nil
 	case err != nil:
 		return nil, err
-	case len(brokers) == len(facts.Brokers):
-		bad.add("node_ids", fmt.Sprintf("no broker would remain; name fewer brokers than are running (%s)", english.And(facts.Brokers)))
-		bad.cause = verdict.NoBrokerRemains
-		return nil, bad.status()
 	}
 	s.inspector.Complete(ctx, facts, brokers, verdict.LeadersOfChanged(brokers), s.finder.findOnce)
 	options.ByRack = len(racks) > 0
@@ -55,7 +51,35 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	return s.adviser().reportToProto(judge.Stop(nodes), facts), nil
 }
 
-// findNodes returns the nodes that a request names, or the status for its first wrong name.
+// stoppingNodes returns the nodes that a request names, sorted. The error is a status.
+func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.Facts, ids []int32, hosts, racks []string) ([]int32, error) {
+	nodes, err := findNodes(facts, ids, hosts, racks)
+	allListed := err == nil && len(without(nodes, facts.Brokers)) == 0
+	if allListed && len(without(facts.Brokers, nodes)) > 0 {
+		return nodes, nil
+	}
+	// Only the replicas of all topics tell a controller from a broker that is down or lacks our listener.
+	if err := s.inspector.ReadHosts(ctx, facts); err != nil {
+		return nil, inspectionFailure(err)
+	}
+	nodes, err = findNodes(facts, ids, hosts, racks)
+	if err != nil || len(without(facts.Brokers, nodes)) > 0 {
+		return nodes, err
+	}
+	bad := violations{cause: verdict.NoBrokerRemains, retriable: facts.MayReturn()}
+	advice := "name fewer brokers than are running"
+	if bad.retriable {
+		advice = "wait until another broker is back, or " + advice
+	}
+	bad.add("node_ids", fmt.Sprintf("no broker would remain; %s (%s)", advice, english.And(facts.Brokers)))
+	return nil, bad.status()
+}
+
+func without(nodes, others []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return slices.Contains(others, node) })
+}
+
+// findNodes returns the status for the first wrong name, if there is one.
 func findNodes(facts *inspect.Facts, ids []int32, hosts, racks []string) ([]int32, error) {
 	wrong := func(field string, err error) ([]int32, error) {
 		var bad violations
@@ -82,7 +106,8 @@ func findNodes(facts *inspect.Facts, ids []int32, hosts, racks []string) ([]int3
 		}
 		nodes = append(nodes, brokers...)
 	}
-	return nodes, nil
+	slices.Sort(nodes)
+	return slices.Compact(nodes), nil
 }
 
 func (a *adviser) reportToProto(r *verdict.Report, facts *inspect.Facts) *coordsvcv1.OkToStopResponse {

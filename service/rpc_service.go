@@ -43,8 +43,8 @@ type CoordinatorService struct {
 	lookedUp  atomic.Bool // a lookup has got a response
 	login     Login
 
-	roster        *inspect.Roster
-	keyPartitions atomic.Pointer[[]KeyPartitions]
+	roster  *inspect.Roster
+	watched atomic.Pointer[watched]
 }
 
 // NewCoordinatorService makes the service over a finder and its cluster, both of

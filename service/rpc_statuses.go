@@ -29,9 +29,10 @@ const maxViolations = 50
 
 // violations gathers what is wrong with a request.
 type violations struct {
-	named []*errdetails.BadRequest_FieldViolation
-	count int
-	cause string // for ErrorInfo, if programs must recognize the mistake
+	named     []*errdetails.BadRequest_FieldViolation
+	count     int
+	cause     string // for ErrorInfo, if programs must recognize the mistake
+	retriable bool   // the same request may be right later
 }
 
 func (v *violations) add(field, description string) {
@@ -54,6 +55,9 @@ func (v *violations) status() error {
 		Metadata: map[string]string{"violations": strconv.Itoa(v.count)}}
 	if v.cause != "" {
 		info.Metadata["cause"] = v.cause
+	}
+	if v.retriable {
+		info.Metadata["retriable"] = "true"
 	}
 	return newStatus(codes.InvalidArgument, message, info, &errdetails.BadRequest{FieldViolations: v.named})
 }

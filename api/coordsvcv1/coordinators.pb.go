@@ -1318,7 +1318,7 @@ type ListBrokersResponse struct {
 	// The brokers that were in `brokers` earlier, with their last address, rack and release. Kafka
 	// does not list a broker that is down or was removed. A restart of coordsvc empties this list.
 	Departed []*Broker `protobuf:"bytes,2,rep,name=departed,proto3" json:"departed,omitempty"`
-	// What is wrong with the addresses of the brokers. Empty if coordsvc saw nothing.
+	// What is wrong with the addresses or the disks of the brokers. Empty if coordsvc saw nothing.
 	Problems []*AddressProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
 	// Facts that coordsvc could not see, such as whether more brokers are down.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
@@ -1403,6 +1403,7 @@ type AddressProblem struct {
 	//   - `SHARED_ADDRESS`: several brokers advertise one address.
 	//   - `WRONG_BROKER`: the address of a broker leads to another broker.
 	//   - `ADVERTISED_UNREACHABLE`: a broker runs, but coordsvc cannot reach the address that it advertises.
+	//   - `DISK_FAILED`: a broker runs, but one of its log directories has failed. Only in ListBrokers.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
@@ -3865,6 +3866,8 @@ type Gap struct {
 	//   - `PARTITIONS`: the partitions of an internal topic.
 	//   - `MIN_IN_SYNC`: `min.insync.replicas` of an internal topic.
 	//   - `PARTITION_COUNT`: whether the number of partitions of an internal topic has changed.
+	//   - `SERVING`: whether the leaders of an internal topic serve their partitions.
+	//   - `METADATA`: the current state, because no broker that responds is up to date.
 	//   - `NEXT_LEADERS`: which brokers would take over.
 	//   - `KEYS`: some keys, or their partitions. Lists and numbers of keys may be incomplete.
 	//   - `BROKER`: whether a broker works.
@@ -4053,7 +4056,7 @@ type KeyPartition struct {
 	Replicas []int32 `protobuf:"varint,6,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
 	// The replicas that are in sync with the leader. Only these can become leader.
 	InSync []int32 `protobuf:"varint,7,rep,packed,name=in_sync,json=inSync,proto3" json:"in_sync,omitempty"`
-	// The replicas that are down. With KRaft, also those that lack the listener that
+	// The replicas that are down or on a failed disk. With KRaft, also those that lack the listener that
 	// coordsvc uses.
 	Offline []int32 `protobuf:"varint,8,rep,packed,name=offline,proto3" json:"offline,omitempty"`
 	// The topic's `min.insync.replicas`. Absent if it is not known. Example: `2`.
@@ -4072,8 +4075,29 @@ type KeyPartition struct {
 	RequiredInSync *int32 `protobuf:"varint,13,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
 	// Whether `keys` may be too low, because coordsvc could not count all keys of the partition.
 	KeysNotCounted bool `protobuf:"varint,14,opt,name=keys_not_counted,json=keysNotCounted,proto3" json:"keys_not_counted,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Whether the keys of the partition work now. A stable name for programs. If several are true,
+	// the first one in this list counts:
+	//
+	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
+	//   - `NO_LEADER`: the partition has no leader.
+	//   - `LEADER_SILENT`: Kafka names a leader that does not respond.
+	//   - `LOADING`: the leader is still loading the partition.
+	//   - `NOT_SERVED`: the leader refuses the keys, for example because it could not load them.
+	//   - `COMMITS_FAIL`: too few replicas are in sync, or one of them is dead and still counts.
+	//   - `NOT_CHECKED`: commits may fail. The quorum or an in-sync replica does not respond, or
+	//     `min.insync.replicas` is not known.
+	//   - `HEALTHY`: coordsvc found nothing wrong. Kafka does not show `LOADING` and `NOT_SERVED` for
+	//     SHARE, for TRANSACTION before 3.0, for GROUP before 0.10.2, or with the gap `SERVING`.
+	Health string `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"`
+	// What is wrong, without the name of the partition. Empty if nothing is. A HEALTHY partition
+	// has a problem if a replica is on a failed disk.
+	Problem string `protobuf:"bytes,16,opt,name=problem,proto3" json:"problem,omitempty"`
+	// What to do about `problem`.
+	Advice string `protobuf:"bytes,17,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The replicas in `offline` whose broker runs. Their log directory has failed.
+	OnFailedDisk  []int32 `protobuf:"varint,18,rep,packed,name=on_failed_disk,json=onFailedDisk,proto3" json:"on_failed_disk,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyPartition) Reset() {
@@ -4202,6 +4226,34 @@ func (x *KeyPartition) GetKeysNotCounted() bool {
 		return x.KeysNotCounted
 	}
 	return false
+}
+
+func (x *KeyPartition) GetHealth() string {
+	if x != nil {
+		return x.Health
+	}
+	return ""
+}
+
+func (x *KeyPartition) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *KeyPartition) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *KeyPartition) GetOnFailedDisk() []int32 {
+	if x != nil {
+		return x.OnFailedDisk
+	}
+	return nil
 }
 
 var File_coordsvc_v1_coordinators_proto protoreflect.FileDescriptor
@@ -4544,7 +4596,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x03Acl\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12#\n" +
 	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x12#\n" +
-	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\xa7\x04\n" +
+	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\x97\x05\n" +
 	"\fKeyPartition\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -4561,7 +4613,11 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x04fate\x18\v \x01(\x0e2\x11.coordsvc.v1.FateR\x04fate\x12\x12\n" +
 	"\x04keys\x18\f \x01(\rR\x04keys\x12-\n" +
 	"\x10required_in_sync\x18\r \x01(\x05H\x03R\x0erequiredInSync\x88\x01\x01\x12(\n" +
-	"\x10keys_not_counted\x18\x0e \x01(\bR\x0ekeysNotCountedB\t\n" +
+	"\x10keys_not_counted\x18\x0e \x01(\bR\x0ekeysNotCounted\x12\x16\n" +
+	"\x06health\x18\x0f \x01(\tR\x06health\x12\x18\n" +
+	"\aproblem\x18\x10 \x01(\tR\aproblem\x12\x16\n" +
+	"\x06advice\x18\x11 \x01(\tR\x06advice\x12$\n" +
+	"\x0eon_failed_disk\x18\x12 \x03(\x05R\fonFailedDiskB\t\n" +
 	"\a_leaderB\x0e\n" +
 	"\f_min_in_syncB\x0e\n" +
 	"\f_next_leaderB\x13\n" +

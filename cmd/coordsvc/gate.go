@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,8 @@ const (
 	// The pause between two questions is slowFactor times the duration of the last one, within these bounds.
 	minPause, maxPause = 3 * time.Second, 15 * time.Second
 	slowFactor         = 3
+	// confirmFor is how long a momentary answer must last before it ends --wait.
+	confirmFor = 10 * time.Second
 )
 
 // gate checks the flags.
@@ -88,15 +91,20 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 	asked := time.Now()
 	end := asked.Add(g.limit)
 	var goodSince time.Time
+	lastHope := asked
 	for last := ""; ; asked = time.Now() {
 		answer, err := ask()
 		state := answer.GetMessage()
+		hopeless := err == nil && !isGood(answer) && !answer.GetWaitingHelps()
+		if !hopeless {
+			lastHope = time.Now()
+		}
 		switch {
 		case err != nil && !mayPass(err):
 			return nil, err
 		case err != nil:
 			state, goodSince = lookupFailure(err).Error(), time.Time{}
-		case !isGood(answer) && !answer.GetWaitingHelps():
+		case hopeless && (!mayBeMomentary(answer) || asked.Sub(lastHope) >= confirmFor):
 			fmt.Fprintln(g.progress, "Waiting cannot help, so --wait ends now.")
 			return answer, nil
 		case !isGood(answer):
@@ -128,6 +136,13 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 			return nil, errInterrupted
 		}
 	}
+}
+
+// mayBeMomentary reports whether a large broker that starts or takes over partitions can cause the answer, too.
+func mayBeMomentary(a gateAnswer) bool {
+	return slices.ContainsFunc(a.GetReasons(), func(r *coordsvcv1.StopReason) bool {
+		return r.GetName() == "NOT_SERVED" || r.GetName() == "DISK_FAILED"
+	})
 }
 
 // finishGate prints the answer, and returns the exit code as an error. tables prints what follows the sentences.

@@ -42,6 +42,8 @@ func TestGate(t *testing.T) {
 		"both times are the same":   {"S", 10 * second, 10 * second, 10 * second, exitOK},
 		"the first good answer":     {"WS", time.Minute, 0, 3 * second, exitOK},
 		"waiting cannot help":       {"N", time.Minute, 30 * second, 0, exitFailed},
+		"a partition is not served": {"P", time.Minute, 30 * second, 12 * second, exitFailed},
+		"only for a moment":         {"WPPS", time.Minute, 0, 9 * second, exitOK},
 		"a longer pause":            {"LS", time.Minute, 0, 8 * second, exitOK},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,6 +78,8 @@ func play(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
 	switch step {
 	case 'S':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_SAFE}, nil
+	case 'P':
+		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_WAIT, Reasons: []*coordsvcv1.StopReason{{Name: "NOT_SERVED"}}}, nil
 	case 'N':
 		return &coordsvcv1.OkToStopResponse{Verdict: coordsvcv1.OkToStopResponse_NOT_SAFE}, nil
 	case 'E':
@@ -134,6 +138,17 @@ func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
 	require.Contains(t, got.err, "Waiting cannot help")
 	require.Contains(t, got.out, "--ignore-topic scratch")
 	require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
+}
+
+func TestWaitOutlastsTheStartOfTheOnlyOtherBroker(t *testing.T) {
+	t.Parallel()
+	args := []string{"ok-to-stop", "2", "--wait", "100ms", "--stable-for", "0s"}
+	got := startStage(t, "starting").run(t, args...)
+	require.Equal(t, exitUsage, got.code, got)
+	require.Greater(t, strings.Count(got.err, "wait until another broker is back"), 1, "as progress, and at the end")
+
+	got = startStage(t, "staging").run(t, "ok-to-stop", "1,2,3", "--wait", "1h")
+	require.Equal(t, exitUsage, got.code, got)
 }
 
 func exitCode(err error) int {

@@ -12,12 +12,13 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
 type partitionsCmd struct {
 	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
-	Problems bool    `help:"List only partitions that have no leader, cannot commit, or have a replica that is not in sync."`
+	Problems bool    `help:"List only partitions that have a problem, or a replica that is not in sync."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
 	lookupSettings
@@ -114,7 +115,8 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		}
 		return p.GetLeader() == node
 	}
-	healthy := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
+	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
+	healthy := complete && p.GetProblem() == "" // an older service sends no problem
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
@@ -124,9 +126,39 @@ func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
 	for _, p := range list {
 		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
 		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
-			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), nodesText(p.GetOffline()), countText(p.GetKeys(), notCounted), fateText(p))
+			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p), countText(p.GetKeys(), notCounted), fateText(p))
 	}
-	return table.Flush()
+	err := table.Flush()
+	printPartitionProblems(w, list)
+	return err
+}
+
+// printPartitionProblems prints each problem once, with the first partitions that have it.
+func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
+	const maxNames = 3
+	var texts []string
+	names := map[string][]string{}
+	for _, p := range list {
+		text := strings.TrimSpace(p.GetProblem() + " " + p.GetAdvice())
+		if text != "" && names[text] == nil {
+			texts = append(texts, text)
+		}
+		names[text] = append(names[text], partitionName(p))
+	}
+	for _, text := range texts {
+		printf(w, "\n%s: %s\n", english.Some(names[text], maxNames, len(names[text])), text)
+	}
+}
+
+// offlineText marks the replicas whose broker runs.
+func offlineText(p *coordsvcv1.KeyPartition) string {
+	texts := strings.Fields(nodesText(p.GetOffline()))
+	for i, node := range p.GetOffline() {
+		if slices.Contains(p.GetOnFailedDisk(), node) {
+			texts[i] += " (disk)"
+		}
+	}
+	return strings.Join(texts, " ")
 }
 
 func partitionName(p *coordsvcv1.KeyPartition) string {

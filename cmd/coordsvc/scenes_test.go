@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -75,6 +76,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
+		{"explain billing-daily", "SERVING", exitOK, "commits fail as soon as one in-sync replica does", "commits fail as soon as one in-sync replica does"},
 	},
 	"hidden-topic": {
 		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic that ACLs hide", "--topic '*'"},
@@ -115,8 +117,8 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "the tools of Redpanda", "UNKNOWN whether broker 2 may stop"},
 	},
 	"old-single": {
-		{"explain orders", "COMMITS_FAIL", exitFailed, "is 1, and 2 are needed", "has 1 in-sync replica and needs 2"},
-		{"partitions", "150 of 150 cannot commit", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
+		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
+		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -125,6 +127,55 @@ var scenes = map[string][]sceneRow{
 	"poisoned": {
 		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, "poison  INVALID_REQUEST", "1 of 2 groups"},
 		{"explain orders poison", "SERVING NOT_SERVING", exitFailed, "Correct the key.", "Correct the key."},
+	},
+	"damaged": {
+		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
+		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
+		{"partitions --timeout=2s", "148 HEALTHY 2 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 2 partitions are not served"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "does not serve __consumer_offsets-43 and __transaction_state-43", "__consumer_offsets-43"},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
+	},
+	"failed-disk": {
+		{"brokers", "DISK_FAILED", exitFailed, "Repair the disk", "Repair the disk"},
+		{"explain billing-daily", "SERVING", exitOK, "Broker 1 runs, but one of its log directories has failed", "log directories has failed"},
+		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
+		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nRepair the disk", "Repair the disk"},
+		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
+		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nRepair the disk", "Repair the disk"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 runs, but one of its log directories has failed", "Repair the disk"},
+	},
+	"frozen": {
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The quorum", "The quorum"},
+		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The quorum", "The quorum"},
+		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "cannot change the in-sync replicas", "cannot change the in-sync replicas"},
+	},
+	"behind": {
+		{"ok-to-stop 2", "WAIT BROKER_CUT_OFF", exitFailed, "check the network between broker 1 and the controllers", "WAIT before you stop broker 2"},
+		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "SAFE to stop broker 1"},
+	},
+	"migration": {
+		{"ok-to-stop 2 --strict", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},
+	},
+	"migration-frozen": {
+		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "cannot tell", "may be unable to commit"},
+	},
+	"no-listener": {
+		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "Not safe to stop broker 4", "NOT SAFE to stop broker 4"},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the listener that coordsvc uses to broker 4", "Add the listener"},
+		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
+	},
+	"racks": {
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Wait until controller 9 runs", "name the controllers of the rack"},
+		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
+		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop", "NOT SAFE to stop"},
+	},
+	"observer": {
+		{"is-whole 8", "whole=true waitingHelps=false", exitOK, "is whole", ""},
+	},
+	"new-disk": {
+		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "remove-controller", ""},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "add-controller. Waiting does not help.", "remove-controller"},
 	},
 	"gone": {
 		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},
@@ -169,6 +220,9 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
 		require.Equal(t, terminal, served)
 	}
+	if words[0] == "is-whole" { // the console shows its causes among the brokers
+		query = ""
+	}
 	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
 
 	if row.exit <= exitFailed && words[0] != "watch" {
@@ -177,10 +231,16 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 		printed, _ := q.decide(unmarshal(t, terminal.out, q.response()))
 		require.Equal(t, row.decision, printed, "-o json")
 	}
-	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 && stop.GetControllers() == nil {
+	if stop, ok := resp.(*coordsvcv1.OkToStopResponse); ok && len(stop.GetNodeIds()) == 1 && stop.GetControllers() == nil && !row.isNotInTheList() {
 		values.Del("nodeIds")
 		s.compareWithAllBrokers(t, stop, values.Encode())
 	}
+}
+
+// isNotInTheList reports whether the list of all brokers has no verdict for the question: for a rack, or for the broker
+// that Metadata does not show.
+func (row sceneRow) isNotInTheList() bool {
+	return strings.Contains(row.command, "--rack") || row.command == "ok-to-stop 4"
 }
 
 // compareWithAllBrokers checks that the list of all brokers has the same verdict for one of them.
@@ -226,12 +286,15 @@ var questions = map[string]question{
 	"lookup":     newQuestion("/v1/coordinators?", "lookup?", "keys", decideKeys),
 	"watch":      newQuestion("/v1/coordinators?readOnly=true&", "lookup?", "keys", decideKeys),
 	"partitions": newQuestion("/v1/partitions?", "brokers?", "", decidePartitions),
+	"is-whole":   newQuestion("/v1/cluster:isWhole?", "brokers?", "nodeIds", decideWhole),
+	"keys":       newQuestion("/v1/keys?", "keys?", "", decideList),
+	"brokers":    newQuestion("/v1/brokers?", "brokers?", "", decideBrokers),
 }
 
 // parameters has the flags that REST and the console take, too.
 var parameters = map[string]string{
 	"--timeout": "timeout", "--strict": "strict", "--ignore-topic": "ignoreTopics", "--ignore-broker": "ignoreBrokers", "--ignore-quorum": "ignoreQuorum",
-	"--ignore-partition-count": "ignorePartitionCount",
+	"--ignore-partition-count": "ignorePartitionCount", "--rack": "racks", "--type": "keyType",
 }
 
 func (q question) query(args []string) url.Values {
@@ -262,12 +325,34 @@ func decideKeys(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ [
 	return strings.Join(results, " "), nil
 }
 
+// decidePartitions counts the partitions by their health.
 func decidePartitions(resp *coordsvcv1.ListPartitionsResponse) (decision string, _ []string) {
-	failing := 0
+	counts := map[string]int{}
 	for _, p := range resp.GetPartitions() {
-		if len(p.GetInSync()) < int(p.GetRequiredInSync()) {
-			failing++
-		}
+		counts[p.GetHealth()]++
 	}
-	return fmt.Sprintf("%d of %d cannot commit", failing, len(resp.GetPartitions())), nil
+	for _, health := range slices.Sorted(maps.Keys(counts)) {
+		decision += fmt.Sprintf(" %d %s", counts[health], health)
+	}
+	return strings.TrimSpace(decision), nil
+}
+
+func decideWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string) {
+	decision = fmt.Sprintf("whole=%t waitingHelps=%t", resp.GetWhole(), resp.GetWaitingHelps())
+	for _, reason := range resp.GetReasons() {
+		decision += " " + reason.GetName()
+	}
+	return decision, nil
+}
+
+func decideList(resp *coordsvcv1.ListKeysResponse) (decision string, _ []string) {
+	return fmt.Sprintf("%d keys, incomplete=%t", resp.GetTotalSize(), resp.GetIncomplete()), nil
+}
+
+func decideBrokers(resp *coordsvcv1.ListBrokersResponse) (decision string, messages []string) {
+	for _, problem := range resp.GetProblems() {
+		decision += problem.GetKind()
+		messages = append(messages, problem.GetMessage())
+	}
+	return decision, messages
 }

@@ -68,9 +68,44 @@ tests:
           - exp_labels: {severity: critical, job: c, key_type: TRANSACTION}
             exp_annotations:
               summary: Commits fail in 34 partitions behind TRANSACTION keys
-              description: Fewer replicas are in sync than min.insync.replicas requires. coordsvc partitions shows the replicas that are missing.
+              description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
       - {eval_time: 20m, alertname: CoordsvcPartitionsWithoutCoordinator}
       - {eval_time: 20m, alertname: CoordsvcCommitsFail}
+
+  - name: brokers run, but do not do their work
+    interval: 1m
+    input_series:
+      - {series: 'coordsvc_key_partitions{job="c",instance="a",key_type="GROUP",state="not_served"}', values: '0x4 1x10 0x10'}
+      - {series: 'coordsvc_quorum_up{job="c",instance="a",cluster="eu"}', values: '1x4 0x10 1x10'}
+      - {series: 'coordsvc_quorum_up{job="c",instance="a",cluster="us"}', values: '1x4 0x10 1x10'} # only this instance is cut off
+      - {series: 'coordsvc_quorum_up{job="c",instance="b",cluster="us"}', values: '1x25'}
+      - {series: 'coordsvc_broker_disk_failed{job="c",instance="a",node="1"}', values: '0x25'}
+      - {series: 'coordsvc_broker_disk_failed{job="c",instance="a",node="2"}', values: '0x4 1x10 0x10'}
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: CoordsvcPartitionsNotServed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, key_type: GROUP}
+            exp_annotations:
+              summary: The leaders of 1 partitions behind GROUP keys do not serve them
+              description: The clients of their keys stand still. coordsvc partitions --problems shows the partitions and the cause.
+      - eval_time: 9m
+        alertname: CoordsvcNoQuorum
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, cluster: eu}
+            exp_annotations:
+              summary: The quorum of the controllers or ZooKeeper does not respond (cluster eu)
+              description: No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+      - eval_time: 9m
+        alertname: CoordsvcDiskFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, node: "2"}
+            exp_annotations:
+              summary: A log directory of broker 2 has failed
+              description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
+      - {eval_time: 20m, alertname: CoordsvcPartitionsNotServed}
+      - {eval_time: 20m, alertname: CoordsvcNoQuorum}
+      - {eval_time: 20m, alertname: CoordsvcDiskFailed}
 
   - name: one of two clusters is gone
     interval: 1m

@@ -87,7 +87,7 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 	rpcs.SetName(loaded.Cluster)
 	rpcs.SetLogin(login)
 	if metrics != nil {
-		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: rpcs.Brokers, Finder: finder.Stats, KeyPartitions: rpcs.KeyPartitions})
+		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: rpcs.Brokers, Finder: finder.Stats, KeyPartitions: rpcs.KeyPartitions, Health: rpcs.ClusterHealth})
 	}
 	return &instance{
 		CoordinatorService: rpcs,

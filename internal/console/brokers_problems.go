@@ -17,6 +17,17 @@ func addressProblems(list *coordsvcv1.ListBrokersResponse) (notices []notice) {
 	return notices
 }
 
+// troubles has the words for the other values of KeyPartition.health.
+var troubles = []struct {
+	health, predicate string
+	tone              tone
+}{
+	{"LEADER_SILENT", " have a coordinator that does not respond.", bad},
+	{"NOT_SERVED", " are not served.", bad},
+	{"LOADING", " are still loading.", warn},
+	{notChecked, " may be unable to commit.", warn},
+}
+
 // problems returns one line for each current problem of a cluster, worst first.
 func (t *brokerTable) problems(all partitions) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
@@ -30,9 +41,16 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 			list = append(list, t.brokerProblem(row, all))
 		}
 	}
-	failing := all.where(func(p *partition) bool { return !leaderless(p) && len(p.GetInSync()) < int(p.GetRequiredInSync()) })
+	failing := all.where(func(p *partition) bool { return p.GetHealth() == commitsFail })
 	if failing != nil {
 		list = append(list, t.failingCommits(failing))
+	}
+	for _, trouble := range troubles {
+		some := all.where(func(p *partition) bool { return p.GetHealth() == trouble.health && p.GetProblem() != "" })
+		if some != nil {
+			lead := "The keys in " + english.Count(len(some), "partition") + trouble.predicate
+			list = append(list, notice{Tone: trouble.tone, Lead: lead, Text: some.causes(), More: some[0].GetAdvice()})
+		}
 	}
 	catchingUp := func(p *partition) []int32 { return without(lagging(p), p.GetOffline()) }
 	behind := all.where(func(p *partition) bool {
@@ -77,11 +95,7 @@ func (t *brokerTable) neededWithout(down int32, all partitions) (nodes []int32) 
 }
 
 func (t *brokerTable) failingCommits(failing partitions) notice {
-	why := " have too few in-sync replicas. "
-	if p := failing[0]; len(failing) == 1 {
-		why = fmt.Sprintf(" has %s and needs %d. ", english.Count(len(p.GetInSync()), "in-sync replica"), p.GetRequiredInSync())
-	}
-	n := notice{Tone: warn, Lead: failing.contents() + " cannot commit.", Text: failing.names() + why + brokersAre(failing.collect(lagging), "out of sync")}
+	n := notice{Tone: warn, Lead: failing.contents() + " cannot commit.", Text: failing.causes(), More: failing[0].GetAdvice()}
 	if url := cmp.Or(t.page.keysLink(groups, failing), t.page.keysLink(transactions, failing)); url != "" {
 		n.Link = &link{"List them", url}
 	}

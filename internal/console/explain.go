@@ -120,12 +120,16 @@ func (s *explainScreen) uncleanElection(p *page, part *partition) *fix {
 	if len(down) == 0 || len(down) == len(part.GetReplicas()) {
 		return nil
 	}
+	remedy := "started"
+	if len(stopped(part)) == 0 {
+		remedy = "repaired"
+	}
 	loss := "committed offsets, so consumers may read records again or skip them"
 	if s.Kind == transactions {
 		loss = "the state of transactions, so they may hang or end wrongly"
 	}
 	return &fix{
-		Title: "If " + english.Brokers(distinct(down)) + " cannot be started",
+		Title: "If " + english.Brokers(distinct(down)) + " cannot be " + remedy,
 		Text:  "This can lose " + loss + ". As a last resort, an unclean election makes a replica the leader that is out of sync (Kafka 2.4 and later):",
 		Command: p.kafkaTool("kafka-leader-election.sh",
 			"--election-type", "unclean", "--topic", part.GetTopic(), "--partition", decimal(part.GetPartition())),
@@ -156,6 +160,9 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 		if e.GetFinding() == "LISTENER_MISSING" {
 			r.State.Text = "Down, or lacks the listener"
 		}
+	}
+	if slices.Contains(part.GetOnFailedDisk(), node) {
+		r.State.Text = "Disk failed"
 	}
 	if !slices.Contains(part.GetInSync(), node) {
 		r.Sync = mark{warn, "Out of sync: cannot lead"}

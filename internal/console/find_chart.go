@@ -47,7 +47,7 @@ func newChart(p *page, results []*result) *chart {
 	}
 	c, nodes := new(chart), slices.Sorted(maps.Keys(perBroker))
 	if len(nodes) > maxPieces {
-		down := all.collect((*partition).GetOffline)
+		down := all.collect(stopped)
 		c.Columns, c.Note, nodes = true, "Keys per broker. "+brokersAre(down, "down"), p.nodes(append(nodes, down...)...)
 	}
 	if failed > 0 {

@@ -54,10 +54,10 @@ func findingIndex(name string) int {
 func findingOf(r *result) finding {
 	name, d := r.GetExplanation().GetFinding(), r.GetExplanation().GetDescription()
 	switch {
-	case name != serving || d == nil:
-	case !d.GetExists():
+	case name != serving:
+	case d != nil && !d.GetExists():
 		name = doesNotExist
-	case d.GetProblem() != "":
+	case d.GetProblem() != "", r.GetExplanation().GetPartition().GetProblem() != "":
 		name = hasProblem
 	}
 	return findings[findingIndex(name)]
@@ -67,6 +67,8 @@ func findingOf(r *result) finding {
 func causeFor(r *result) string {
 	e := r.GetExplanation()
 	switch similar := e.GetDescription().GetSimilarKey(); {
+	case findingOf(r).name == hasProblem && e.GetPartition().GetProblem() != "":
+		return e.GetPartition().GetProblem()
 	case findingOf(r).name == hasProblem:
 		return sentence(e.GetDescription().GetProblem())
 	case findingOf(r).name == doesNotExist && similar != "":

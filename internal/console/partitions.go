@@ -93,6 +93,16 @@ func (list partitions) names() string {
 	return strings.Join(names, ", ")
 }
 
+// causes returns the problem of the first partition, with the names of all that have it.
+func (list partitions) causes() string {
+	alike := list.where(func(p *partition) bool { return p.GetProblem() == list[0].GetProblem() })
+	text := alike.names() + ": " + list[0].GetProblem()
+	if others := len(list) - len(alike); others > 0 {
+		text += " " + english.Count(others, "other partition") + english.Form(others, " has", " have") + " a similar problem."
+	}
+	return text
+}
+
 // keysLink returns the link to the keys of a kind in the partitions, or "" if there are none.
 func (p *page) keysLink(kind *keyKind, list partitions) string {
 	if list = list.of(kind); list.keys() == 0 {
@@ -102,6 +112,9 @@ func (p *page) keysLink(kind *keyKind, list partitions) string {
 }
 
 func leaderless(p *partition) bool { return p.Leader == nil }
+
+// stopped returns the offline replicas whose broker does not run.
+func stopped(p *partition) []int32 { return without(p.GetOffline(), p.GetOnFailedDisk()) }
 
 func lagging(p *partition) []int32 { return without(p.GetReplicas(), p.GetInSync()) }
 

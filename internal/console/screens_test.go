@@ -26,7 +26,7 @@ func TestScreens(t *testing.T) {
 			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
 			"2 groups have no coordinator. Broker 2 has the only in-sync replica and is down. Start broker 2. COORDINATOR_NOT_AVAILABLE billing-daily none 43",
 			"not allowed to see 1 group", "--operation Describe --group audit-trail",
-			"1 group cannot commit. The partition has 1 in-sync replica and needs 2. Start broker 2.",
+			"1 group cannot commit. The partition has 1 in-sync replica and needs 2 (min.insync.replicas). Start broker 2.",
 			"2 groups do not exist.", "checkout 1 kafka-1.outage.example:9093 18 Does not exist orders 3"},
 		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"allow.everyone.if.no.acl.found=true", "that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
 		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers 5 of them", "--group audit4", "--group audit5 Copy"},
@@ -47,7 +47,7 @@ func TestScreens(t *testing.T) {
 
 		"brokers?cluster=prod-eu&sort=Groups": {
 			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share is 795.",
-			"52 groups cannot commit. __consumer_offsets-43 has 1 in-sync replica and needs 2. Brokers 1 and 3 are out of sync.",
+			"52 groups cannot commit. __consumer_offsets-43: The partition has 1 in-sync replica and needs 2 (min.insync.replicas).",
 			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 is down, since", "Until it is back, do not stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},

@@ -49,6 +49,9 @@ func Scene(name string) Layout {
 		"poisoned":       {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
 	if !ok {
+		layout, ok = sickScenes()[name]
+	}
+	if !ok {
 		panic("democluster: there is no scene " + name)
 	}
 	return layout

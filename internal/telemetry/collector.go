@@ -17,8 +17,9 @@ type Sources struct {
 	Pool    func() pool.Stats
 	Brokers func() []pool.BrokerStatus
 	Finder  func() service.FinderStats
-	// KeyPartitions may be nil.
+	// KeyPartitions and Health may be nil.
 	KeyPartitions func() []service.KeyPartitions
+	Health        func() service.ClusterHealth
 }
 
 // Collect adds the metrics whose values come from the sources.
@@ -63,7 +64,7 @@ var (
 func (c collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		poolConnections, poolWaiters, poolAcquires, poolWaits, poolExhausted, poolThrottles, poolDials, poolRetirements, poolRenewals, kafkaRequests,
-		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches, keyPartitions, keyPartitionsLed,
+		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches, keyPartitions, keyPartitionsLed, quorumUp, diskFailed,
 	} {
 		ch <- d
 	}
@@ -89,6 +90,9 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 		for _, k := range c.KeyPartitions() {
 			ch.partitions(&k)
 		}
+	}
+	if c.Health != nil {
+		ch.health(c.Health())
 	}
 	f := c.Finder()
 	ch.gauge(waitingKeys, f.WaitingKeys)

@@ -34,6 +34,9 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 	text := page(t, telemetry.Sources{
 		Pool:    cluster.Stats,
 		Brokers: func() []pool.BrokerStatus { return brokersOf(1) },
+		Health: func() service.ClusterHealth {
+			return service.ClusterHealth{QuorumKnown: true, DiskFailed: map[int32]bool{1: false}}
+		},
 		KeyPartitions: func() (all []service.KeyPartitions) {
 			for _, t := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare} {
 				all = append(all, service.KeyPartitions{KeyType: t, CommitsKnown: true, Led: map[int32]int{1: 0}})

@@ -9,16 +9,23 @@ import (
 )
 
 var (
-	keyPartitions = desc("key_partitions", "Partitions of the internal topic behind keys, by state. coordsvc reads them every admin.key-partitions-interval. "+
-		"The series are absent if the read fails, or if the topic is missing or hidden. Without DESCRIBE_CONFIGS on the topic, and while ZooKeeper is down, only no_coordinator is known.", "key_type", "state")
+	keyPartitions = desc("key_partitions", "Partitions of the internal topic behind keys, by state: healthy, commits_fail, no_coordinator, "+
+		"not_served (the leader is silent, is loading or refuses the keys) or not_checked (commits may fail). coordsvc reads them every admin.key-partitions-interval. "+
+		"The series are absent if the read fails, or if the topic is missing or hidden. Without DESCRIBE_CONFIGS on the topic, and while ZooKeeper is down, healthy is absent.", "key_type", "state")
+	quorumUp         = desc("quorum_up", "1 if the KRaft quorum or ZooKeeper works, and 0 if no leader can move. Absent without DESCRIBE on CLUSTER.")
+	diskFailed       = desc("broker_disk_failed", "1 if a running broker has offline replicas, because one of its log directories has failed.", "node")
 	keyPartitionsLed = desc("key_partitions_led", "Partitions of the internal topic behind keys that a broker leads. The broker coordinates their keys.", "key_type", "node")
 )
 
 func (ch scrape) partitions(k *service.KeyPartitions) {
 	keyType := k.KeyType.String()
 	ch.gauge(keyPartitions, k.NoCoordinator, keyType, "no_coordinator")
+	ch.gauge(keyPartitions, k.NotServed, keyType, "not_served")
 	if k.CommitsKnown {
 		ch.gauge(keyPartitions, k.Healthy, keyType, "healthy")
+		ch.gauge(keyPartitions, k.NotChecked, keyType, "not_checked")
+	}
+	if k.CommitsKnown || k.CommitsFail > 0 {
 		ch.gauge(keyPartitions, k.CommitsFail, keyType, "commits_fail")
 	}
 	rest := 0
@@ -32,4 +39,22 @@ func (ch scrape) partitions(k *service.KeyPartitions) {
 	if len(k.Led) > brokersShown {
 		ch.gauge(keyPartitionsLed, rest, keyType, other)
 	}
+}
+
+func (ch scrape) health(h service.ClusterHealth) {
+	if h.QuorumKnown {
+		ch.gauge(quorumUp, oneIf(h.QuorumUp))
+	}
+	for i, node := range slices.Sorted(maps.Keys(h.DiskFailed)) {
+		if i < brokersShown || h.DiskFailed[node] {
+			ch.gauge(diskFailed, oneIf(h.DiskFailed[node]), strconv.Itoa(int(node)))
+		}
+	}
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
@@ -97,11 +98,13 @@ func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int3
 
 // checkList drops the list of another broker.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	if keys.Incomplete != (Cause{}) || topic.ownedBy(keys.Node, keys.List) || !i.mayMislead(view, topic, keys.Node) {
+	mayBeWhole := keys.Incomplete == Cause{} || keys.Incomplete.unserved // another broker refuses the partitions of this one
+	if !mayBeWhole || topic.ownedBy(keys.Node, keys.List) || !i.mayMislead(view, topic, keys.Node) {
 		return
 	}
 	if p := i.misleads(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
 		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
+		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotAsked)
 	} else {
 		keys.doubts = i.Unidentified(keys.Node)
 	}
@@ -126,6 +129,7 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	for _, e := range refused {
 		if p != nil {
 			e.Finding, e.Trouble = Unreachable, Trouble{Text: p.Error(), Problem: p}
+			e.response = partitions.NotAsked
 		} else if gaps != nil {
 			e.AddressNotSeen = &gaps[0]
 		}

@@ -20,7 +20,7 @@ const (
 	hedgeAfter = time.Second
 )
 
-// anyBroker calls ask with a connection to any broker. If ask fails, it tries another
+// anyBroker calls ask with a connection to any broker that the context allows (withSources). If ask fails, it tries another
 // broker, because the first one may be starting or stopping. If ask is slow, it runs a second
 // time meanwhile, and the first success counts. An error comes with the last value of ask.
 func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(context.Context, *pool.Lease) (T, error)) (T, error) {
@@ -32,7 +32,8 @@ func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(conte
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results, brokers := make(chan result, 2), &attempts{cluster: cluster}
+	results := make(chan result, 2)
+	brokers := &attempts{cluster: cluster, sources: sourcesOf(ctx)}
 	try := func() {
 		var r result
 		r.err = brokers.inTurn(ctx, func(lease *pool.Lease) (err error) {
@@ -43,7 +44,7 @@ func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(conte
 	}
 	running.Go(try)
 	var hedge <-chan time.Time
-	if cluster.Known() > 1 {
+	if cluster.Known() > 1 && len(brokers.sources) != 1 {
 		hedge = time.After(hedgeAfter)
 	}
 	var r result
@@ -65,17 +66,20 @@ type attempts struct {
 	cluster *pool.Cluster
 	mu      sync.Mutex
 	tried   []string
+	sources []int32 // the next one comes first; empty for all brokers
 }
 
 // inTurn calls ask with one broker after the other, until it succeeds.
 func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) error {
 	for attempt := 1; ; attempt++ {
 		lease, err := a.acquire(ctx)
-		if err != nil {
+		if err != nil && len(sourcesOf(ctx)) < 2 { // the pool has tried all brokers that may be used
 			return err
 		}
-		err = ask(lease)
-		lease.Release()
+		if err == nil {
+			err = ask(lease)
+			lease.Release()
+		}
 		if err == nil || attempt == maxAttempts || isFinal(err) || pause(ctx, retryPause) != nil {
 			return err
 		}
@@ -90,14 +94,23 @@ func isFinal(err error) bool {
 }
 
 func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {
-	a.mu.Lock()
-	avoid := slices.Clone(a.tried)
-	a.mu.Unlock()
-	lease, err := a.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
-	if err == nil && !slices.Contains(avoid, lease.Addr()) {
+	want := a.next()
+	lease, err := a.cluster.AcquireFor(ctx, want)
+	if err == nil && !slices.Contains(want.Avoid, lease.Addr()) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.tried = append(a.tried, lease.Addr())
 	}
 	return lease, err
+}
+
+func (a *attempts) next() pool.Want {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.sources) == 0 {
+		return pool.Want{Avoid: slices.Clone(a.tried)}
+	}
+	node := a.sources[0]
+	a.sources = slices.Concat(a.sources[1:], a.sources[:1])
+	return pool.Want{Node: &node}
 }

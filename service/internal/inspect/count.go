@@ -24,15 +24,14 @@ type Count struct {
 	// the broker is still loading. Keys that ACLs hide, or that its release never lists, do not count.
 	Cut bool
 
-	loading  []int32
-	refusing []int32 // the part of loading that only a refused probe suggests
-	skipped  []int32 // leaders that got no request
+	loading []int32
+	skipped []int32 // leaders that got no request
 }
 
 // Covers reports whether Keys has all keys of a partition.
 func (c *Count) Covers(p *partitions.Partition) bool {
-	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) &&
-		!slices.ContainsFunc(c.Gaps, func(g Gap) bool { return g.Brokers == nil || slices.Contains(g.Brokers, p.Leader) })
+	hidesKeys := func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, p.Leader) }
+	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
 // count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
@@ -70,9 +69,6 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}
-		if of.Incomplete.refuses {
-			c.refusing = append(c.refusing, of.Node)
-		}
 	}
 }
 
@@ -103,6 +99,9 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 			})
 		}
 	}
+	if slices.ContainsFunc(all, func(k Keys) bool { return k.notAsked }) {
+		gaps = append(gaps, t.servingGap())
+	}
 	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
 		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))
 	}
@@ -113,15 +112,21 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 // broker that starts is running before it leads its partitions. It returns nil if all have one.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	count := 0
+	var disks []int32
 	for i := range t.Partitions {
 		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
 			count++
+			disks = insertAll(disks, p.OnFailedDisk)
 		}
 	}
 	if count == 0 || !Listable(t.KeyType) {
 		return nil
 	}
-	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), Cause{Text: "no broker lists them"})}
+	why := Cause{Text: "no broker lists them"}
+	if disks != nil {
+		why.Text = partitions.DiskProblem(disks)
+	}
+	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), why)}
 }
 
 // HiddenKeys says whether ACLs or the release may hide keys of the topic from coordsvc, and what to do

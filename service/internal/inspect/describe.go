@@ -218,7 +218,7 @@ func clientText(text string) string {
 
 // refused notes the error that a coordinator returned in place of a description.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
-	if denied(code) || concernsPartition(code) {
+	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))
 	} else {
 		e.DescriptionNotSeen = descriptionGap(failed(codeError(code)))

@@ -18,7 +18,7 @@ import (
 )
 
 // A Roster knows the brokers that belong to a cluster although Metadata does not list them: they are down and still
-// have replicas. Only Metadata of all topics shows them, so a Roster remembers it. It is safe for concurrent use.
+// have replicas. It also knows the brokers with a failed disk. Only Metadata of all topics shows both, so a Roster remembers it. It is safe for concurrent use.
 type Roster struct {
 	cluster *pool.Cluster
 	memory  *reads.Memory
@@ -34,10 +34,12 @@ type Roster struct {
 
 // members are the brokers of a cluster at one moment.
 type members struct {
-	at      time.Time
-	running []int32
-	all     map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
-	hidden  bool                               // ACLs may hide all replicas of a broker that is down
+	at         time.Time
+	running    []int32
+	all        map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
+	partitions int                                // of all topics
+	offline    []int32                            // brokers with a replica that is offline and does not work
+	hidden     bool                               // ACLs may hide all replicas of a broker that is down
 }
 
 const (
@@ -45,6 +47,9 @@ const (
 	rosterInterval = time.Minute
 	// rosterRetry is the same for a read that failed.
 	rosterRetry = 5 * time.Second
+	// pausePerPartition makes the read for failed disks cost the same in every cluster: one with 200,000 partitions
+	// gets it every 10 minutes.
+	pausePerPartition = 3 * time.Millisecond
 	// rosterWait is how long callers wait for one read.
 	rosterWait = time.Second
 )
@@ -56,7 +61,7 @@ func NewRoster(cluster *pool.Cluster, memory *reads.Memory) *Roster {
 
 // Refresh begins a read if one is due, and waits briefly for it. The gaps say why Brokers may lack a broker.
 func (r *Roster) Refresh(ctx context.Context) []Gap {
-	if reading, began := r.begin(); reading != nil {
+	if reading, began := r.begin(true); reading != nil {
 		ctx, cancel := context.WithDeadline(ctx, began.Add(rosterWait))
 		defer cancel()
 		select {
@@ -80,8 +85,8 @@ func (r *Roster) Refresh(ctx context.Context) []Gap {
 	return []Gap{gap}
 }
 
-// begin returns the read in progress, or nil.
-func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
+// begin returns the read in progress, or nil. If disks is true, it also reads although no broker has changed.
+func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
 	var states []string
 	for _, b := range r.cluster.Brokers() {
 		if b.NodeID != kafkawire.NoNode || b.State == pool.BrokerDown {
@@ -93,9 +98,15 @@ func (r *Roster) begin() (reading <-chan struct{}, began time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	age := time.Since(r.began)
-	if r.reading == nil && r.cluster.Ready() && (state != r.state || age > rosterInterval || r.err != nil && age > rosterRetry) {
+	before := r.members
+	due := state != r.state || age > rosterInterval || r.err != nil && age > rosterRetry
+	if disks && r.err == nil && before != nil && time.Since(before.at) > max(rosterWait, time.Duration(before.partitions)*pausePerPartition) {
+		due = true
+		before = nil
+	}
+	if due && r.reading == nil && r.cluster.Ready() {
 		r.reading, r.began, r.state = make(chan struct{}), time.Now(), state
-		go r.read(r.members, r.failedAt)
+		go r.read(before, r.failedAt)
 	}
 	return r.reading, r.began
 }
@@ -125,9 +136,9 @@ func (r *Roster) read(before *members, avoid []string) {
 	r.reading = nil
 }
 
-// readMembers requests all topics only if other brokers run than before, or if one has been down for a while.
+// readMembers requests all topics only if other brokers run than before, or if replicas have been offline for a while.
 func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*members, error) {
-	if before != nil && (len(before.all) == len(before.running) || time.Since(before.at) < rosterInterval) && speaks(lease, kafkawire.APIKeyMetadata, 1) {
+	if before != nil && before.holds() && speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		now, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
 		if err != nil || slices.Equal(now.running, before.running) {
 			return before, err
@@ -157,6 +168,23 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 	return m, m.addFenced(ctx, lease)
 }
 
+// holds reports whether m is probably still true if the same brokers run.
+func (m *members) holds() bool {
+	allWork := len(m.all) == len(m.running) && m.offline == nil
+	return allWork || time.Since(m.at) < rosterInterval
+}
+
+// FailedDisks returns the running brokers with a failed log directory, as of the last read.
+func (r *Roster) FailedDisks() []int32 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m := r.members
+	if m == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(m.offline), func(node int32) bool { return !slices.Contains(m.running, node) })
+}
+
 // eachTopic is a Metadata response that does not keep its topics.
 type eachTopic struct {
 	kafkawire.MetadataResponse
@@ -174,7 +202,11 @@ func (*eachTopic) KeepsNoTopics() {}
 // every broker, we take it that no broker is hidden.
 func (m *members) add(t *kafkawire.MetadataTopic) {
 	m.hidden = m.hidden && t.Name != partitions.Topic(kafkawire.KeyTypeGroup)
+	m.partitions += len(t.Partitions)
 	for i := range t.Partitions {
+		// The brokers of the response are not known yet, so FailedDisks leaves out those that are down.
+		reader := partitions.Reader{Release: partitions.Release{Metadata: namesTopics}, Running: t.Partitions[i].OfflineReplicas}
+		m.offline = insertAll(m.offline, reader.Read(&t.Partitions[i]).OnFailedDisk)
 		for _, node := range t.Partitions[i].Replicas {
 			if _, known := m.all[node]; !known && node >= 0 && len(m.all) < maxMembers {
 				m.all[node] = kafkawire.MetadataBroker{NodeID: node}
@@ -183,22 +215,22 @@ func (m *members) add(t *kafkawire.MetadataTopic) {
 	}
 }
 
-// maxMembers limits the brokers that we take from the replicas.
-const maxMembers = 2000
-
 // addFenced adds the addresses of the brokers that are down, from Kafka 4.0 on. A broker that was drained remains
 // fenced until someone unregisters it, so a fenced broker without replicas counts only if ACLs hide the replicas.
 func (m *members) addFenced(ctx context.Context, lease *pool.Lease) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeCluster, 2) || len(m.all) == len(m.running) && !m.hidden {
 		return nil
 	}
-	var resp kafkawire.DescribeClusterResponse
-	if err := lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp); err != nil || resp.ErrorCode != kafkawire.ErrNone {
+	fenced, err := readFenced(ctx, lease)
+	if errors.As(err, new(codeError)) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
-	for _, b := range resp.Brokers {
-		if _, known := m.all[b.NodeID]; b.Fenced && pool.IsHost(b.Host) && (known || m.hidden && len(m.all) < maxMembers) {
-			m.all[b.NodeID] = b.MetadataBroker
+	for _, b := range fenced {
+		if _, known := m.all[b.NodeID]; pool.IsHost(b.Host) && (known || m.hidden && len(m.all) < maxMembers) {
+			m.all[b.NodeID] = b
 		}
 	}
 	m.hidden = false
@@ -207,7 +239,7 @@ func (m *members) addFenced(ctx context.Context, lease *pool.Lease) error {
 
 // Brokers returns the brokers of the pool, and those that are down. It begins a read if one is due, but never waits.
 func (r *Roster) Brokers() []pool.BrokerStatus {
-	r.begin()
+	r.begin(false)
 	r.mu.Lock()
 	m := r.members
 	r.mu.Unlock()

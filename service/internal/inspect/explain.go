@@ -3,8 +3,8 @@ package inspect
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -82,6 +82,8 @@ type Explanation struct {
 	StoppedNotSeen bool
 	// Trouble says why the coordinator is Unreachable.
 	Trouble Trouble
+
+	response partitions.Response // of the leader, about the whole partition
 }
 
 // Trouble is the reason why a request to a broker failed.
@@ -126,6 +128,7 @@ func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, err
 		if err != nil {
 			return nil, err
 		}
+		ctx := view.within(ctx)
 		all, err := i.explain(ctx, view, q)
 		settled := !slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding == PartitionsChanged })
 		if err != nil || settled {
@@ -155,6 +158,9 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 	if absence != nil {
 		return i.explainAbsent(ctx, view, absence, q.Keys), nil
 	}
+	var quorum sync.WaitGroup
+	defer quorum.Wait()
+	quorum.Go(func() { i.AddQuorum(ctx, view) })
 	found, err := i.find(ctx, q.KeyType, q.Keys, q.LookUp)
 	if err != nil {
 		return nil, err
@@ -165,8 +171,9 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		all[n].setFinding(compare(all[n].Partition, &found[n]))
 	}
 	i.askCoordinators(ctx, view, all)
+	quorum.Wait()
 	for n := range all {
-		all[n].checkCommits(view)
+		all[n].addHealth(view)
 	}
 	i.checkShareGroups(ctx, all)
 	if len(all) <= MaxDetailed {
@@ -183,23 +190,28 @@ func (e *Explanation) setFinding(f Finding) {
 	}
 }
 
-// checkCommits turns Serving into CommitsFail, or adds the gap that may hide it.
-func (e *Explanation) checkCommits(view *View) {
+// addHealth records what the coordinator said about the key's partition. If that is all it takes to commit, the key
+// stays Serving.
+func (e *Explanation) addHealth(view *View) {
 	if view.ZooKeeper.Failed {
 		e.SettingsNotSeen = view.gap(GapPartitions, GapMinInSync)
+	}
+	if e.Partition != nil && e.response != partitions.NotAsked {
+		e.Topic.Responses.set([]int32{e.Partition.Index}, e.response)
 	}
 	if e.Finding != Serving {
 		return
 	}
-	if p := e.Partition; p != nil {
-		if _, fate := p.IfStopped(nil, e.Topic.MinInSync); fate == partitions.CommitsFail {
-			e.Finding = CommitsFail
-		}
-		if e.Topic.MinInSync > 0 || len(p.InSync) >= p.Required(math.MaxInt32) {
-			return
-		}
+	health := partitions.NotChecked
+	if e.Partition != nil {
+		health = e.Partition.Health(e.Topic.MinInSync, partitions.Serves, view.Evidence)
 	}
-	e.CommitsNotSeen = view.gap(GapPartitions, GapMinInSync)
+	if health == partitions.CannotCommit {
+		e.Finding = CommitsFail
+	}
+	if health == partitions.NotChecked {
+		e.CommitsNotSeen = view.gap(GapPartitions, GapMinInSync)
+	}
 }
 
 // gap returns the first gap of one of the kinds, or nil.

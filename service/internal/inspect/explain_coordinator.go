@@ -9,6 +9,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
@@ -56,9 +57,13 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 	}
 	if err != nil {
 		open := withFinding(all, "")
-		finding, trouble := blame(err, len(open) < len(all) || time.Since(began) < fairWait)
+		excused := len(open) < len(all) || time.Since(began) < fairWait
+		finding, trouble := blame(err, excused)
 		for _, e := range open {
 			e.Finding, e.Trouble = finding, trouble
+			if isSilence(err, excused) {
+				e.response = partitions.NoResponse
+			}
 		}
 	}
 	if !Listable(t) {
@@ -125,7 +130,7 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 		return ping(ctx, lease, all)
 	}
 	for n, code := range codes {
-		if p := first[n].Partition; p != nil && concernsPartition(code) {
+		if p := first[n].Partition; p != nil && isAboutPartition(code) {
 			for _, e := range byPartition[p.Index] {
 				e.Finding = first[n].Finding
 			}
@@ -142,6 +147,7 @@ func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all 
 	codes, err := probe(ctx, lease, t, keysOfAll(all))
 	for n, code := range codes {
 		all[n].setFinding(findingOf(code))
+		all[n].response = responseOf(code)
 	}
 	return codes, err
 }
@@ -152,10 +158,6 @@ func keysOfAll(all []*Explanation) []string {
 		keys[n] = e.Key
 	}
 	return keys
-}
-
-func concernsPartition(code kafkawire.ErrorCode) bool {
-	return served(code) || code == kafkawire.ErrCoordinatorLoadInProgress || code == kafkawire.ErrNotCoordinator || code == kafkawire.ErrCoordinatorNotAvailable
 }
 
 // findingOf returns the finding for the code that a coordinator returns for a key.
@@ -181,6 +183,7 @@ func ping(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
 	}
 	for _, e := range all {
 		e.Finding, e.OnlyPinged = Serving, true
+		e.response = partitions.Serves // as far as it can tell
 	}
 	return nil
 }

@@ -22,6 +22,10 @@ type Facts struct {
 
 	Quorum *Quorum
 	Survey *Survey
+	// CutOff are brokers that respond, although they are behind the quorum or the others do not list them.
+	CutOff []int32
+	// Hosts says which nodes have replicas of any topic. It is zero until coordsvc has read all topics.
+	Hosts Hosts
 
 	// UserTopics are sorted by name. If there is no list, TopicsNotSeen says why.
 	UserTopics    []UserTopic
@@ -35,32 +39,38 @@ type Facts struct {
 	// AddressProblems may be why brokers of the survey are silent.
 	AddressProblems []AddressProblem
 
-	snapshot *snapshot // nil if the view did not need one
+	snapshot *snapshot // nil until a fact needs one
+	fenced   []int32   // only if a node that is not listed follows the quorum
 }
 
-// Facts reads the internal topics of all key types, and the quorum.
+// Facts reads the quorum, and then the internal topics of all key types from a broker that keeps up with it.
 func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	began := time.Now()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	quorum := make(chan *Quorum, 1)
-	go func() { quorum <- i.quorum(ctx, began) }()
-	f := new(Facts)
-	view, err := anyBroker(ctx, i.cluster, readSmallView)
-	if err == nil && view == nil {
-		if f.snapshot, err = i.snapshot(ctx, began); err == nil {
-			view = f.snapshot.view.clone()
-		}
+	roll, err := i.callRoll(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if err == nil {
-		err = i.addSettings(ctx, view)
+	f := &Facts{Quorum: i.quorum(withSources(ctx, roll.sources), began)}
+	roll.dropBehind(f.Quorum)
+	ctx = withSources(ctx, roll.sources)
+	f.View, err = anyBroker(ctx, i.cluster, readSmallView)
+	if err == nil && f.View == nil {
+		if f.snapshot, err = i.snapshot(ctx, began); err == nil {
+			f.View = f.snapshot.view.clone()
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	view.began = began
-	i.confirm(ctx, view)
-	f.View, f.Quorum = view, <-quorum
+	f.began = began
+	f.addRollCall(roll)
+	f.addQuorum(f.Quorum)
+	f.CutOff = f.cutOff()
+	if err := i.addSettings(ctx, f.View); err != nil {
+		return nil, err
+	}
+	i.confirm(ctx, f.View)
+	i.findFenced(ctx, f)
 	return f, nil
 }
 
@@ -76,12 +86,14 @@ func readSmallView(ctx context.Context, lease *pool.Lease) (*View, error) {
 func (view *View) clone() *View {
 	c := *view
 	c.Topics, c.Gaps = slices.Clone(view.Topics), slices.Clip(view.Gaps)
+	c.forgetEvidence()
 	return &c
 }
 
 // Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
 // counted returns the brokers whose keys of a topic the survey counts.
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32, lookUp LookUp) {
+	ctx = f.within(ctx)
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
 	var raised []int32
@@ -94,10 +106,11 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 	survey.Wait()
 	for _, r := range f.Resizes {
 		if r.Changed {
-			f.Survey.discountLoading(r.Topic.KeyType)
+			f.Survey.discount(r.Topic)
 		}
 	}
 	f.AddressProblems = i.cluster.AddressProblems()
+	f.Evidence.Frozen = f.Evidence.Frozen || f.ZooKeeper.Failed
 	for n, minInSync := range raised {
 		f.Topics[n].MinInSync = minInSync
 	}
@@ -108,14 +121,11 @@ const memoryPerTopic = 128
 
 // readUserTopics returns min.insync.replicas for each topic of the view, which the survey still reads.
 func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int32) (internal []int32) {
-	s := f.snapshot
-	if s == nil {
-		var err error
-		if s, err = i.snapshot(ctx, f.began); err != nil {
-			f.TopicsNotSeen = failed(err)
-			return nil
-		}
+	if err := i.ReadHosts(ctx, f); err != nil {
+		f.TopicsNotSeen = failed(err)
+		return nil
 	}
+	s := f.snapshot
 	if err := reads.Reserve(ctx, memoryPerTopic*int64(len(s.Topics))); err != nil {
 		f.TopicsNotSeen = failed(err)
 		return nil

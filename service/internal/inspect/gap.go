@@ -39,6 +39,8 @@ const (
 	GapQuorum        GapKind = "QUORUM"
 
 	GapPartitionCount GapKind = "PARTITION_COUNT"
+	GapServing        GapKind = "SERVING"
+	GapMetadata       GapKind = "METADATA"
 )
 
 // A Cause says why coordsvc could not see a fact. The zero value means that it could.
@@ -51,9 +53,9 @@ type Cause struct {
 	// those of [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 
-	loading bool // the broker is still loading its keys
-	refuses bool // only a refused probe suggests that it is loading
-	tooOld  bool // the release of the broker does not list the keys
+	loading  bool // the broker is still loading its keys
+	unserved bool // it has returned the keys of all partitions that it serves
+	tooOld   bool // the release of the broker does not list the keys
 }
 
 func failed(err error) Cause {

@@ -2,12 +2,15 @@
 // It sends requests that never create a topic.
 //
 //	metadata.go             the requests for Metadata
+//	rollcall.go             which brokers respond, and which of them are up to date
 //	view.go                 the partitions behind keys, and the settings and permissions that matter for them
 //	exists.go               whether an internal topic exists, even if Metadata does not show it
 //	creation.go             keeps lookups from piling up while Kafka cannot create an internal topic
 //	keys.go                 groups and transactional ids of one broker
 //	listkeys.go, listing.go the keys of all brokers as one sorted list
 //	probe.go                whether a broker serves a key
+//	serving.go              whether the leaders serve their partitions
+//	watch.go                the same again and again, for the metrics
 //	count.go                the number of keys in each partition
 //	explain.go              the findings of explain, also from the next five files
 //	explain_missing.go      why an internal topic does not exist
@@ -17,6 +20,7 @@
 //	similar.go              a close name for a key that does not exist
 //	facts.go                everything that a verdict needs, from the files below
 //	nodes.go                brokers and controllers by id, host and rack
+//	hosts.go                which nodes have replicas, and which have a failed disk
 //	quorum.go               the voters of KRaft
 //	survey.go               which brokers respond, and which are loading
 //	topics.go               the partitions of users' topics, and their reassignments

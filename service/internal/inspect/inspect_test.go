@@ -72,6 +72,7 @@ func newScriptOf(t *testing.T, brokers int32) *script {
 		s.offer(stub, kafkawire.APIKeyListGroups, 5)
 		s.offer(stub, kafkawire.APIKeyOffsetFetch, 8)
 		s.groups(stub, kafkawire.ErrNone)
+		s.serves(stub)
 	}
 	return s
 }
@@ -311,12 +312,13 @@ func TestEmptyListIsDoubted(t *testing.T) {
 		require.Empty(t, notSeen, "the broker became ready while the call waited")
 
 		s.serves(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
+		s.stubs[1].On(kafkawire.APIKeyFindCoordinator, kafkatest.Silent)
 		_, notSeen = s.count(t, i, view, 300*time.Millisecond)
-		require.Equal(t, []string{"groups of broker 2: still loading"}, notSeen)
+		require.Equal(t, []string{"groups of broker 2: it leads __consumer_offsets-1, but does not serve it"}, notSeen)
 
 		s.serves(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
 		_, notSeen = s.count(t, i, view, 5*time.Second)
-		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen)
+		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen[1:])
 	})
 }
 
@@ -391,7 +393,7 @@ func TestTenCallsCostOneList(t *testing.T) {
 func TestMadeUpKeys(t *testing.T) {
 	topic := &Topic{Partitions: make([]partitions.Partition, 50)}
 	for partition := range int32(50) {
-		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKey(partition), 50))
+		require.Equal(t, partition, partitions.Of(topic.KeyType, topic.madeUpKeys([]int32{partition})[0], 50))
 	}
-	require.NotEmpty(t, topic.madeUpKey(50), "the search ends for a partition that does not exist")
+	require.NotEmpty(t, topic.madeUpKeys([]int32{50})[0], "the search ends for a partition that does not exist")
 }

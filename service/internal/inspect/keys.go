@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -29,7 +30,8 @@ type Keys struct {
 	// Incomplete says why the list may lack keys. It is zero if the list is complete.
 	Incomplete Cause
 
-	doubts []Gap // the list may be that of another broker
+	doubts   []Gap // the list may be that of another broker
+	notAsked bool  // coordsvc may not ask whether the broker serves its partitions
 }
 
 // cut reports whether the broker did not return its whole list. Keys that ACLs hide do not count.
@@ -79,13 +81,12 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 // loadingPause is the time between two requests to a broker that loads its keys.
 const loadingPause = 250 * time.Millisecond
 
-// keysOf repeats the request while the broker loads its keys. In the first second after
-// its start, a broker returns an empty list without an error. So keysOf believes an
-// empty list only if the broker serves the partitions that it leads.
+// keysOf repeats the request while the broker loads its keys. A list lacks the partitions that the broker does not
+// serve, without an error. In the first second after its start, these are all. So keysOf asks for each partition.
 func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, node int32) Keys {
 	keys := Keys{Node: node}
 	verified := !topic.leads(node)
-	for {
+	for round := 1; ; round++ {
 		l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.list(ctx, topic.KeyType, node)
 		})
@@ -99,49 +100,50 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 		case l.denied:
 			keys.Incomplete = missing(describeCluster)
 			return keys
-		case l.loading:
-			keys.List, keys.Incomplete = l.keys, stillLoading
-		case verified || len(l.keys) > 0:
+		case verified && !l.loading:
 			return Keys{Node: node, List: l.keys}
-		default:
-			var final bool
-			if keys.Incomplete, final = i.doubtEmpty(ctx, topic, node); final {
-				return keys
-			}
-			if keys.Incomplete == (Cause{}) {
-				verified = true
-				began = time.Now()
-				continue
-			}
 		}
-		if pause(ctx, loadingPause) != nil {
+		keys.List = l.keys
+		asked := time.Now()
+		final := i.checkServing(ctx, topic, &keys, l.loading)
+		verified = !final && keys.Incomplete == (Cause{})
+		listIsRecent := len(l.keys) > 0 && time.Since(asked) < loadingPause && round == 1
+		if final || verified && listIsRecent {
+			return keys
+		}
+		if !verified && pause(ctx, loadingPause) != nil {
 			return keys
 		}
 		began = time.Now()
 	}
 }
 
-// doubtEmpty checks whether a broker that returned an empty list serves the partitions
-// that it leads. It returns why the list may be wrong, if it may. If final is true, another
-// attempt gives the same result.
-func (i *Inspector) doubtEmpty(ctx context.Context, topic *Topic, node int32) (why Cause, final bool) {
-	code, err := i.probeLeader(ctx, topic, node)
+// checkServing sets why a list may lack the keys of a partition. If final is true, another attempt gives the same result.
+func (i *Inspector) checkServing(ctx context.Context, topic *Topic, keys *Keys, listSaysLoading bool) (final bool) {
+	why := i.askLeader(ctx, topic, keys.Node)
+	refused := topic.ledWith(keys.Node, partitions.Refuses)
+	keys.notAsked = why.MissingACL != ACL{}
+	keys.Incomplete = Cause{}
 	switch {
-	case pool.KindOf(err) == pool.Unsupported:
-		return mayBeStarting, true
-	case err != nil:
-		return Cause{Text: reason(err)}, false
-	case served(code):
-		return Cause{}, false
-	case denied(code):
-		why = missing(describeAll(topic.KeyType))
-		why.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
-		return why, true
+	case listSaysLoading, topic.ledWith(keys.Node, partitions.Loads) != nil:
+		topic.Responses.set(refused, partitions.Loads)
+		keys.Incomplete = stillLoading
+		return false
+	case why.Failed:
+		keys.Incomplete = Cause{Text: why.Text}
+		return false
+	case why == Cause{} && refused == nil:
+		return false
+	case why == Cause{}:
+		keys.Incomplete = Cause{Text: "it leads " + topic.Names(refused) + ", but does not serve " + english.Form(len(refused), "it", "them"), unserved: true}
+	case len(keys.List) > 0: // at least the broker has started
+	case keys.notAsked:
+		keys.Incomplete = why
+		keys.Incomplete.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
 	default:
-		why = stillLoading
-		why.refuses = code == kafkawire.ErrNotCoordinator
-		return why, false
+		keys.Incomplete = mayBeStarting
 	}
+	return true
 }
 
 // Plural returns the name of the keys of a type.

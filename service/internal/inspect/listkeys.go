@@ -20,6 +20,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	if err != nil {
 		return nil, err
 	}
+	ctx = view.within(ctx)
 	topic := &view.Topics[0]
 	if topic.State == Missing {
 		return nil, ErrNoTopic
@@ -41,7 +42,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 		leaderless = topic.Leaderless(func(p *partitions.Partition) bool { return selects(indexes, p.Index) })
 	}
 	l.Gaps = slices.Concat(view.Gaps, gaps, leaderless, i.HiddenKeys(ctx, view, topic))
-	l.Incomplete = leaderless != nil || view.Mixed != nil || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
+	l.Incomplete = leaderless != nil || view.Doubted() || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
 	return l, nil //nolint:nilerr // a mixed list is a gap
 }
 

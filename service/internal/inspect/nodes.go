@@ -13,9 +13,26 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Controllers returns the voters that are not brokers, as far as coordsvc can see.
+// Controllers returns the voters and the observers that are not brokers, as far as coordsvc can see.
 func (f *Facts) Controllers() []int32 {
-	return slices.DeleteFunc(slices.Clone(f.Quorum.Voters), func(node int32) bool { return slices.Contains(f.Brokers, node) || f.HasReplica(node) })
+	nodes := insertAll(slices.Clone(f.Quorum.Voters), f.Quorum.observers)
+	return slices.DeleteFunc(nodes, func(node int32) bool { return f.IsBroker(node) || slices.Contains(f.fenced, node) })
+}
+
+// IsBroker reports whether Metadata lists a node, or whether it has a replica.
+func (f *Facts) IsBroker(node int32) bool {
+	return slices.Contains(f.Brokers, node) || slices.Contains(f.Hosts.All, node) || f.HasReplica(node)
+}
+
+// lacksListener reports whether a broker works although Metadata does not list it.
+func (f *Facts) lacksListener(node int32) bool {
+	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
+}
+
+// MayReturn reports whether a broker that Metadata does not list may be starting.
+func (f *Facts) MayReturn() bool {
+	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
+	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
 }
 
 // HasReplica reports whether a node has a replica of an internal topic.
@@ -26,7 +43,7 @@ func (view *View) HasReplica(node int32) bool {
 }
 
 // CheckNode returns an error unless the node is a running broker or a controller. While the quorum is
-// silent, any other node may be a controller.
+// silent, any other node may be a controller. For a node that Metadata does not list, it needs f.Hosts.
 func (f *Facts) CheckNode(node int32) error {
 	valid := "running brokers: " + english.And(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
@@ -34,9 +51,9 @@ func (f *Facts) CheckNode(node int32) error {
 	}
 	hint := keytext.CoordinatorIDHint(int(node))
 	switch {
-	case slices.Contains(f.Brokers, node):
+	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
-	case f.HasReplica(node):
+	case f.IsBroker(node):
 		return fmt.Errorf("broker %d is already down; %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil

@@ -4,33 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
-
-// probeLeader checks whether a broker serves one of the partitions that it leads, with
-// a key that need not exist.
-func (i *Inspector) probeLeader(ctx context.Context, topic *Topic, node int32) (kafkawire.ErrorCode, error) {
-	led := slices.IndexFunc(topic.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
-	return i.Probe(ctx, topic.KeyType, topic.madeUpKey(topic.Partitions[led].Index), node)
-}
-
-// madeUpKey returns a key in the given partition. It is very unlikely that it exists. For a
-// partition that no key can have, because a broker left out other partitions, the key is in
-// any partition.
-func (t *Topic) madeUpKey(partition int32) string {
-	const perPartition = 100 // far more attempts than a partition needs
-	key := probeKey
-	for n := range perPartition * int(t.Size()) {
-		if key = probeKey + "-" + strconv.Itoa(n); partitions.Of(t.KeyType, key, t.Size()) == partition {
-			break
-		}
-	}
-	return key
-}
 
 // Probe is [pool.Lease.Probe] for one key and one broker.
 func (i *Inspector) Probe(ctx context.Context, t kafkawire.KeyType, key string, node int32) (kafkawire.ErrorCode, error) {

@@ -21,9 +21,13 @@ type Quorum struct {
 	// NotSeen is Failed if the quorum is silent.
 	NotSeen   Cause
 	ZooKeeper bool
+	// Replaced are lagging voters that follow the quorum as observers, because they have a new disk.
+	Replaced []int32
 
-	observers []int32 // current ones: brokers, and controllers without a vote
-	addresses []kafkawire.MetadataBroker
+	silent          bool    // it had enough time to respond
+	current, behind []int32 // voters and observers
+	observers       []int32 // current ones: brokers, and controllers without a vote
+	addresses       []kafkawire.MetadataBroker
 }
 
 const (
@@ -34,17 +38,44 @@ const (
 	maxVoterLag = 2 * time.Second
 )
 
+// Works reports whether the quorum can still change anything. known is false if coordsvc cannot tell.
+func (q *Quorum) Works() (works, known bool) {
+	hasMajority := len(q.Voters)-len(q.Lagging) > len(q.Voters)/2
+	return hasMajority, q.silent || q.Voters != nil
+}
+
+// AddQuorum completes the evidence of a view. It sends no request that Kafka would deny, and returns nil then.
+func (i *Inspector) AddQuorum(ctx context.Context, view *View) *Quorum {
+	if !view.SeesAllGroups || view.Redpanda || view.ZooKeeper.Failed { // lists and the quorum need the same permission
+		return nil
+	}
+	q := i.quorum(view.within(ctx), view.began)
+	view.addQuorum(q)
+	return q
+}
+
+func (view *View) addQuorum(q *Quorum) {
+	if works, known := q.Works(); known && !works {
+		view.Evidence.Frozen = true
+		return
+	}
+	view.Evidence.Current = q.current
+	view.Evidence.Behind = q.behind
+}
+
 // quorum waits for half of the remaining time at most.
 func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
-	ctx, cancel := halfOf(ctx)
+	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
 	defer cancel()
+	asked := time.Now()
+	sources := sourcesOf(ctx)
 	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
-		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+		ctx, cancel := context.WithTimeout(withSources(ctx, sources), controllerTimeout)
 		defer cancel()
 		return anyBroker(ctx, i.cluster, readQuorum)
 	})
 	if err != nil {
-		return &Quorum{NotSeen: failed(err)}
+		return &Quorum{NotSeen: failed(err), silent: isSilence(err, time.Since(asked) < fairWait)}
 	}
 	return q
 }
@@ -56,7 +87,7 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
 	case pool.KindOf(err) == pool.Unsupported && lease.UsesZooKeeper():
-		return &Quorum{ZooKeeper: true}, nil
+		return &Quorum{ZooKeeper: true}, checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
 		return &Quorum{NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
 	case err != nil:
@@ -67,6 +98,23 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		return nil, codeError(resp.ErrorCode)
 	}
 	return NewQuorum(&resp)
+}
+
+// checkMigration returns an error if the cluster is on its way to KRaft, and its quorum is down. A broker with ZooKeeper
+// does not describe that quorum, but it forwards this request to it. Without a migration, it responds by itself.
+func checkMigration(ctx context.Context, lease *pool.Lease) error {
+	if !lease.Offers(kafkawire.APIKeyDescribeTransactions) { // before Kafka 3.0, which cannot migrate
+		return nil
+	}
+	var resp kafkawire.ListPartitionReassignmentsResponse
+	switch err := lease.Do(ctx, &kafkawire.ListPartitionReassignmentsRequest{TimeoutMillis: int32(controllerTimeout.Milliseconds())}, &resp); {
+	case pool.KindOf(err) == pool.Unsupported:
+		return nil
+	case err == nil && resp.ErrorCode == kafkawire.ErrRequestTimedOut:
+		return codeError(resp.ErrorCode)
+	default:
+		return err
+	}
 }
 
 // NewQuorum reads a response without an error code at its top.
@@ -105,5 +153,17 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	}
 	slices.Sort(q.Voters)
 	slices.Sort(q.Lagging)
+	if q.ByOffsets {
+		return q, nil
+	}
+	q.Replaced = slices.DeleteFunc(slices.Clone(q.Lagging), func(node int32) bool { return !slices.Contains(q.observers, node) })
+	for _, r := range slices.Concat(p.Voters, p.Observers) {
+		if current(r) {
+			q.current = append(q.current, r.NodeID)
+		} else {
+			q.behind = append(q.behind, r.NodeID)
+		}
+	}
+	q.behind = slices.DeleteFunc(q.behind, func(node int32) bool { return slices.Contains(q.current, node) }) // it had another disk
 	return q, nil
 }

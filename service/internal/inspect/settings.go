@@ -155,6 +155,7 @@ func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []stri
 	for some := range slices.Chunk(topics, perRequest) {
 		requests.Go(func() error {
 			read, err := i.describeAtAny(ctx, some)
+			i.confirmDeleted(ctx, s, read)
 			mu.Lock()
 			defer mu.Unlock()
 			maps.Copy(s.settings, read)
@@ -162,6 +163,32 @@ func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []stri
 		})
 	}
 	return requests.Wait()
+}
+
+// confirmDeleted asks the broker of the snapshot about the topics that another broker does not know. Only a broker that
+// has listed a topic shows that it is deleted. Any other one may not have heard of it yet.
+func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
+	var unknown []string
+	for topic, settings := range read {
+		if settings.deleted {
+			unknown = append(unknown, topic)
+		}
+	}
+	if unknown == nil {
+		return
+	}
+	var again map[string]Settings
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Addr: s.addr})
+	if err == nil {
+		defer lease.Release()
+		again, err = describeSettings(ctx, lease, unknown)
+	}
+	for _, topic := range unknown {
+		read[topic] = again[topic]
+		if err != nil {
+			read[topic] = Settings{NotSeen: new(failed(err))}
+		}
+	}
 }
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without

@@ -32,6 +32,9 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	if err != nil {
 		return nil, &Gap{Kind: GapPartitions, Fact: "the partitions of " + partitions.Topic(kafkawire.KeyTypeShare), Cause: failed(err)}
 	}
+	if len(view.Evidence.Silent) > 0 {
+		i.AddQuorum(ctx, view)
+	}
 	topic := &view.Topics[0]
 	if topic.State == Missing {
 		if e := i.explainMissing(ctx, view, topic); e.Finding == TopicCannotBeCreated {
@@ -41,10 +44,11 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	var worst *Explanation
 	for n := range topic.Partitions {
 		p := &topic.Partitions[n]
-		if p.Leader == kafkawire.NoNode && !p.Hidden {
+		health := topic.Health(p)
+		if health == partitions.NoLeader {
 			return &Explanation{Finding: NoLeader, Topic: topic, Partition: p}, nil
 		}
-		if _, fate := p.IfStopped(nil, topic.MinInSync); fate == partitions.CommitsFail && worst == nil {
+		if health == partitions.CannotCommit && worst == nil {
 			worst = &Explanation{Finding: CommitsFail, Topic: topic, Partition: p}
 		}
 	}

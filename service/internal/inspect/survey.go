@@ -1,12 +1,15 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
@@ -18,11 +21,14 @@ type Survey struct {
 	Silent map[int32]string
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
+	// Gaps name the topics whose leaders coordsvc may not ask.
+	Gaps []Gap
 }
 
 // Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond
-// and have loaded their groups.
+// and have loaded their groups. It asks every leader whether it serves its partitions.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) []int32, nodes []int32) *Survey {
+	ctx = view.within(ctx)
 	s := &Survey{Silent: map[int32]string{}}
 	var wait sync.WaitGroup
 	var mu sync.Mutex
@@ -47,6 +53,16 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			wait.Go(func() { check(node) })
 		}
 	}
+	for t := range view.Topics {
+		topic := &view.Topics[t]
+		wait.Go(func() {
+			if denied := i.askLeaders(ctx, topic, leaders(topic)); denied {
+				mu.Lock()
+				defer mu.Unlock()
+				s.Gaps = append(s.Gaps, topic.servingGap())
+			}
+		})
+	}
 	s.Counts = i.count(ctx, view, leaders)
 	for _, node := range listing {
 		groups := s.Counts[kafkawire.KeyTypeGroup]
@@ -55,20 +71,55 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		}
 	}
 	wait.Wait()
-	for _, count := range s.Counts {
-		s.Loading = append(s.Loading, count.loading...)
+	slices.SortFunc(s.Gaps, func(a, b Gap) int { return cmp.Compare(a.Topic.KeyType, b.Topic.KeyType) })
+	for t := range view.Topics {
+		s.addResponses(&view.Topics[t])
+	}
+	if nodes != nil { // they have had more time than in the roll call
+		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), func(node int32) bool { return s.Silent[node] == "" })
 	}
 	return s
 }
 
-// discountLoading is for a topic whose number of partitions has changed. Until it restarts, a broker then refuses our
-// probes. A transaction coordinator also never finishes loading a partition.
-func (s *Survey) discountLoading(t kafkawire.KeyType) {
-	nodes := s.Counts[t].refusing
-	if t == kafkawire.KeyTypeTransaction {
-		nodes = s.Counts[t].loading
+// askLeaders asks the leaders of a topic at the same time, except some. It reports whether Kafka denies this.
+func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) bool {
+	var denied atomic.Bool
+	var wait sync.WaitGroup
+	for _, node := range topic.Leaders() {
+		if !slices.Contains(except, node) {
+			wait.Go(func() {
+				if why := i.askLeader(ctx, topic, node); why.MissingACL != (ACL{}) {
+					denied.Store(true)
+				}
+			})
+		}
 	}
-	for _, node := range nodes {
+	wait.Wait()
+	return denied.Load()
+}
+
+// addResponses adds the leaders that load a partition of the topic, or that did not say whether they serve it.
+func (s *Survey) addResponses(topic *Topic) {
+	count := s.Counts[topic.KeyType]
+	for _, node := range topic.Leaders() {
+		if topic.ledWith(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
+			count.loading = append(count.loading, node)
+		}
+		if topic.ledWith(node, partitions.NoResponse) != nil && s.Silent[node] == "" {
+			s.Silent[node] = "it did not say whether it serves its partitions of " + topic.Name
+		}
+	}
+	s.Loading = append(s.Loading, count.loading...)
+}
+
+// discount is for a topic whose number of partitions has changed. Until it restarts, a broker may then refuse our
+// made-up keys. A transaction coordinator also never finishes loading a partition.
+func (s *Survey) discount(topic *Topic) {
+	clear(topic.Responses)
+	if topic.KeyType != kafkawire.KeyTypeTransaction {
+		return
+	}
+	for _, node := range s.Counts[topic.KeyType].loading {
 		n := slices.Index(s.Loading, node) // it has one entry for each type of keys
 		s.Loading = slices.Delete(s.Loading, n, n+1)
 	}

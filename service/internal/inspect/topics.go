@@ -20,6 +20,8 @@ type snapshot struct {
 	view       *View // of all key types, without settings
 	authorizer bool  // ACLs may hide topics
 	zooKeeper  bool
+	addr       string // of the broker that responded
+	hosts      Hosts
 
 	locked   chan struct{} // guards the fields below, which calls fill as they need them
 	settings map[string]Settings
@@ -39,7 +41,10 @@ func (s *snapshot) unlock() { <-s.locked }
 
 // snapshot returns Metadata that was requested after the call began.
 func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, error) {
-	return i.snapshots.Get(ctx, struct{}{}, began, i.readSnapshot)
+	sources := sourcesOf(ctx)
+	return i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
+		return i.readSnapshot(withSources(ctx, sources), a)
+	})
 }
 
 // readSnapshot asks another broker too if one does not respond to a small request. The large request
@@ -69,7 +74,7 @@ func (i *Inspector) readSnapshot(ctx context.Context, a *reads.Account) (*snapsh
 
 func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
 	lease.ExpectSlow()
-	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}, zooKeeper: lease.UsesZooKeeper()}
+	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}, zooKeeper: lease.UsesZooKeeper(), addr: lease.Addr()}
 	if s.authorizer, err = lease.HasAuthorizer(ctx); err != nil {
 		return nil, err
 	}
@@ -77,6 +82,7 @@ func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error
 		return nil, err
 	}
 	slices.SortFunc(s.Topics, func(a, b kafkawire.MetadataTopic) int { return strings.Compare(a.Name, b.Name) })
+	s.hosts = hostsOf(s.metadata)
 	internal := s.metadata
 	if s.release.Metadata >= namesTopics { // only a request by name tells hidden topics from missing ones
 		if internal, err = readInternalTopics(ctx, lease, AllKeyTypes); err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A View is what one broker knows about the internal topics at one moment.
+// A View is what one broker knows about the internal topics at one moment, and what the others add to it.
 type View struct {
 	// Brokers are the node ids of the running brokers, sorted.
 	Brokers []int32
@@ -30,7 +30,10 @@ type View struct {
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
 	// rules of its own.
 	Redpanda bool
+	// Evidence is also in each topic.
+	Evidence *partitions.Evidence
 
+	roll       *rollCall         // nil in a bare view
 	version    kafkawire.Version // of Metadata
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
@@ -47,8 +50,12 @@ type Topic struct {
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
 	MinInSync int32
+	// Responses and Evidence are for Health.
+	Responses Responses
+	Evidence  *partitions.Evidence
 
-	noMinInSync Cause // why MinInSync is 0
+	noMinInSync    Cause // why MinInSync is 0
+	settingsDenied bool  // recently, so a Watch does not ask again
 }
 
 // Size returns the number of partitions.
@@ -91,25 +98,37 @@ const (
 	Unlisted
 )
 
-// View reads the topics behind keys of the given types.
+// View reads the topics behind keys of the given types, from a broker that is up to date.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	view, err := i.MetadataView(ctx, types...)
-	if err == nil {
-		i.confirm(ctx, view)
-	}
-	return view, err
-}
-
-// MetadataView is like View, but lists no keys. So a topic that it calls Missing may be Unlisted.
-func (i *Inspector) MetadataView(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	view, err := i.bareView(ctx, types)
+	view, err := i.currentView(ctx, types)
 	if err != nil {
 		return nil, err
 	}
-	return view, i.addSettings(ctx, view)
+	ctx = view.within(ctx)
+	if err := i.addSettings(ctx, view); err != nil {
+		return nil, err
+	}
+	i.confirm(ctx, view)
+	return view, nil
 }
 
-// bareView returns a view without settings. It never needs ZooKeeper.
+// currentView returns a view without settings. A topic that it calls Missing may be Unlisted.
+func (i *Inspector) currentView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
+	began := time.Now()
+	roll, err := i.callRoll(ctx)
+	if err != nil {
+		return nil, err
+	}
+	view, err := i.bareView(withSources(ctx, roll.sources), types)
+	if err != nil {
+		return nil, err
+	}
+	view.began = began
+	view.addRollCall(roll)
+	return view, nil
+}
+
+// bareView returns only what Metadata of one broker shows. It never needs ZooKeeper.
 func (i *Inspector) bareView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -187,7 +206,18 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		}
 		view.Topics = append(view.Topics, topic)
 	}
+	view.forgetEvidence()
 	return view
+}
+
+// forgetEvidence gives the view and its topics evidence of their own, which is empty.
+func (view *View) forgetEvidence() {
+	view.Evidence = new(partitions.Evidence)
+	for n := range view.Topics {
+		t := &view.Topics[n]
+		t.Evidence = view.Evidence
+		t.Responses = make(Responses, t.Size())
+	}
 }
 
 // checkAuthorizer finds out whether ACLs can hide anything, if Metadata has not shown it.
@@ -239,6 +269,7 @@ func (i *Inspector) internalSettings(ctx context.Context, view *View, state Topi
 	settings, err := i.describeAtAny(ctx, view.names(state))
 	if waitsForZooKeeper(err) {
 		view.ZooKeeper = failed(err)
+		view.Evidence.Frozen = true
 		return settings, nil
 	}
 	return settings, err
@@ -247,7 +278,7 @@ func (i *Inspector) internalSettings(ctx context.Context, view *View, state Topi
 // names returns the names of the topics in a state.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
-		if view.Topics[i].State == state {
+		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
 			names = append(names, view.Topics[i].Name)
 		}
 	}

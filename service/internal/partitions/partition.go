@@ -3,7 +3,7 @@
 // a topic, and the leader of this partition coordinates the key.
 //
 // The package is pure: it computes the partition of a key, reads the partitions from
-// a Metadata response, and predicts what happens to them if brokers stop.
+// a Metadata response, judges their health, and predicts what happens to them if brokers stop.
 package partitions
 
 import (
@@ -27,6 +27,8 @@ type Partition struct {
 	// Offline are replicas that are down or, with KRaft, lack the listener of our
 	// connection.
 	Offline []int32
+	// OnFailedDisk are the offline replicas whose brokers run. Their log directory has failed.
+	OnFailedDisk []int32
 
 	release Release
 }
@@ -75,6 +77,7 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		// Brokers from 2.0 to 2.6 return this code for a dead leader, too. They all speak versions below 10.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
+	p.OnFailedDisk = p.onFailedDisks(r.Running)
 	return p
 }
 

@@ -56,26 +56,27 @@ func (s *Stop) failure(failing Partitions, predicate string) *Reason {
 	for _, p := range failing {
 		s.count(&t, p.Topic.Name, &p.placement, WritesFail)
 	}
-	message := failing.String() + " " + predicate
-	switch unreachable := filter(failing, Partition.lacksListener); {
-	case t.obstacle != noObstacle:
-		return t.choice().reason(message)
-	case unreachable != nil:
-		nodes := unreachable.brokers(func(p Partition) []int32 { return p.ToStart() })
-		return &Reason{Message: message, Brokers: nodes,
-			Advice: "Add the listener that coordsvc uses to " + english.Brokers(nodes) + ", or connect coordsvc to a listener that every broker has."}
-	default:
-		return s.waitForReplicas(message)
-	}
+	return s.reasonFor(&t, failing.String()+" "+predicate, filter(failing, Partition.lacksListener).brokers(func(p Partition) []int32 { return p.ToStart() }))
 }
 
 // topicFailure is failure for the partitions of a tally.
 func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
-	switch message := t.String() + " " + predicate; {
-	case t.partitions == 0:
+	if t.partitions == 0 {
 		return nil
-	case t.obstacle != noObstacle:
+	}
+	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
+}
+
+// reasonFor chooses the advice for the partitions of a tally. noListener are brokers that would have to lead them.
+func (s *Stop) reasonFor(t *tally, message string, noListener []int32) *Reason {
+	switch {
+	case t.obstacle > nextLacksListener:
 		return t.choice().reason(message)
+	case noListener != nil:
+		return &Reason{Message: message, Brokers: noListener,
+			Advice: "Add the listener that coordsvc uses to " + english.Brokers(noListener) + ", or connect coordsvc to a listener that every broker has."}
+	case t.failedDisk:
+		return s.repairDisks(message)
 	default:
 		return s.waitForReplicas(message)
 	}

@@ -138,7 +138,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	for _, d := range s.doubts() {
 		gaps = append(gaps, d.Gap)
 	}
-	gaps = append(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt)...)
+	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt), s.facts.Survey.Gaps)
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether a reassignment adds the lagging replicas", Cause: why})
 	}

@@ -54,11 +54,11 @@ func (s *Stop) effectOn(p *placement) Effect {
 	switch {
 	case touched && left == 0 && p.unclean && s.remaining(p.Replicas) != nil:
 		return RecordsLost
-	case touched && left == 0:
+	case touched && left == 0, s.losesListener(p):
 		return Offline
 	case touched && left < p.needed():
 		return WritesFail
-	case fails && !s.givenUp(p):
+	case fails && !s.givenUp(p) && !s.repairs(p):
 		return AlreadyFailing
 	case lagMatters && s.awaited(p) != nil:
 		return Lagging
@@ -67,8 +67,20 @@ func (s *Stop) effectOn(p *placement) Effect {
 	}
 }
 
+// losesListener reports whether the next leader lacks the listener of coordsvc. Clients of this listener then
+// find no leader.
+func (s *Stop) losesListener(p *placement) bool {
+	if len(p.Offline) == 0 || !s.stops(p.Leader) {
+		return false
+	}
+	next, fate := p.IfStopped(s.Nodes, 0)
+	return fate == partitions.NoCoordinator && s.inSync(p, next)
+}
+
 // touches reports whether the stop removes an in-sync replica.
-func (s *Stop) touches(p *placement) bool { return slices.ContainsFunc(p.InSync, s.stops) }
+func (s *Stop) touches(p *placement) bool {
+	return slices.ContainsFunc(p.InSync, func(node int32) bool { return s.stops(node) && !slices.Contains(p.OnFailedDisk, node) })
+}
 
 // inSync does not believe a cluster with ZooKeeper, which lists a dead broker as in sync for a moment.
 // With KRaft, an in-sync replica that is not among the brokers only lacks the listener of coordsvc.
@@ -89,7 +101,7 @@ func (s *Stop) awaited(p *placement) []int32 {
 
 // gone reports whether an ignored broker has left the partition for good.
 func (s *Stop) gone(p *placement, node int32) bool {
-	serves := s.runs(node) && s.inSync(p, node)
+	serves := s.runs(node) && s.inSync(p, node) && !slices.Contains(p.OnFailedDisk, node)
 	return slices.Contains(s.IgnoreBrokers, node) && !serves
 }
 
@@ -103,12 +115,16 @@ func (s *Stop) givenUp(p *placement) bool {
 	return left < len(p.Replicas) && left < p.needed()
 }
 
+// repairs reports whether a failing partition waits for a disk of a broker that stops. The stop cannot make it worse.
+func (s *Stop) repairs(p *placement) bool { return slices.ContainsFunc(p.OnFailedDisk, s.stops) }
+
 // An obstacle is the reason why a stop would harm a partition even with all replicas in sync.
 type obstacle int
 
 // The advice is for the greatest obstacle.
 const (
 	noObstacle obstacle = iota
+	nextLacksListener
 	needsIgnoredBroker
 	tooFewReplicas
 	oneReplica
@@ -126,6 +142,8 @@ func (s *Stop) obstacleOf(p *placement) obstacle {
 		return oneReplica
 	case len(final.Replicas) <= final.needed():
 		return tooFewReplicas
+	case s.losesListener(p):
+		return nextLacksListener
 	case len(s.remaining(usable)) >= final.needed():
 		return noObstacle
 	case len(usable) > final.needed():

@@ -37,8 +37,7 @@ func noMajority(s *Stop) *Reason {
 	})
 	switch {
 	case len(s.remaining(usable)) >= majority:
-		awaited := s.awaitedVoters()
-		return &Reason{Message: message, Advice: waitForVoters(awaited), Brokers: awaited, WaitingHelps: true}
+		return s.waitForVoters(message)
 	case len(usable) > majority && s.Controllers == nil:
 		return stopFewerBrokers.reason(message)
 	case len(usable) > majority:
@@ -55,8 +54,16 @@ func (s *Stop) awaitedVoters() []int32 {
 	return filter(s.remaining(s.LaggingVoters()), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-func waitForVoters(nodes []int32) string {
-	return "Wait until " + english.Nodes(nodes, nodes) + english.Form(len(nodes), " runs and has", " run and have") + " caught up."
+// waitForVoters returns a reason that ends when the awaited voters are back.
+func (s *Stop) waitForVoters(message string) *Reason {
+	nodes := s.awaitedVoters()
+	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
+	if replaced != nil {
+		return &Reason{Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + english.Nodes(replaced, replaced) +
+			", whose disk is new. With kafka-metadata-quorum.sh, run remove-controller for the old directory id, and then add-controller."}
+	}
+	advice := "Wait until " + english.Nodes(nodes, nodes) + english.Form(len(nodes), " runs and has", " run and have") + " caught up."
+	return &Reason{Message: message, Advice: advice, Brokers: nodes, WaitingHelps: true}
 }
 
 func votersLagging(s *Stop) *Reason {
@@ -64,10 +71,28 @@ func votersLagging(s *Stop) *Reason {
 	if s.IgnoreQuorum || nodes == nil {
 		return nil
 	}
-	return &Reason{
-		Message: english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
-		Advice:  waitForVoters(nodes), Brokers: nodes, WaitingHelps: true,
+	return s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum")
+}
+
+// rackMayHaveVoter objects while a voter is missing and the quorum cannot lose another one. Kafka does not show the
+// rack of a controller, so one may stop with the rack although the question does not name it.
+func rackMayHaveVoter(s *Stop) *Reason {
+	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
+	current := filter(s.remaining(voters), func(node int32) bool { return !slices.Contains(lagging, node) })
+	unnamed := filter(current, func(node int32) bool { return !s.facts.IsBroker(node) })
+	mayHaveVoter := s.ByRack && s.Controllers == nil && unnamed != nil
+	atLimit := lagging != nil && len(current) == len(voters)/2+1
+	if s.IgnoreQuorum || !mayHaveVoter || !atLimit {
+		return nil
 	}
+	const byName = "name the controllers of the rack too. If it has none, name its brokers instead of the rack."
+	message := "the quorum cannot lose another voter, and the rack may have " + english.Form(len(unnamed), "", "one of ") + english.Nodes(unnamed, unnamed)
+	if s.awaitedVoters() == nil {
+		return &Reason{Message: message, Advice: english.Capitalized(byName)}
+	}
+	r := s.waitForVoters(message)
+	r.Advice += " Or " + byName
+	return r
 }
 
 func quorumSilent(s *Stop) *Reason {

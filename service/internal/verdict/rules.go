@@ -35,6 +35,7 @@ var stopRules = slices.Concat([]rule{
 	{"NO_MAJORITY", NotSafe, noMajority},
 	{"PARTITIONS_CHANGED", NotSafe, partitionsChanged},
 	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
+	{"RACK_MAY_HAVE_VOTER", Wait, rackMayHaveVoter},
 }, commonRules)
 
 // wholeRules has everything that keeps a cluster from being whole.
@@ -55,9 +56,13 @@ var commonRules = []rule{
 	{"PARTITIONS_NOT_SEEN", Unknown, partitionsNotSeen},
 	{"TOPICS_NOT_SEEN", Unknown, topicsNotSeen},
 	{"QUORUM_NOT_SEEN", Unknown, quorumNotSeen},
+	{"METADATA_OUTDATED", Unknown, metadataOutdated},
 	{"FACT_NOT_SEEN", Unknown, factNotSeen},
 	{"WRONG_ADDRESS", Unknown, wrongAddress},
 	{"BROKER_SILENT", Unknown, brokerSilent},
+	{"DISK_FAILED", Wait, diskFailed},
+	{"NOT_SERVED", Wait, notServed},
+	{"BROKER_CUT_OFF", Wait, brokerCutOff},
 	{"ALREADY_FAILING", Wait, alreadyFailing},
 	{"REPLICAS_LAGGING", Wait, replicasLagging},
 	{"LOADING", Wait, loading},
@@ -152,7 +157,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 
 // factNotSeen keeps a gap in the view from being SAFE because no other rule knows its kind.
 func factNotSeen(s *Stop) *Reason {
-	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync}
+	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync, inspect.GapMetadata}
 	for _, gap := range s.facts.Gaps {
 		if !slices.Contains(withRule, gap.Kind) {
 			return &Reason{Message: "coordsvc could not see " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
@@ -198,7 +203,7 @@ func brokerSilent(s *Stop) *Reason {
 
 func brokerDown(s *Stop) *Reason {
 	absent := filter(s.expected, func(node int32) bool {
-		return !slices.Contains(s.facts.Brokers, node) && !slices.Contains(s.facts.Controllers(), node) && !slices.Contains(s.IgnoreBrokers, node)
+		return !slices.Contains(slices.Concat(s.facts.Brokers, s.facts.Controllers(), s.facts.CutOff, s.IgnoreBrokers), node)
 	})
 	var clauses []string
 	nodes := distinct(slices.Concat(absent, s.down))
@@ -224,7 +229,7 @@ func replicasLagging(s *Stop) *Reason {
 	if t.partitions == 0 {
 		return nil
 	}
-	return s.waitForReplicas("replicas on " + english.Brokers(distinct(t.awaited)) + " are not in sync in " + t.String())
+	return s.reasonFor(t, "replicas on "+english.Brokers(distinct(t.awaited))+" are not in sync in "+t.String(), nil)
 }
 
 func loading(s *Stop) *Reason {

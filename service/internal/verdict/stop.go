@@ -29,9 +29,13 @@ type Stop struct {
 	failing    Partitions     // internal ones that the stop would break
 	unsettled  [effects]tally // of all topics; only Lagging and AlreadyFailing
 	noSettings []unseenSettings
+	unserved   Partitions
+	copying    bool // a reassignment adds a replica that is not in sync yet
 
 	// These are brokers. The verdict relies on the involved ones, and would change if the others recovered.
-	involved, silent, loading, lagging, down []int32
+	involved, silent, loading, lagging, failedDisks []int32
+	// missed are the brokers that Metadata does not list. down are those of them that do not respond either.
+	missed, down []int32
 }
 
 // LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
@@ -50,8 +54,8 @@ func LeadersOfChanged(nodes []int32) func(*inspect.Topic) []int32 {
 
 func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s := &Stop{Judge: j, Nodes: distinct(nodes), whole: whole}
-	s.Brokers = filter(s.Nodes, s.runs)
-	s.Controllers = filter(s.Nodes, func(node int32) bool { return !s.runs(node) })
+	s.Brokers = filter(s.Nodes, j.facts.IsBroker)
+	s.Controllers = filter(s.Nodes, func(node int32) bool { return !j.facts.IsBroker(node) })
 	s.Ignored = Ignored{
 		Brokers: distinct(j.IgnoreBrokers), Quorum: j.IgnoreQuorum, PartitionCount: j.IgnorePartitionCount, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic),
 	}
@@ -72,7 +76,9 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 		s.involved = union(s.involved, s.remaining(j.facts.Quorum.Voters))
 	}
 	s.silent = filter(j.facts.Brokers, func(node int32) bool { return j.facts.Survey.Silent[node] != "" && s.isInvolved(node) })
-	s.lagging, s.down = distinct(s.lagging), distinct(s.down)
+	s.lagging = distinct(s.lagging)
+	s.failedDisks = distinct(s.failedDisks)
+	s.down = distinct(filter(s.missed, func(node int32) bool { return !slices.Contains(j.facts.CutOff, node) }))
 	return s
 }
 
@@ -90,6 +96,9 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 		if s.ignored[topic.Name] {
 			s.Ignored.Topics.add(topic.Name, true)
 			continue
+		}
+		if topic.Health(&partition) == partitions.NotServed {
+			s.unserved = append(s.unserved, p)
 		}
 		effect := s.effectOn(&p.placement)
 		if s.touches(&p.placement) && p.Fate >= partitions.CommitsFail {
@@ -109,9 +118,11 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 			s.involved = append(s.involved, node)
 		}
 	}
+	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
 	if effect == NoEffect {
 		return
 	}
+	s.failedDisks = union(s.failedDisks, s.failedDisksOf(p))
 	if effect <= AlreadyFailing {
 		s.count(&s.unsettled[effect], topic, p, effect)
 	}
@@ -123,7 +134,7 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 	default:
 		s.lagging = union(s.lagging, s.remaining(s.behind(p)))
 	}
-	s.down = union(s.down, filter(p.Replicas, func(node int32) bool {
+	s.missed = union(s.missed, filter(p.Replicas, func(node int32) bool {
 		// The last in-sync replica stays in sync while it is down.
 		missed := p.reallyLeaderless() || !s.inSync(p, node)
 		return missed && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node)

@@ -49,6 +49,8 @@ type tally struct {
 	lasting    TopicList // waiting does not help them
 	obstacle   obstacle
 	awaited    []int32
+	noListener []int32 // next leaders that lack the listener of coordsvc
+	failedDisk bool
 }
 
 // String returns "3 partitions of topic orders".
@@ -63,9 +65,15 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 		t.topics.add(topic, s.maySee(topic))
 	}
 	t.awaited = union(t.awaited, s.awaited(p))
+	failedDisk := s.failedDisksOf(p) != nil
+	t.failedDisk = t.failedDisk || failedDisk
 	o := s.obstacleOf(p)
 	if effect == Lagging || o == noObstacle {
-		return true
+		return !failedDisk
+	}
+	if o == nextLacksListener {
+		next, _ := p.IfStopped(s.Nodes, 0)
+		t.noListener = union(t.noListener, []int32{next})
 	}
 	t.obstacle = max(t.obstacle, o)
 	if topic != t.lasting.last {

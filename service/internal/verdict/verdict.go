@@ -7,6 +7,7 @@
 //	effect.go      what a stop does to one partition of any topic
 //	topics.go      the same, added up over topics
 //	quorum.go      the rules for the KRaft quorum
+//	health.go      the rules for failed disks, partitions that are not served, and brokers that are cut off
 //	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not see, and which of them decide
 //	options.go     strictness and exceptions
@@ -121,8 +122,8 @@ func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	r := s.report(rules)
 	subject := strings.TrimSpace("cluster " + j.clusterName())
 	if r.Verdict == Safe {
-		subject, r.Cause = subject+" is whole"+r.proviso(), cmp.Or(r.limits(), english.Count(len(j.facts.Brokers), "broker")+
-			english.Form(len(j.facts.Brokers), " runs", " run")+", and no replica lags")
+		subject += " is whole" + r.proviso()
+		r.Cause = cmp.Or(r.limits(), r.wholeCause())
 	}
 	r.Message = fmt.Sprintf(wholeHeadlines[r.Verdict], subject, r.Cause)
 	return r
@@ -203,6 +204,14 @@ func (r *Report) limits() string {
 		clauses = append(clauses, "coordsvc ignored "+ignored)
 	}
 	return strings.Join(clauses, ", and ")
+}
+
+func (r *Report) wholeCause() string {
+	running := english.Count(len(r.facts.Brokers), "broker") + english.Form(len(r.facts.Brokers), " runs", " run")
+	if r.copying {
+		return running + ", and only replicas that a reassignment adds are behind"
+	}
+	return running + ", and no replica lags"
 }
 
 func (r *Report) safeCause() string {

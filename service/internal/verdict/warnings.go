@@ -7,6 +7,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 func (s *Stop) warnings() (list []string) {
@@ -16,6 +17,9 @@ func (s *Stop) warnings() (list []string) {
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
 		list = append(list, "Kafka does not show the rack of "+english.Nodes(others, others)+". Name each controller that stops with the rack.")
+	}
+	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
+		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
 	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
 		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
@@ -38,19 +42,8 @@ func (s *Stop) unusedPatterns() (list []string) {
 }
 
 func (j *Judge) oddIgnoredBrokers() (list []string) {
-	if len(j.IgnoreBrokers) == 0 {
-		return nil
-	}
-	hosts := map[int32]bool{} // brokers with a replica of a user's topic
-	for i := range j.facts.UserTopics {
-		for p := range j.facts.UserTopics[i].All() {
-			for _, node := range p.Replicas {
-				hosts[node] = true
-			}
-		}
-	}
 	for _, node := range distinct(j.IgnoreBrokers) {
-		known := hosts[node] || j.facts.HasReplica(node) || slices.Contains(j.facts.Quorum.Voters, node)
+		known := j.facts.IsBroker(node) || slices.Contains(j.facts.Quorum.Voters, node)
 		if j.runs(node) {
 			list = append(list, fmt.Sprintf("The ignored broker %d is running.", node))
 		} else if !known {

@@ -94,7 +94,31 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Commits fail in {{ $value }} partitions behind {{ $labels.key_type }} keys{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: Fewer replicas are in sync than min.insync.replicas requires. coordsvc partitions shows the replicas that are missing.
+          description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
+
+      - alert: CoordsvcPartitionsNotServed
+        expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The leaders of {{ $value }} partitions behind {{ $labels.key_type }} keys do not serve them{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: The clients of their keys stand still. coordsvc partitions --problems shows the partitions and the cause.
+
+      - alert: CoordsvcNoQuorum
+        expr: max by (job, cluster) (coordsvc_quorum_up) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The quorum of the controllers or ZooKeeper does not respond{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+
+      - alert: CoordsvcDiskFailed
+        expr: max by (job, cluster, node) (coordsvc_broker_disk_failed) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A log directory of broker {{ $labels.node }} has failed{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
 
       - alert: CoordsvcSlow
         expr: |

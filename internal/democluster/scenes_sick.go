@@ -1,0 +1,121 @@
+package democluster
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// sickScenes has clusters whose Metadata looks better than they are, or is easy to misread.
+func sickScenes() map[string]Layout {
+	groups := Names(20)
+	dedicated := []int32{7, 8, 9}
+	scratch := Topic{Name: "scratch", Replicas: []int32{1}, MinInSync: 1}
+	aroundFour := []Topic{{Name: "ledger", Replicas: []int32{1, 4}, MinInSync: 2}, {Name: "logs", Replicas: []int32{2, 4, 3}, MinInSync: 1}}
+	return map[string]Layout{
+		"damaged":          {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: damage(43)},
+		"failed-disk":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
+		"frozen":           {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
+		"behind":           {Brokers: 3, Groups: groups, Voters: dedicated, Alter: observe(1, false)},
+		"migration":        {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
+		"migration-frozen": {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},
+		"no-listener":      {Brokers: 4, Unused: true, Topics: aroundFour, Alter: hideFour},
+		"racks":            {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}},
+		"starting":         {Brokers: 2, Groups: groups, Voters: dedicated, Down: []int32{1}},
+		"observer":         {Brokers: 3, Groups: groups, Alter: observe(8, true)},
+		"new-disk":         {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}, Alter: observe(9, true)},
+	}
+}
+
+// damage makes the leaders of one partition of each internal topic refuse its keys, and leave them out of their lists.
+func damage(partition int32) func(int32, kafkawire.Response) {
+	lost := func(key string) bool { return new(Layout).partitionOf(key) == partition }
+	return func(_ int32, resp kafkawire.Response) {
+		switch resp := resp.(type) {
+		case *kafkawire.OffsetFetchResponse:
+			if lost(resp.GroupID) {
+				resp.ErrorCode = kafkawire.ErrNotCoordinator
+			}
+		case *kafkawire.DescribeTransactionsResponse:
+			if lost(resp.Transactions[0].ID) {
+				resp.Transactions[0].ErrorCode = kafkawire.ErrNotCoordinator
+			}
+		case *kafkawire.ListGroupsResponse:
+			resp.Groups = slices.DeleteFunc(slices.Clone(resp.Groups), func(g kafkawire.ListedGroup) bool { return lost(g.ID) })
+		}
+	}
+}
+
+// editPartitions changes copies of the partitions of a Metadata response.
+func editPartitions(resp kafkawire.Response, edit func(topic string, p *kafkawire.MetadataPartition)) {
+	m, ok := resp.(*kafkawire.MetadataResponse)
+	if !ok {
+		return
+	}
+	for i := range m.Topics {
+		topic := &m.Topics[i]
+		topic.Partitions = slices.Clone(topic.Partitions)
+		for j := range topic.Partitions {
+			edit(topic.Name, &topic.Partitions[j])
+		}
+	}
+}
+
+// failDiskOfOne takes the topic scratch and the partition of billing-daily from broker 1.
+func failDiskOfOne(_ int32, resp kafkawire.Response) {
+	editPartitions(resp, func(topic string, p *kafkawire.MetadataPartition) {
+		switch {
+		case topic == "scratch":
+			p.Leader = kafkawire.NoNode
+			p.OfflineReplicas = []int32{1}
+		case topic == "__consumer_offsets" && p.Partition == 43:
+			p.ISR = []int32{2, 3}
+			p.OfflineReplicas = []int32{1}
+		}
+	})
+}
+
+func loseQuorum(_ int32, resp kafkawire.Response) {
+	if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
+		*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
+	}
+}
+
+// observe adds a node that follows the quorum without a vote.
+func observe(node int32, current bool) func(int32, kafkawire.Response) {
+	return func(_ int32, resp kafkawire.Response) {
+		quorum, ok := resp.(*kafkawire.DescribeQuorumResponse)
+		if !ok {
+			return
+		}
+		observer := quorum.Partition.Voters[0]
+		observer.NodeID = node
+		if !current {
+			observer.LastCaughtUpMillis -= 5000
+		}
+		quorum.Partition.Observers = append(quorum.Partition.Observers, observer)
+	}
+}
+
+// playMigration has brokers with ZooKeeper, which forward requests for the controller to a quorum.
+func playMigration(ofQuorum kafkawire.ErrorCode) func(int32, kafkawire.Response) {
+	const leaderAndIsr = 4
+	return func(_ int32, resp kafkawire.Response) {
+		switch resp := resp.(type) {
+		case *kafkawire.APIVersionsResponse:
+			i := slices.IndexFunc(resp.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyDescribeQuorum })
+			resp.APIs[i].Key = leaderAndIsr
+		case *kafkawire.ListPartitionReassignmentsResponse:
+			resp.ErrorCode = ofQuorum
+		}
+	}
+}
+
+// hideFour takes the listener of coordsvc from broker 4, which works.
+func hideFour(node int32, resp kafkawire.Response) {
+	observe(4, true)(node, resp)
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.Brokers = m.Brokers[:3]
+	}
+	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) { p.OfflineReplicas = []int32{4} })
+}

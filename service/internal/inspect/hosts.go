@@ -1,0 +1,98 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// Hosts are the nodes with replicas. Such a node is a broker, even if Metadata does not list it: it is down, or it
+// lacks the listener of coordsvc.
+type Hosts struct {
+	// All have any replica, InSync one that is in sync, and FailedDisks one in a log directory that has failed.
+	All, InSync, FailedDisks []int32
+}
+
+// add keeps the lists sorted.
+func (h *Hosts) add(p *partitions.Partition) {
+	h.All = insertAll(h.All, p.Replicas)
+	h.InSync = insertAll(h.InSync, p.InSync)
+	h.FailedDisks = insertAll(h.FailedDisks, p.OnFailedDisk)
+}
+
+// maxMembers limits the brokers that we take from the replicas.
+const maxMembers = 2000
+
+func insertAll(sorted, nodes []int32) []int32 {
+	for _, node := range nodes {
+		at, known := slices.BinarySearch(sorted, node)
+		if !known && node >= 0 && len(sorted) < maxMembers {
+			sorted = slices.Insert(sorted, at, node)
+		}
+	}
+	return sorted
+}
+
+func hostsOf(m *metadata) (h Hosts) {
+	reader := partitions.Reader{Release: m.release, Running: m.running}
+	for t := range m.Topics {
+		for n := range m.Topics[t].Partitions {
+			p := reader.Read(&m.Topics[t].Partitions[n])
+			h.add(&p)
+		}
+	}
+	return h
+}
+
+// ReadHosts fills f.Hosts. It reads all topics, unless the facts have them.
+func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
+	if f.snapshot == nil {
+		s, err := i.snapshot(f.within(ctx), f.began)
+		if err != nil {
+			return err
+		}
+		f.snapshot = s
+	}
+	f.Hosts = f.snapshot.hosts
+	return nil
+}
+
+// findFenced tells a broker that is starting from a controller without a vote, from Kafka 4.0 on. Both follow the
+// quorum, and Metadata lists neither.
+func (i *Inspector) findFenced(ctx context.Context, f *Facts) {
+	if !slices.ContainsFunc(f.Quorum.observers, func(node int32) bool { return !slices.Contains(f.Brokers, node) }) {
+		return
+	}
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	fenced, err := anyBroker(ctx, i.cluster, readFenced)
+	if err != nil {
+		f.fenced = f.Quorum.observers // any of them may be a broker
+	}
+	for _, b := range fenced {
+		f.fenced = append(f.fenced, b.NodeID)
+	}
+}
+
+// readFenced returns the brokers that are registered but do not serve. Before Kafka 4.0 it returns none.
+func readFenced(ctx context.Context, lease *pool.Lease) (fenced []kafkawire.MetadataBroker, err error) {
+	if !speaks(lease, kafkawire.APIKeyDescribeCluster, 2) {
+		return nil, nil
+	}
+	var resp kafkawire.DescribeClusterResponse
+	if err := lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp); err != nil {
+		return nil, err
+	}
+	if resp.ErrorCode != kafkawire.ErrNone {
+		return nil, codeError(resp.ErrorCode)
+	}
+	for _, b := range resp.Brokers {
+		if b.Fenced {
+			fenced = append(fenced, b.MetadataBroker)
+		}
+	}
+	return fenced, nil
+}

@@ -1,0 +1,142 @@
+package inspect
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A broker that is cut off from the controllers goes on answering from old Metadata, in which it still leads and is in
+// sync. Nothing in its own response shows this. But the other brokers stop listing it, and the quorum sees it lag.
+
+// A rollCall has what all brokers said when coordsvc asked them for the list of brokers.
+type rollCall struct {
+	// responded and silent are sorted. They lack the brokers whose address coordsvc cannot use.
+	responded, silent []int32
+	// sources are the brokers that may give facts, in random order: they responded, and every other one lists them.
+	sources []int32
+}
+
+// callRoll asks every broker. It waits only briefly for silent ones. Before Kafka 0.10 it asks none, because each
+// response would have all topics.
+func (i *Inspector) callRoll(ctx context.Context) (*rollCall, error) {
+	began := time.Now()
+	nodes, err := anyBroker(ctx, i.cluster, listBrokers)
+	if err != nil {
+		return nil, err
+	}
+	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
+	wait := max(fairWait, slowFactor*time.Since(began))
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/slowFactor)
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	lists := make([][]int32, len(nodes))
+	errs := make([]error, len(nodes))
+	var all sync.WaitGroup
+	for n, node := range nodes {
+		all.Go(func() { lists[n], errs[n] = i.listBrokersAt(ctx, node) })
+	}
+	all.Wait()
+	r := new(rollCall)
+	for n, node := range nodes {
+		omits := func(list []int32) bool { return list != nil && !selects(list, node) }
+		switch {
+		case errs[n] == nil && slices.ContainsFunc(lists, omits):
+			r.responded = append(r.responded, node)
+		case errs[n] == nil:
+			r.responded = append(r.responded, node)
+			r.sources = append(r.sources, node)
+		case isSilence(errs[n], wait < fairWait):
+			r.silent = append(r.silent, node)
+		}
+	}
+	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
+	return r, nil
+}
+
+// isSilence reports whether an error is the fault of the broker, and not of its address or of coordsvc.
+func isSilence(err error, excused bool) bool {
+	finding, trouble := blame(err, excused)
+	return finding == Unreachable && !trouble.NoAddress && trouble.Problem == nil
+}
+
+func (i *Inspector) listBrokersAt(ctx context.Context, node int32) ([]int32, error) {
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return nil, err
+	}
+	defer lease.Release()
+	return listBrokers(ctx, lease)
+}
+
+// listBrokers returns sorted node ids.
+func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err error) {
+	if !speaks(lease, kafkawire.APIKeyMetadata, 1) {
+		return nil, nil
+	}
+	var resp kafkawire.MetadataResponse
+	if err := lease.Do(ctx, new(kafkawire.MetadataRequest), &resp); err != nil {
+		return nil, err
+	}
+	if len(resp.Brokers) == 0 {
+		return nil, errStarting
+	}
+	for _, b := range resp.Brokers {
+		nodes = append(nodes, b.NodeID)
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes), nil
+}
+
+// dropBehind takes no facts from brokers that lag the quorum.
+func (r *rollCall) dropBehind(q *Quorum) {
+	r.sources = slices.DeleteFunc(r.sources, func(node int32) bool { return slices.Contains(q.behind, node) })
+}
+
+type sourcesKey struct{}
+
+// withSources returns a context in which anyBroker uses only these brokers. Without any, it uses all.
+func withSources(ctx context.Context, nodes []int32) context.Context {
+	return context.WithValue(ctx, sourcesKey{}, nodes)
+}
+
+func sourcesOf(ctx context.Context) []int32 {
+	nodes, _ := ctx.Value(sourcesKey{}).([]int32)
+	return nodes
+}
+
+// addRollCall gives the view its evidence. The view must come from the sources of r.
+func (view *View) addRollCall(r *rollCall) {
+	view.roll = r
+	view.Evidence.Silent = r.silent
+	if len(r.sources) == 0 && len(r.responded) > 0 {
+		view.Gaps = append(view.Gaps, Gap{Kind: GapMetadata, Fact: "current Metadata", Cause: Cause{
+			Text: "every broker that responds is behind the controllers, or another broker does not list it", Failed: true,
+		}})
+	}
+}
+
+// within returns a context for further requests about the view.
+func (view *View) within(ctx context.Context) context.Context {
+	if view.roll == nil {
+		return ctx
+	}
+	return withSources(ctx, view.roll.sources)
+}
+
+// cutOff returns the brokers that respond, although they are behind the quorum or the view does not list them.
+func (view *View) cutOff() []int32 {
+	return slices.DeleteFunc(slices.Clone(view.roll.responded), func(node int32) bool {
+		return slices.Contains(view.Brokers, node) && !slices.Contains(view.Evidence.Behind, node)
+	})
+}
+
+// Doubted reports whether the view may be old, or that of another cluster.
+func (view *View) Doubted() bool { return view.Mixed != nil || view.gap(GapMetadata) != nil }

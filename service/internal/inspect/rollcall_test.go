@@ -1,0 +1,100 @@
+package inspect
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// believes makes a broker list only these brokers, and show only them as in sync.
+func (s *script) believes(node int32, brokers ...int32) {
+	s.stubs[node-1].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
+		resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
+		resp.Brokers = slices.DeleteFunc(resp.Brokers, func(b kafkawire.MetadataBroker) bool { return !slices.Contains(brokers, b.NodeID) })
+		resp.ClusterOperations = s.operations
+		resp.Topics = []kafkawire.MetadataTopic{{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{
+			{Leader: brokers[0], Replicas: []int32{1, 2, 3}, ISR: brokers},
+		}}}
+		r.Reply(resp)
+	})
+}
+
+// quorumOf has a voter 9, and the brokers as observers. Those in behind last caught up 21 seconds ago.
+func quorumOf(behind ...int32) *kafkawire.DescribeQuorumResponse {
+	const now = 100_000
+	p := &kafkawire.QuorumPartition{Leader: 9, Voters: []kafkawire.QuorumReplica{{NodeID: 9, LastCaughtUpMillis: now}}}
+	for node := int32(1); node <= 3; node++ {
+		observer := kafkawire.QuorumReplica{NodeID: node, LastCaughtUpMillis: now}
+		if slices.Contains(behind, node) {
+			observer.LastCaughtUpMillis -= 21_000
+		}
+		p.Observers = append(p.Observers, observer)
+	}
+	return &kafkawire.DescribeQuorumResponse{Partition: p}
+}
+
+func TestFactsComeFromABrokerThatIsUpToDate(t *testing.T) {
+	for name, c := range map[string]struct {
+		beliefs [3][]int32
+		behind  []int32
+		inSync  []int32
+	}{
+		"the others do not list it":       {beliefs: [3][]int32{{1, 2, 3}, {2, 3}, {2, 3}}, inSync: []int32{2, 3}},
+		"two are cut off":                 {beliefs: [3][]int32{{1, 2, 3}, {1, 2, 3}, {3}}, inSync: []int32{3}},
+		"it has missed another's return":  {beliefs: [3][]int32{{1, 2}, {2, 3}, {2, 3}}, inSync: []int32{2, 3}},
+		"only the quorum has noticed yet": {beliefs: [3][]int32{{1, 2, 3}, {2, 1, 3}, {2, 1, 3}}, behind: []int32{1}, inSync: []int32{2, 1, 3}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := newScript(t)
+				for n, brokers := range c.beliefs {
+					s.believes(int32(n+1), brokers...)
+				}
+				s.everywhere(kafkawire.APIKeyDescribeQuorum, quorumOf(c.behind...))
+				i := s.inspector(t)
+				for range 30 {
+					f := factsOf(t, i, 2)
+					require.Equal(t, c.inSync, f.Topics[0].Partitions[0].InSync)
+					require.False(t, f.Doubted())
+				}
+			})
+		})
+	}
+}
+
+func TestNoBrokerIsUpToDate(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.everywhere(kafkawire.APIKeyDescribeQuorum, quorumOf(1, 2, 3))
+		f := factsOf(t, s.inspector(t), 2)
+		require.True(t, f.Doubted())
+		require.Equal(t, []int32{1, 2, 3}, f.CutOff)
+	})
+}
+
+func TestATopicCountsAlthoughOneBrokerHasNotHeardOfIt(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.addTopic("new", 2, 3)
+		s.describeEach(func(node int, topic string) kafkawire.DescribedConfigs {
+			if node == 1 && topic == "new" {
+				return kafkawire.DescribedConfigs{ErrorCode: kafkawire.ErrUnknownTopicOrPartition}
+			}
+			return s.minInSync
+		})
+		i := s.inspector(t)
+		for range 30 {
+			f, err := i.Facts(t.Context())
+			require.NoError(t, err)
+			f.roll.sources = []int32{2}
+			require.NoError(t, i.ReadHosts(t.Context(), f))
+			f.roll.sources = []int32{1}
+			i.Complete(t.Context(), f, []int32{2}, func(*Topic) []int32 { return nil }, findNothing)
+			require.EqualValues(t, 2, minimums(f)["new"])
+		}
+	})
+}

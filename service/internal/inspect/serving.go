@@ -1,0 +1,190 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// This file asks leaders whether they serve their partitions. Metadata does not know that.
+
+// Health returns the health of a partition of the topic, from all that the call has found out so far.
+func (t *Topic) Health(p *partitions.Partition) partitions.Health {
+	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
+}
+
+// ledWith returns the indexes of the partitions that a broker leads, and for which it gave the response.
+func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
+	for n := range t.Partitions {
+		if p := &t.Partitions[n]; p.Leader == node && t.Responses.Of(p.Index) == r {
+			indexes = append(indexes, p.Index)
+		}
+	}
+	return indexes
+}
+
+// Names returns the names of partitions, such as "__consumer_offsets-3".
+func (t *Topic) Names(indexes []int32) string {
+	const maxNamed = 3
+	var names []string
+	for _, index := range indexes {
+		names = append(names, t.Name+"-"+decimal(index))
+	}
+	return english.Some(names, maxNamed, len(names))
+}
+
+// Responses has what the leaders of a topic said, by the index of the partition. Only the goroutine that asks a
+// leader uses the elements of its partitions.
+type Responses []partitions.Response
+
+// Of returns the response for a partition.
+func (r Responses) Of(index int32) partitions.Response {
+	if index < 0 || int(index) >= len(r) {
+		return partitions.NotAsked
+	}
+	return r[index]
+}
+
+func (r Responses) set(indexes []int32, response partitions.Response) {
+	for _, index := range indexes {
+		if index >= 0 && int(index) < len(r) {
+			r[index] = response
+		}
+	}
+}
+
+// refusalTimeout is how long a leader may refuse a partition before coordsvc believes it. A new leader learns of
+// its partitions a moment after Metadata names it.
+const refusalTimeout = 2 * time.Second
+
+// askLeader records which of its partitions a broker serves. If the broker does not tell, the cause says why.
+func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) Cause {
+	var led []int32
+	for n := range topic.Partitions {
+		if p := &topic.Partitions[n]; p.Leader == node {
+			led = append(led, p.Index)
+		}
+	}
+	if led == nil || !Listable(topic.KeyType) {
+		return Cause{}
+	}
+	began := time.Now()
+	patience, cancel := halfOf(ctx)
+	defer cancel()
+	for open := led; ; {
+		why, err := i.askLeaderOnce(ctx, topic, node, open)
+		if err != nil && isSilence(err, time.Since(began) < fairWait) {
+			topic.Responses.set(led, partitions.NoResponse)
+		}
+		if why != (Cause{}) {
+			return why
+		}
+		open = topic.ledWith(node, partitions.Refuses)
+		if topic.ledWith(node, partitions.Loads) != nil { // before Kafka 4.0, the other partitions wait in a queue
+			topic.Responses.set(open, partitions.Loads)
+			return Cause{}
+		}
+		if open == nil || time.Since(began) >= refusalTimeout || pause(patience, loadingPause) != nil {
+			return Cause{}
+		}
+	}
+}
+
+// askLeaderOnce sends one key first, because Kafka logs each key that it denies.
+func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32, indexes []int32) (Cause, error) {
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return failed(err), err
+	}
+	defer lease.Release()
+	keys := topic.madeUpKeys(indexes)
+	codes, err := lease.Probe(ctx, topic.KeyType, keys[:1])
+	if err == nil && denied(codes[0]) {
+		return missing(describeAll(topic.KeyType)), nil
+	}
+	if err == nil {
+		var rest []kafkawire.ErrorCode
+		rest, err = lease.Probe(ctx, topic.KeyType, keys[1:])
+		codes = append(codes, rest...)
+	}
+	switch {
+	case pool.KindOf(err) == pool.Unsupported:
+		return cannotTell, nil
+	case err != nil:
+		return failed(err), err
+	}
+	for n, code := range codes {
+		response := responseOf(code)
+		if response == partitions.Refuses && namesAnother(ctx, lease, topic.KeyType, keys[n], node) {
+			response = partitions.NotAsked
+		}
+		topic.Responses.set(indexes[n:n+1], response)
+	}
+	return Cause{}, nil
+}
+
+var cannotTell = Cause{Text: "this release does not show it"}
+
+func responseOf(code kafkawire.ErrorCode) partitions.Response {
+	switch code {
+	case kafkawire.ErrNone:
+		return partitions.Serves
+	case kafkawire.ErrCoordinatorLoadInProgress:
+		return partitions.Loads
+	case kafkawire.ErrNotCoordinator, kafkawire.ErrCoordinatorNotAvailable:
+		return partitions.Refuses
+	default: // it concerns only this key
+		return partitions.NotAsked
+	}
+}
+
+func isAboutPartition(code kafkawire.ErrorCode) bool { return responseOf(code) != partitions.NotAsked }
+
+// namesAnother reports whether a broker is right to refuse a key, because it names another coordinator. The leader
+// has moved then, or the broker puts the key into another partition (resized.go).
+func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, key string, node int32) bool {
+	var resp kafkawire.FindCoordinatorResponse
+	err := lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}, &resp)
+	if err != nil || len(resp.Coordinators) != 1 {
+		return false
+	}
+	found := resp.Coordinators[0]
+	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node
+}
+
+// madeUpKeys returns a key in each of the partitions, which must be sorted. It is very unlikely that they exist. For a
+// partition that no key can have, because a broker left out other partitions, the key is in any partition.
+func (t *Topic) madeUpKeys(indexes []int32) []string {
+	const perPartition = 100 // far more attempts than a partition needs
+	keys := fill(make([]string, len(indexes)), probeKey)
+	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
+		key := probeKey + "-" + strconv.Itoa(n)
+		at, wanted := slices.BinarySearch(indexes, partitions.Of(t.KeyType, key, t.Size()))
+		if wanted && keys[at] == probeKey {
+			keys[at] = key
+			missing--
+		}
+	}
+	return keys
+}
+
+// servingGap says that coordsvc may not ask the leaders.
+func (t *Topic) servingGap() Gap {
+	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: missing(describeAll(t.KeyType)), Topic: t}
+}
+
+// FailedDisks returns the running brokers whose replicas of the topic are offline, sorted.
+func (t *Topic) FailedDisks() (nodes []int32) {
+	for n := range t.Partitions {
+		nodes = append(nodes, t.Partitions[n].OnFailedDisk...)
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}

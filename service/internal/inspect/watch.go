@@ -1,0 +1,83 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Watch reads the health of the internal topics again and again, without a caller. It lists no keys and creates no
+// topic. Kafka logs each request that it denies, so a Watch does not repeat such a request for a while.
+type Watch struct {
+	inspector *Inspector
+	deniedFor time.Duration
+	denied    map[watchedFact]time.Time // when it may be asked again
+}
+
+// A watchedFact is one kind of fact about one internal topic.
+type watchedFact struct {
+	keyType kafkawire.KeyType
+	kind    GapKind
+}
+
+// NewWatch returns a Watch for one goroutine.
+func (i *Inspector) NewWatch(deniedFor time.Duration) *Watch {
+	return &Watch{inspector: i, deniedFor: deniedFor, denied: map[watchedFact]time.Time{}}
+}
+
+func (w *Watch) mayAsk(t kafkawire.KeyType, kind GapKind) bool {
+	return time.Now().After(w.denied[watchedFact{t, kind}])
+}
+
+func (w *Watch) deny(t kafkawire.KeyType, kind GapKind) {
+	w.denied[watchedFact{t, kind}] = time.Now().Add(w.deniedFor)
+}
+
+// Read returns a view whose topics know their health. The quorum is nil if coordsvc did not ask for it.
+func (w *Watch) Read(ctx context.Context) (*View, *Quorum, error) {
+	i := w.inspector
+	ctx = pool.OneHandler(ctx)
+	view, err := i.currentView(ctx, slices.DeleteFunc(slices.Clone(AllKeyTypes), func(t kafkawire.KeyType) bool { return !w.mayAsk(t, GapPartitions) }))
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx = view.within(ctx)
+	if err := w.addSettings(ctx, view); err != nil {
+		return nil, nil, err
+	}
+	denied := make([]bool, len(view.Topics))
+	var wait sync.WaitGroup
+	for n := range view.Topics {
+		if topic := &view.Topics[n]; w.mayAsk(topic.KeyType, GapServing) {
+			wait.Go(func() { denied[n] = i.askLeaders(ctx, topic, view.roll.silent) })
+		}
+	}
+	quorum := i.AddQuorum(ctx, view)
+	wait.Wait()
+	for n := range view.Topics {
+		if denied[n] {
+			w.deny(view.Topics[n].KeyType, GapServing)
+		}
+	}
+	return view, quorum, nil
+}
+
+func (w *Watch) addSettings(ctx context.Context, view *View) error {
+	for n := range view.Topics {
+		t := &view.Topics[n]
+		t.settingsDenied = !w.mayAsk(t.KeyType, GapMinInSync)
+	}
+	if err := w.inspector.addSettings(ctx, view); err != nil {
+		return err
+	}
+	for _, gap := range view.Gaps {
+		if gap.Topic != nil && !view.ZooKeeper.Failed && w.mayAsk(gap.Topic.KeyType, gap.Kind) {
+			w.deny(gap.Topic.KeyType, gap.Kind)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,71 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// This file has the rules for brokers that Metadata shows as running, although they do not do all of their work.
+
+func metadataOutdated(s *Stop) *Reason {
+	n := slices.IndexFunc(s.facts.Gaps, func(g inspect.Gap) bool { return g.Kind == inspect.GapMetadata })
+	if n < 0 {
+		return nil
+	}
+	return &Reason{
+		Message:      s.facts.Gaps[n].Cause.Text,
+		Advice:       "Ask again in some seconds. If this persists, check the network between the brokers and the controllers.",
+		WaitingHelps: true,
+	}
+}
+
+func diskFailed(s *Stop) *Reason {
+	if s.failedDisks == nil {
+		return nil
+	}
+	return s.repairDisks(partitions.DiskProblem(s.failedDisks))
+}
+
+func (s *Stop) repairDisks(message string) *Reason {
+	return &Reason{Message: message, Advice: partitions.DiskAdvice(s.failedDisks), Brokers: s.failedDisks}
+}
+
+// failedDisksOf returns the replicas that cannot return before a repair. A stop of their own broker is a part of
+// that repair, so it does not wait for them.
+func (s *Stop) failedDisksOf(p *placement) []int32 {
+	return filter(s.remaining(p.OnFailedDisk), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
+}
+
+func notServed(s *Stop) *Reason {
+	if s.unserved == nil {
+		return nil
+	}
+	var names []string
+	for _, p := range s.unserved {
+		names = append(names, p.Topic.Names([]int32{p.Index}))
+	}
+	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
+	advice := partitions.NotServedAdvice(leaders)
+	if !s.whole {
+		advice += " If this is the only reason, the stop breaks nothing else."
+	}
+	return &Reason{Message: partitions.NotServedProblem(leaders, english.Some(names, maxNamed, len(names))), Advice: advice, Brokers: leaders}
+}
+
+func brokerCutOff(s *Stop) *Reason {
+	nodes := filter(s.remaining(s.facts.CutOff), func(node int32) bool {
+		matters := s.isInvolved(node) || slices.Contains(s.missed, node) || slices.Contains(s.expected, node)
+		return matters && !slices.Contains(s.IgnoreBrokers, node)
+	})
+	if nodes == nil {
+		return nil
+	}
+	return &Reason{
+		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " out of touch with the controllers",
+		Advice:  "If this persists, check the network between " + english.Brokers(nodes) + " and the controllers or ZooKeeper.",
+		Brokers: nodes, WaitingHelps: true,
+	}
+}
