@@ -54,7 +54,7 @@ var ruleMeanings = map[string]string{
 func TestFindingsDocs(t *testing.T) {
 	const path = "../docs/findings.md"
 	page := readText(t, "testdata/findings.md")
-	for marker, rows := range map[string]string{"findings": findingRows(t), "rules": ruleRows(t), "addresses": addressRows(t)} {
+	for marker, rows := range map[string]string{"findings": findingRows(t), "rules": ruleRows(t), "addresses": addressRows(t), "health": healthRows(t)} {
 		marker = "<!-- " + marker + " -->\n"
 		require.Equal(t, 1, strings.Count(page, marker), "testdata/findings.md needs one %q", marker)
 		page = strings.Replace(page, marker, rows, 1)
@@ -100,6 +100,19 @@ func findingRows(t *testing.T) string {
 func addressRows(t *testing.T) string {
 	t.Helper()
 	_, rows := contractRows(t, "AddressProblem")
+	return rows
+}
+
+func healthRows(t *testing.T) string {
+	t.Helper()
+	var values []string
+	for _, spec := range declarations(t, "internal/partitions") {
+		if name, ok := spec.Type.(*ast.Ident); ok && name.Name == "Health" {
+			values = append(values, stringOf(t, spec.Values[0]))
+		}
+	}
+	names, rows := contractRows(t, "KeyPartition")
+	require.Equal(t, values, names, "KeyPartition.health in coordinators.proto must list each partitions.Health")
 	return rows
 }
 

@@ -30,7 +30,7 @@ func (brokersCmd) Help() string {
 
 If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service.
 
-Exit codes: 0 every broker is up; 1 some are not, or an address is wrong; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run prints the brokers after it has tried each one, or after the timeout.

@@ -284,8 +284,9 @@ admin:
   #pprof: false
 
   # How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns
-  # this off. A read needs DESCRIBE and DESCRIBE_CONFIGS on the internal topics. After a denial,
-  # coordsvc waits at least 15 minutes. Brokers before Kafka 2.8 send all topics for each read.
+  # this off. The same read gives coordsvc_quorum_up and coordsvc_broker_disk_failed. It needs the
+  # permissions of a verdict. After a denial, coordsvc waits at least 15 minutes. Brokers before
+  # Kafka 2.8 send all topics for each read.
   #key-partitions-interval: 30s
 
 # TLS on the gRPC and REST ports.

@@ -553,7 +553,8 @@ var table = []*Setting{
 		Path:    "admin.key-partitions-interval",
 		Default: "30s",
 		Doc: "How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns this off. " +
-			"A read needs DESCRIBE and DESCRIBE_CONFIGS on the internal topics. After a denial, coordsvc waits at least 15 minutes. " +
+			"The same read gives coordsvc_quorum_up and coordsvc_broker_disk_failed. " +
+			"It needs the permissions of a verdict. After a denial, coordsvc waits at least 15 minutes. " +
 			"Brokers before Kafka 2.8 send all topics for each read.",
 		Limit: between(0, time.Hour),
 		field: func(s *Settings) any { return &s.Admin.KeyPartitionsInterval },
