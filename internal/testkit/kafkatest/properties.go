@@ -49,6 +49,9 @@ func (b *Broker) properties() map[string]string {
 	b.addListeners(p)
 	maps.Copy(p, c.options.Properties)
 	maps.Copy(p, b.changed)
+	if c.options.Edit != nil {
+		c.options.Edit(b, p)
+	}
 	return p
 }
 

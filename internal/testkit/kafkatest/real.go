@@ -53,6 +53,10 @@ type Options struct {
 	// stand there under the same name.
 	Properties map[string]string
 
+	// Edit may change the server.properties of a node before each of its starts. Of the
+	// node's methods, it may call only Addr, AddrOf and Log.
+	Edit func(b *Broker, properties map[string]string)
+
 	// FormatArgs are added to the command that formats a KRaft broker's storage,
 	// for example "--add-scram", "SCRAM-SHA-256=[name=alice,password=secret]".
 	FormatArgs []string
@@ -366,13 +370,16 @@ func (b *Broker) Kill() {
 }
 
 // Stop ends the broker in order: it hands over its partitions first.
-func (b *Broker) Stop() error {
+func (b *Broker) Stop() error { return b.StopWithin(stopGrace) }
+
+// StopWithin is Stop with a time limit. After grace, it kills the broker and returns an error.
+func (b *Broker) StopWithin(grace time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.process == nil || !b.process.running() {
 		return nil
 	}
-	return b.process.stop(stopGrace)
+	return b.process.stop(grace)
 }
 
 // Pause freezes the broker: its connections stay open and nothing answers. It returns
@@ -513,11 +520,17 @@ func (c *Cluster) startZooKeeper(ctx context.Context, r release) error {
 	}); err != nil {
 		return err
 	}
+	c.zkAddr = fmt.Sprintf("127.0.0.1:%d", port)
+	return c.runZooKeeper(ctx, r)
+}
+
+func (c *Cluster) runZooKeeper(ctx context.Context, r release) error {
+	dir := filepath.Join(c.dir, "zookeeper")
+	config := filepath.Join(dir, "zookeeper.properties")
 	argv, err := c.javaCommand(ctx, r, nil, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config)
 	if err != nil {
 		return err
 	}
-	c.zkAddr = fmt.Sprintf("127.0.0.1:%d", port)
 	c.zookeeper, err = startProcess("ZooKeeper for Kafka "+r.name, filepath.Join(dir, "log"), dir, argv)
 	if err != nil {
 		return err

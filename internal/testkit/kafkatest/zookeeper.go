@@ -20,6 +20,16 @@ func (c *Cluster) PauseZooKeeper() error {
 // ResumeZooKeeper ends a pause.
 func (c *Cluster) ResumeZooKeeper() error { return c.zookeeper.signal(signalContinue) }
 
+// KillZooKeeper ends ZooKeeper, as [Broker.Kill] does with a broker.
+func (c *Cluster) KillZooKeeper() { c.zookeeper.kill() }
+
+// RestartZooKeeper starts a killed ZooKeeper on the same port and data, and returns once it responds.
+func (c *Cluster) RestartZooKeeper(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	return c.runZooKeeper(ctx, c.newest)
+}
+
 // HandlersInZooKeeper returns how many request handlers of all brokers wait for ZooKeeper. It reads their stacks.
 func (c *Cluster) HandlersInZooKeeper(ctx context.Context) (int, error) {
 	java, err := filepath.EvalSymlinks(c.java)
