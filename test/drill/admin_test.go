@@ -1,0 +1,222 @@
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// changeTimeout is how long Kafka may take to make a change, or to react to a fault.
+const changeTimeout = 30 * time.Second
+
+// administer sends a request to the controller. It retries until check accepts the response.
+func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check func(Response) error) error {
+	return eventually(changeTimeout, func() error {
+		l, err := layoutAt(c.informed())
+		if err != nil {
+			return err
+		}
+		if l.controller < 1 {
+			return errors.New("the cluster has no controller")
+		}
+		response, err := send[Response](c.Broker(l.controller), request)
+		if err != nil {
+			return err
+		}
+		if err := check(response); err != nil {
+			return fmt.Errorf("%s: %w", kmsg.NameForKey(request.Key()), err)
+		}
+		return nil
+	})
+}
+
+// errorUnless returns the error of a code, except the one that a retry gets after a success.
+func errorUnless(done *kerr.Error, code int16) error {
+	if code == done.Code {
+		return nil
+	}
+	return kerr.ErrorForCode(code)
+}
+
+// createTopic creates a topic with its first three partitions on the first disks.
+func (c *cluster) createTopic(t topic, cleanupPolicy string) error {
+	for _, b := range c.Brokers() {
+		// A broker refuses to move a partition that does not exist, but remembers the directory.
+		request := kmsg.NewPtrAlterReplicaLogDirsRequest()
+		for index, onDisk := range [][]int32{{0, 1, 2}, {3, 4, 5}} {
+			topics := []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.name, Partitions: onDisk}}
+			request.Dirs = append(request.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: disk(b, int32(index)), Topics: topics})
+		}
+		err := eventually(changeTimeout, func() error {
+			_, err := send[kmsg.Response](b, request)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	wanted := kmsg.CreateTopicsRequestTopic{Topic: t.name, NumPartitions: -1, ReplicationFactor: -1}
+	wanted.Configs = []kmsg.CreateTopicsRequestTopicConfig{
+		{Name: "min.insync.replicas", Value: new(strconv.Itoa(t.min))},
+		{Name: "cleanup.policy", Value: &cleanupPolicy},
+	}
+	for p := range int32(partitions) {
+		assignment := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: p, Replicas: replicasOf(p, t.replicas)}
+		wanted.ReplicaAssignment = append(wanted.ReplicaAssignment, assignment)
+	}
+	return c.create(wanted)
+}
+
+func (c *cluster) create(wanted kmsg.CreateTopicsRequestTopic) error {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, wanted)
+	return administer(c, request, func(r *kmsg.CreateTopicsResponse) error {
+		return errorUnless(kerr.TopicAlreadyExists, r.Topics[0].ErrorCode)
+	})
+}
+
+func (c *cluster) deleteTopic(name string) error {
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.TopicNames = []string{name}
+	request.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}
+	return administer(c, request, func(r *kmsg.DeleteTopicsResponse) error {
+		return errorUnless(kerr.UnknownTopicOrPartition, r.Topics[0].ErrorCode)
+	})
+}
+
+func alterConfig(of kmsg.ConfigResourceType, name, setting, value string) kmsg.Request {
+	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: of,
+		ResourceName: name,
+		Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: setting, Value: &value}},
+	}}
+	return request
+}
+
+// set changes a setting of a topic.
+func (c *cluster) set(name, setting, value string) error {
+	request := alterConfig(kmsg.ConfigResourceTypeTopic, name, setting, value)
+	return administer(c, request, func(r *kmsg.IncrementalAlterConfigsResponse) error {
+		return kerr.ErrorForCode(r.Resources[0].ErrorCode)
+	})
+}
+
+// setThrottle limits how many bytes per second a broker fetches for its throttled replicas.
+func setThrottle(b *kafkatest.Broker, rate int) error {
+	request := alterConfig(kmsg.ConfigResourceTypeBroker, fmt.Sprint(b.ID), "follower.replication.throttled.rate", strconv.Itoa(rate))
+	return eventually(changeTimeout, func() error {
+		response, err := send[*kmsg.IncrementalAlterConfigsResponse](b, request)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(response.Resources[0].ErrorCode)
+	})
+}
+
+// reorder gives a partition its replicas in another order, and so another leader.
+func (c *cluster) reorder(p place, replicas []int32) error {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
+		Topic:      p.topic,
+		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.partition, Replicas: replicas}},
+	}}
+	err := administer(c, request, func(r *kmsg.AlterPartitionAssignmentsResponse) error {
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+	if err != nil {
+		return err
+	}
+	return c.await(func(l layout) error {
+		if l.partitions[p].Leader == replicas[0] {
+			return nil
+		}
+		return errors.Join(fmt.Errorf("broker %d does not lead %v", replicas[0], p), c.electPreferred())
+	})
+}
+
+// expireRecords empties a compacted topic, and waits for all replicas of one partition. It
+// uses retention, because Kafka refuses DeleteRecords for an internal topic.
+func (c *cluster) expireRecords(leader *kafkatest.Broker, p place) error {
+	const latest, earliest = -1, -2
+	end, err := listOffset(leader, p, latest)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(c.set(p.topic, "cleanup.policy", "delete"), c.set(p.topic, "retention.ms", "1")); err != nil {
+		return err
+	}
+	err = eventually(2*changeTimeout, func() error {
+		for _, b := range c.Brokers() {
+			if start, err := listOffset(b, p, earliest); err != nil || start < end {
+				return errors.Join(fmt.Errorf("broker %d still has the records of %v", b.ID, p), err)
+			}
+		}
+		return nil
+	})
+	return errors.Join(err, c.set(p.topic, "cleanup.policy", "compact"))
+}
+
+func (c *cluster) electPreferred() error {
+	return administer(c, kmsg.NewPtrElectLeadersRequest(), func(r *kmsg.ElectLeadersResponse) error {
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
+}
+
+// await waits until check accepts the Metadata.
+func (c *cluster) await(check func(layout) error) error {
+	return eventually(changeTimeout, func() error {
+		l, err := layoutAt(c.informed())
+		if err != nil {
+			return err
+		}
+		return check(l)
+	})
+}
+
+// restoreLeaders waits until every broker sees all replicas in sync, with their preferred leaders.
+func (c *cluster) restoreLeaders() error {
+	return eventually(changeTimeout, func() error {
+		for _, b := range c.Brokers() {
+			l, err := layoutAt(b)
+			if err != nil {
+				return err
+			}
+			for name, p := range l.partitions {
+				if len(p.ISR) < len(p.Replicas) {
+					return fmt.Errorf("broker %d sees only %v in sync for %v", b.ID, p.ISR, name)
+				}
+			}
+			for name, p := range l.partitions {
+				if slices.Index(p.Replicas, p.Leader) != 0 {
+					return errors.Join(fmt.Errorf("%v lacks its preferred leader", name), c.electPreferred())
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func (c *cluster) activeController(usesZooKeeper bool) (id int32, err error) {
+	if usesZooKeeper {
+		l, err := layoutAt(c.informed())
+		return l.controller, err
+	}
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	err = administer(c, request, func(r *kmsg.DescribeQuorumResponse) error {
+		if r.ErrorCode != 0 {
+			return kerr.ErrorForCode(r.ErrorCode)
+		}
+		id = r.Topics[0].Partitions[0].LeaderID
+		return kerr.ErrorForCode(r.Topics[0].Partitions[0].ErrorCode)
+	})
+	return id, err
+}

@@ -1,0 +1,134 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+const (
+	brokers = 3
+	// Every topic has 6 partitions, so each broker leads one on each of its two disks.
+	partitions = 2 * brokers
+
+	offsetsTopic      = "__consumer_offsets"
+	transactionsTopic = "__transaction_state"
+)
+
+// shortTimeouts make Kafka react to a fault within seconds.
+var shortTimeouts = map[string]string{
+	"controller.socket.timeout.ms":                  "3000",
+	"controlled.shutdown.retry.backoff.ms":          "500",
+	"log.initial.task.delay.ms":                     "500",
+	"log.retention.check.interval.ms":               "500",
+	"offsets.commit.timeout.ms":                     strconv.Itoa(writeMillis),
+	"replica.fetch.backoff.ms":                      "200",
+	"replica.high.watermark.checkpoint.interval.ms": "500", // this write finds a failed disk
+	"replica.lag.time.max.ms":                       "3000",
+	"replica.socket.timeout.ms":                     "3000",
+	"request.timeout.ms":                            "5000",
+}
+
+// A cluster has three brokers, and serves many states in turn. With KRaft, all are voters.
+type cluster struct {
+	*kafkatest.Cluster
+	ctx     context.Context
+	network *network
+	// outdated has the brokers that are down, frozen or cut off. The witness takes no Metadata from them.
+	outdated map[int32]bool
+}
+
+func launch(t *testing.T, release, dir string) (*cluster, error) {
+	c := &cluster{ctx: t.Context(), network: newNetwork(t), outdated: map[int32]bool{}}
+	var err error
+	c.Cluster, err = kafkatest.Launch(c.ctx, kafkatest.Options{
+		Version:        release,
+		Brokers:        brokers,
+		Partitions:     partitions,
+		Listeners:      []kafkatest.Listener{{Name: "INTERNAL", Protocol: "PLAINTEXT"}},
+		SessionTimeout: 4 * time.Second,
+		Edit:           c.configure,
+		Dir:            dir,
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range []string{offsetsTopic, transactionsTopic} {
+		if err := c.createTopic(topic{name, brokers, 1}, "compact"); err != nil {
+			return nil, errors.Join(err, c.Close())
+		}
+	}
+	return c, nil
+}
+
+func (c *cluster) configure(b *kafkatest.Broker, p map[string]string) {
+	maps.Copy(p, shortTimeouts)
+	p["log.dirs"] = disk(b, 0) + "," + disk(b, 1) // the first has the metadata log
+	p["log.dir.failure.timeout.ms"] = "600000"    // a broker that ends by itself would change the state
+	p["auto.create.topics.enable"] = "false"
+	p["auto.leader.rebalance.enable"] = "false"
+	p["replica.fetch.max.bytes"] = strconv.Itoa(fillerBytes)
+	p["inter.broker.listener.name"] = "INTERNAL"
+	c.relayNodes(b, p)
+}
+
+// relayNodes leads all traffic between nodes through the network. Clients connect directly.
+func (c *cluster) relayNodes(b *kafkatest.Broker, p map[string]string) {
+	internal := c.network.via(route{traffic: toBroker, to: b.ID}, b.AddrOf("INTERNAL"))
+	p["advertised.listeners"] = "PLAINTEXT://" + b.Addr() + ",INTERNAL://" + internal
+	if zooKeeper := p["zookeeper.connect"]; zooKeeper != "" {
+		p["zookeeper.connect"] = c.network.via(route{traffic: toZooKeeper, from: b.ID}, zooKeeper)
+		return
+	}
+	voters := strings.Split(p["controller.quorum.voters"], ",")
+	for i, voter := range voters {
+		id := int32(i + 1)
+		_, addr, _ := strings.Cut(voter, "@")
+		addr = c.network.via(route{traffic: toController, to: id}, addr)
+		voters[i] = fmt.Sprintf("%d@%s", id, addr)
+		if id == b.ID {
+			p["advertised.listeners"] += ",CONTROLLER://" + addr
+		}
+	}
+	p["controller.quorum.voters"] = strings.Join(voters, ",")
+}
+
+// disk returns the first or second log directory of a broker.
+func disk(b *kafkatest.Broker, index int32) string {
+	return filepath.Join(filepath.Dir(b.Log()), []string{"data", "data2"}[index])
+}
+
+// replicasOf returns the replicas of a partition. The first is the preferred leader.
+func replicasOf(partition int32, count int) (ids []int32) {
+	for i := range int32(count) {
+		ids = append(ids, (partition+i)%brokers+1)
+	}
+	return ids
+}
+
+// informed returns a broker whose Metadata is up to date, if there is one.
+func (c *cluster) informed() *kafkatest.Broker {
+	index := slices.IndexFunc(c.Brokers(), func(b *kafkatest.Broker) bool { return !c.outdated[b.ID] })
+	return c.Brokers()[max(0, index)]
+}
+
+// eventually repeats try until it succeeds. After the timeout, it returns the last error.
+func eventually(timeout time.Duration, try func() error) error {
+	deadline := time.Now().Add(timeout)
+	for {
+		err := try()
+		if err == nil || time.Now().After(deadline) {
+			return err
+		}
+		time.Sleep(250 * time.Millisecond)
+	}
+}

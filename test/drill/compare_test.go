@@ -1,0 +1,145 @@
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// awaitGoodAnswers notes a disagreement if an answer about the healthy cluster stays bad.
+// It returns an error if the cluster is not healthy.
+func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
+	var last *round
+	err := eventually(timeout, func() error {
+		last = r.ask(r.witness.survey())
+		maps.Copy(last.complaints, last.disagreements)
+		if len(last.complaints) > 0 {
+			return errors.New("an answer is not good")
+		}
+		return nil
+	})
+	if err == nil {
+		return nil
+	}
+	if err := last.found.failure(nil); err != nil {
+		return fmt.Errorf("%s: %w", when, err)
+	}
+	for question, answer := range last.complaints {
+		r.wrong = append(r.wrong, fmt.Sprintf("%s, %s: %s, but all writes work", when, question, answer))
+	}
+	return nil
+}
+
+// compare asks in the steady state, and notes the disagreements that occur in two rounds. A
+// round counts only if the witness finds the same before and after it. compare returns the
+// last survey, and the SAFE answers in this state.
+func (r *run) compare() (found survey, safe map[int32]string, err error) {
+	const maxRounds, maxChanges = 3, 4
+	seen := map[string][]string{} // answers by question
+	once := func(answers []string) bool { return len(answers) == 1 }
+	for rounds, changes := 0, 0; rounds < maxRounds; {
+		if found == nil {
+			if found, err = r.witness.steady(); err != nil {
+				return nil, nil, err
+			}
+			r.steadySince = time.Now()
+			safe = map[int32]string{}
+		}
+		round := r.askInState(found)
+		if !r.unchangedSince(found) {
+			changes++
+			if changes == maxChanges {
+				return nil, nil, errors.New("the state keeps changing during the questions")
+			}
+			found = nil
+			continue
+		}
+		rounds++
+		maps.Copy(safe, round.safe)
+		for question, answer := range round.disagreements {
+			seen[question] = append(seen[question], answer)
+		}
+		undecided := slices.ContainsFunc(slices.Collect(maps.Values(seen)), once)
+		harmAddsUp := r.has(stopZooKeeper, freezeZooKeeper) // each request may hold one more thread
+		if !undecided && !harmAddsUp {
+			break
+		}
+	}
+	for question, answers := range seen {
+		if once(answers) {
+			r.notes = append(r.notes, question+": "+answers[0])
+		} else {
+			r.wrong = append(r.wrong, question+": "+answers[0])
+		}
+	}
+	r.working = found.String()
+	return found, safe, nil
+}
+
+// askInState asks one round. If Kafka itself is healthy, every answer must be good.
+func (r *run) askInState(found survey) *round {
+	if r.has(forget) {
+		if r.forgotten {
+			r.ask(found) // opens connections in place of the forgotten ones
+		}
+		r.network.forget(func(way route) bool { return way.traffic == fromCoordsvc })
+		r.forgotten = true
+	}
+	round := r.ask(found)
+	if r.kafkaIsHealthy() && found.failure(nil) == nil {
+		for question, answer := range round.complaints {
+			round.disagreements[question] = answer + ", but all writes work"
+		}
+	}
+	return round
+}
+
+// unchangedSince reports whether the witness finds the same as before the questions. If
+// writes have stopped for good, it notes a disagreement.
+func (r *run) unchangedSince(before survey) bool {
+	if r.witness.survey().equal(before) {
+		return true
+	}
+	if err := eventually(changeTimeout, func() error { return r.witness.survey().failure(before) }); err != nil {
+		r.wrong = append(r.wrong, fmt.Sprint("after the questions, ", err))
+	}
+	return false
+}
+
+// tryStop stops one running broker that coordsvc called safe. It prefers a broker without a
+// fault, because the cluster depends most on it. One SAFE is enough: an operator asks only once.
+func (r *run) tryStop(before survey, safe map[int32]string) {
+	var sound, faulty []*kafkatest.Broker
+	for _, role := range r.order {
+		b := r.broker(role)
+		hit := func(f fault) bool { return f.kind.hitsBroker() && f.broker == role }
+		switch {
+		case safe[b.ID] == "", r.down[b.ID], r.frozen[b.ID]:
+		case slices.ContainsFunc(r.faults, hit):
+			faulty = append(faulty, b)
+		default:
+			sound = append(sound, b)
+		}
+	}
+	candidates := slices.Concat(sound, faulty)
+	if len(candidates) == 0 {
+		return
+	}
+	b := candidates[0]
+	r.stopped = b.ID
+	r.stop(b)
+	err := eventually(changeTimeout, func() error {
+		after := r.witness.survey()
+		if err := after.failure(before); err != nil {
+			return err
+		}
+		return r.witness.findRecords(after)
+	})
+	if err != nil {
+		r.wrong = append(r.wrong, fmt.Sprintf("%s, but after the stop %v", safe[b.ID], err))
+	}
+}

@@ -1,0 +1,111 @@
+package drill
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+var (
+	firstSeed = flag.Uint64("seed", 0, "first seed")
+	states    = flag.Uint64("states", 0, "number of seeds; 0 plays the fixed seeds")
+	minutes   = flag.Float64("minutes", 60, "time after which no state starts; each release gets an equal part")
+	clusters  = flag.Int("clusters", 1, "number of clusters that run side by side")
+)
+
+// fixedSeeds are the states that CI plays.
+var fixedSeeds = []uint64{
+	21,  // 4.4.0: a damaged partition
+	57,  // 4.4.0: a lost quorum
+	19,  // 3.9.2: a broker without the controllers
+	142, // 3.9.2: a failed disk and a stopped broker
+	40,  // 3.9.2: forgotten connections
+	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
+}
+
+func TestKafkaDrill(t *testing.T) {
+	kafkatest.RequireReal(t)
+	seeds := fixedSeeds
+	if *states > 0 {
+		fmt.Fprintf(os.Stdout, "The first seed is %d. Repeat a state with: make drill SEED=n STATES=1\n", *firstSeed)
+		seeds = nil
+		for i := range *states {
+			seeds = append(seeds, *firstSeed+i)
+		}
+	}
+	dir, err := os.MkdirTemp("", "coordsvc-drill-") //nolint:usetesting // the logs of a failed drill stay
+	require.NoError(t, err)
+	d := &drill{path: buildProgram(t), dir: dir, report: report{counts: map[string]int{}}}
+	start := time.Now()
+	for i, release := range releases {
+		queue := make(chan state, len(seeds))
+		for _, seed := range seeds {
+			if s := draw(seed); s.release == release {
+				queue <- s
+			}
+		}
+		close(queue)
+		if len(queue) == 0 {
+			continue
+		}
+		part := float64(i+1) / float64(len(releases))
+		deadline := start.Add(time.Duration(part * *minutes * float64(time.Minute)))
+		t.Run("kafka-"+release, func(t *testing.T) {
+			kafkatest.RequireReal(t, release)
+			var workers sync.WaitGroup
+			for range *clusters {
+				p := newProgram(t, d.path)
+				workers.Go(func() { d.work(t, p, queue, deadline) })
+			}
+			workers.Wait()
+		})
+	}
+	d.report.printSummary()
+	if len(d.report.failed) > 0 {
+		t.Fatalf("%d states did not pass; the logs are in %s", len(d.report.failed), dir)
+	}
+	require.NoError(t, os.RemoveAll(dir))
+}
+
+type drill struct {
+	path   string // of coordsvc
+	dir    string // for the data and the logs
+	report report
+}
+
+// work plays states of one release on one cluster. It replaces the cluster only after an error.
+func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time.Time) {
+	var c *cluster
+	discard := func() {
+		if c != nil {
+			assert.NoError(t, c.Close())
+		}
+		c = nil
+	}
+	defer discard()
+	for s := range queue {
+		result := newResult()
+		if c == nil {
+			c, result.err = launch(t, s.release, fmt.Sprintf("%s/from-seed-%d", d.dir, s.seed))
+			result.lap("launch")
+		}
+		if result.err == nil {
+			result.err = play(s, c, p, result)
+		}
+		d.report.add(s, result)
+		if result.err != nil {
+			discard()
+		}
+		if time.Now().After(deadline) {
+			return
+		}
+	}
+}

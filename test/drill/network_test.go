@@ -1,0 +1,185 @@
+package drill
+
+import (
+	"bufio"
+	"encoding/binary"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+type traffic int
+
+const (
+	toBroker traffic = iota // from another broker
+	toController
+	toZooKeeper
+	fromCoordsvc
+)
+
+// A route says who talks to whom. ZooKeeper and coordsvc have the id 0.
+type route struct {
+	traffic  traffic
+	from     int32
+	to       int32
+	clientID string
+}
+
+// crosses reports whether the route leads from the node to another one, or back.
+func (r route) crosses(node int32) bool { return (r.from == node) != (r.to == node) }
+
+// A link is one relayed connection.
+type link struct {
+	route
+	client net.Conn
+	server net.Conn
+	lost   bool // it silently drops all data; guarded by network.mu
+}
+
+// A network relays connections, so that faults can drop their data without a firewall.
+type network struct {
+	t *testing.T
+
+	mu     sync.Mutex
+	relays map[relay]net.Listener
+	links  map[*link]bool
+	blocks []func(route) bool
+}
+
+type relay struct {
+	route
+	target string
+}
+
+func newNetwork(t *testing.T) *network {
+	return &network{t: t, relays: map[relay]net.Listener{}, links: map[*link]bool{}}
+}
+
+// via returns the address of a relay to target. The same arguments give the same address.
+func (n *network) via(r route, target string) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	key := relay{r, target}
+	if n.relays[key] == nil {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if !assert.NoError(n.t, err) {
+			return target
+		}
+		n.t.Cleanup(func() { listener.Close() })
+		n.relays[key] = listener
+		go n.accept(listener, key)
+	}
+	return n.relays[key].Addr().String()
+}
+
+func (n *network) accept(listener net.Listener, r relay) {
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		go n.serve(client, r)
+	}
+}
+
+func (n *network) serve(client net.Conn, r relay) {
+	defer client.Close()
+	server, err := net.Dial("tcp", r.target)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	l := &link{route: r.route, client: client, server: server}
+	requests := bufio.NewReader(client)
+	if r.traffic == toBroker || r.traffic == toController {
+		l.clientID, l.from = sender(requests)
+	}
+	n.mu.Lock()
+	n.links[l] = true
+	l.lost = slices.ContainsFunc(n.blocks, func(blocks func(route) bool) bool { return blocks(l.route) })
+	n.mu.Unlock()
+	go func() {
+		n.forward(l, client, bufio.NewReader(server))
+		if !n.isLost(l) {
+			client.Close()
+		}
+	}()
+	n.forward(l, server, requests)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.links, l)
+}
+
+var firstNumber = regexp.MustCompile(`\d+`)
+
+// sender returns the client id of the first request, and the node that sent it. Nodes put
+// their id first, as in "raft-client-2" and "broker-2-fetcher-0".
+func sender(requests *bufio.Reader) (clientID string, node int32) {
+	const start = 14 // after the size, API key, version, correlation id and length of the client id
+	header, err := requests.Peek(start)
+	if err != nil {
+		return "", 0
+	}
+	header, err = requests.Peek(start + int(binary.BigEndian.Uint16(header[start-2:])))
+	if err != nil {
+		return "", 0
+	}
+	clientID = string(header[start:])
+	id, _ := strconv.Atoi(firstNumber.FindString(clientID))
+	return clientID, int32(id)
+}
+
+func (n *network) forward(l *link, to net.Conn, from *bufio.Reader) {
+	buffer := make([]byte, 16<<10)
+	for {
+		size, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+		if !n.isLost(l) {
+			to.Write(buffer[:size]) // if this fails, the other direction ends the link
+		}
+	}
+}
+
+func (n *network) isLost(l *link) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return l.lost
+}
+
+// forget drops the data of the open links that match. New links work.
+func (n *network) forget(matches func(route) bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for l := range n.links {
+		l.lost = l.lost || matches(l.route)
+	}
+}
+
+// block drops the data of the open and new links that match, until heal.
+func (n *network) block(matches func(route) bool) {
+	n.mu.Lock()
+	n.blocks = append(n.blocks, matches)
+	n.mu.Unlock()
+	n.forget(matches)
+}
+
+// heal ends all blocks, and closes the links between nodes that have lost data. coordsvc
+// must replace its lost connections without help.
+func (n *network) heal() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.blocks = nil
+	for l := range n.links {
+		if l.lost && l.traffic != fromCoordsvc {
+			l.client.Close()
+			l.server.Close()
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package drill
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// buildProgram returns the path of DRILL_PROGRAM, or else of a new build.
+func buildProgram(t *testing.T) string {
+	if path := os.Getenv("DRILL_PROGRAM"); path != "" {
+		require.True(t, filepath.IsAbs(path), "DRILL_PROGRAM must be an absolute path")
+		return path
+	}
+	path := filepath.Join(t.TempDir(), "coordsvc")
+	out, err := exec.Command("go", "build", "-o", path, "../../cmd/coordsvc").CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return path
+}
+
+// A program is coordsvc, as a command and as a service.
+type program struct {
+	path    string
+	rest    string
+	admin   string
+	service *exec.Cmd
+}
+
+func newProgram(t *testing.T, path string) *program {
+	return &program{path: path, rest: kafkatest.ReserveAddr(t), admin: kafkatest.ReserveAddr(t)}
+}
+
+// command runs the program without the settings of this environment.
+func (p *program) command(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, p.path, args...)
+	cmd.Env = []string{"XDG_CONFIG_HOME=/none"}
+	return cmd
+}
+
+// serve starts the service. The caller calls stop.
+func (p *program) serve(ctx context.Context, logFile string, flags ...string) error {
+	log, err := os.Create(logFile)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	args := []string{
+		"serve", "--http-address", p.rest, "--admin-address", p.admin, "--grpc-address", "127.0.0.1:0",
+		"--admin-key-partitions-interval", "1s",
+	}
+	p.service = p.command(ctx, slices.Concat(args, flags)...)
+	p.service.Stderr = log
+	return p.service.Start()
+}
+
+func (p *program) stop() {
+	p.service.Process.Kill()
+	p.service.Wait()
+}
+
+// run runs a command, and decodes its JSON.
+func (p *program) run(ctx context.Context, answer any, args ...string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	cmd := p.command(ctx, slices.Concat(args, []string{"-o", "json"})...)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output() // the exit code is 1 if the cluster has a problem
+	if json.Unmarshal(out, answer) != nil {
+		return errors.Join(fmt.Errorf("no JSON: %s", stderr.String()), err)
+	}
+	return nil
+}
+
+// call calls the REST API, and decodes its JSON. With a request, it uses POST.
+func (p *program) call(path string, request, answer any) error {
+	method := http.MethodGet
+	var body []byte
+	if request != nil {
+		method = http.MethodPost
+		body, _ = json.Marshal(request)
+	}
+	body, err := download(method, "http://"+p.rest+path, body)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, answer)
+}
+
+// healthyPartitions reads the metric. It returns 0 if the series is absent.
+func (p *program) healthyPartitions(keyType string) int {
+	series := regexp.MustCompile(`(?im)^coordsvc_key_partitions\{.*key_type="` + keyType + `".*state="healthy".*\} (\d+)$`)
+	page, _ := download(http.MethodGet, "http://"+p.admin+"/metrics", nil)
+	match := series.FindSubmatch(page)
+	if match == nil {
+		return 0
+	}
+	healthy, _ := strconv.Atoi(string(match[1]))
+	return healthy
+}
+
+func download(method, url string, body []byte) ([]byte, error) {
+	request, err := http.NewRequest(method, url, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Close = true // each state has a new service on the same port
+	client := http.Client{Timeout: time.Minute}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	body, err = io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", response.Status, bytes.Join(bytes.Fields(body), []byte(" ")))
+	}
+	return body, err
+}

@@ -1,0 +1,104 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// A result says how one state went.
+type result struct {
+	controller int32    // the broker with the role A
+	working    string   // what the witness found
+	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
+	wrong      []string // the disagreements
+	notes      []string // disagreements that did not repeat
+	complete   bool     // the drill has made all comparisons
+	err        error
+
+	start   time.Time
+	lastLap time.Time
+	laps    []string
+}
+
+func newResult() *result {
+	now := time.Now()
+	return &result{start: now, lastLap: now}
+}
+
+// lap notes the duration of a phase that has just ended.
+func (r *result) lap(phase string) {
+	r.laps = append(r.laps, fmt.Sprintf("%s %.0f", phase, time.Since(r.lastLap).Seconds()))
+	r.lastLap = time.Now()
+}
+
+const passed = "passed"
+
+func (r *result) outcome() string {
+	switch {
+	case len(r.wrong) > 0:
+		return "DISAGREES"
+	case !r.complete:
+		return "NOT BUILT"
+	default:
+		return passed
+	}
+}
+
+// A report prints the results, and counts them.
+type report struct {
+	mu     sync.Mutex
+	counts map[string]int
+	failed []string
+}
+
+func (r *report) add(s state, result *result) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	facts := []string{fmt.Sprint("A is broker ", result.controller), cmp.Or(result.working, "no survey")}
+	if result.stopped != 0 {
+		facts = append(facts, fmt.Sprint("stopped the SAFE broker ", result.stopped))
+		r.counts["stops after SAFE"]++
+	}
+	fmt.Fprintf(os.Stdout, "seed %d: %s: %v [%s] %.0f s (%s)\n", s.seed, result.outcome(), s,
+		strings.Join(facts, ", "), time.Since(result.start).Seconds(), strings.Join(result.laps, ", "))
+	for _, line := range slices.Sorted(slices.Values(result.wrong)) {
+		fmt.Fprintf(os.Stdout, "    seed %d disagrees: %s\n", s.seed, line)
+	}
+	for _, line := range slices.Sorted(slices.Values(result.notes)) {
+		fmt.Fprintf(os.Stdout, "    seed %d, only once: %s\n", s.seed, line)
+	}
+	if result.err != nil {
+		fmt.Fprintf(os.Stdout, "    seed %d, the drill failed: %v\n", s.seed, result.err)
+	}
+	r.counts["states"]++
+	r.counts["result: "+result.outcome()]++
+	r.counts["release: "+s.release]++
+	for _, f := range s.faults {
+		r.counts["fault: "+f.kind.String()]++
+	}
+	if len(s.faults) == 0 {
+		r.counts["fault: none"]++
+	}
+	if len(result.notes) > 0 {
+		r.counts["states with a disagreement that did not repeat"]++
+	}
+	if result.outcome() != passed {
+		r.failed = append(r.failed, fmt.Sprintf("seed %d: %s: %v", s.seed, result.outcome(), s))
+	}
+}
+
+func (r *report) printSummary() {
+	fmt.Fprintln(os.Stdout, "Summary:")
+	for _, name := range slices.Sorted(maps.Keys(r.counts)) {
+		fmt.Fprintf(os.Stdout, "%5d  %s\n", r.counts[name], name)
+	}
+	for _, line := range r.failed {
+		fmt.Fprintln(os.Stdout, line)
+	}
+}

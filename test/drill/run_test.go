@@ -1,0 +1,128 @@
+package drill
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// recoveryTimeout is how long after the repair all answers must be good.
+const recoveryTimeout = 2 * time.Minute
+
+// A run plays one state on a cluster.
+type run struct {
+	state
+	*cluster
+	*result
+	program *program
+	witness *witness
+
+	faulty      bool // between the faults and their repair
+	forgotten   bool // connections were forgotten at least once
+	steadySince time.Time
+	down        map[int32]bool
+	frozen      map[int32]bool
+	throttled   *kafkatest.Broker
+	created     []string       // topics to delete at the end
+	revivals    []func() error // repairs before the brokers start
+	cleanups    []func() error // repairs that need a whole cluster
+}
+
+// play fills the result. After an error, the cluster is of no further use.
+func play(s state, c *cluster, p *program, result *result) error {
+	r := &run{state: s, cluster: c, result: result, program: p, down: map[int32]bool{}, frozen: map[int32]bool{}}
+	r.witness = &witness{cluster: c, topics: s.topics, acknowledged: map[place][]string{}}
+	if err := r.prepare(); err != nil {
+		return fmt.Errorf("prepare the cluster: %w", err)
+	}
+	if err := r.serve(); err != nil {
+		return fmt.Errorf("start coordsvc: %w", err)
+	}
+	defer p.stop()
+	if err := r.awaitGoodAnswers("before the faults", changeTimeout); err != nil {
+		return err
+	}
+	r.lap("prepare")
+	r.faulty = true
+	for _, f := range s.faults {
+		if err := r.apply(f); err != nil {
+			return fmt.Errorf("%v: %w", f, err)
+		}
+	}
+	r.lap("faults")
+	found, safe, err := r.compare()
+	if err != nil {
+		return err
+	}
+	r.lap("questions")
+	r.tryStop(found, safe)
+	r.lap("stop")
+	if err := r.repair(); err != nil {
+		return fmt.Errorf("repair: %w", err)
+	}
+	r.faulty = false
+	if err := r.awaitGoodAnswers("after the repair", recoveryTimeout); err != nil {
+		return err
+	}
+	r.lap("repair")
+	r.complete = true
+	return r.deleteTopics()
+}
+
+func (r *run) broker(of role) *kafkatest.Broker {
+	return r.Broker((r.controller-1+int32(of))%brokers + 1)
+}
+
+func (r *run) prepare() (err error) {
+	for _, name := range internalTopics {
+		if err := r.set(name, "min.insync.replicas", strconv.Itoa(r.internalMin)); err != nil {
+			return err
+		}
+	}
+	for _, t := range r.topics {
+		r.created = append(r.created, t.name)
+		if err := r.createTopic(t, "delete"); err != nil {
+			return err
+		}
+	}
+	if err := r.awaitHealthy(); err != nil {
+		return err
+	}
+	r.controller, err = r.activeController(r.usesZooKeeper())
+	return err
+}
+
+func (r *run) awaitHealthy() error {
+	if err := r.restoreLeaders(); err != nil {
+		return err
+	}
+	return eventually(changeTimeout, func() error { return r.witness.survey().failure(nil) })
+}
+
+func (r *run) deleteTopics() error {
+	for _, name := range r.created {
+		if err := r.deleteTopic(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// serve starts a new service, so that earlier states have no effect on its answers.
+func (r *run) serve() error {
+	var bootstrap, relays []string
+	for _, role := range r.order {
+		b := r.broker(role)
+		bootstrap = append(bootstrap, b.Addr())
+		relays = append(relays, b.Addr()+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, b.Addr()))
+	}
+	flags := []string{"--kafka-brokers", strings.Join(bootstrap, ",")}
+	if r.has(forget) { // only then, because a relay accepts connections for a dead broker
+		flags = append(flags, "--kafka-address-map", strings.Join(relays, ","))
+	}
+	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("coordsvc-%d.log", r.seed)), flags...)
+}
