@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -69,8 +70,11 @@ func (r *run) compare() (found survey, safe map[int32]string, err error) {
 			break
 		}
 	}
+	// A failed call makes coordsvc replace its connections, so this failure need not repeat.
+	onlyForgets := r.has(forget) && r.kafkaIsHealthy()
 	for question, answers := range seen {
-		if once(answers) {
+		mustRepeat := !onlyForgets || strings.HasPrefix(question, "metric")
+		if mustRepeat && once(answers) {
 			r.notes = append(r.notes, question+": "+answers[0])
 		} else {
 			r.wrong = append(r.wrong, question+": "+answers[0])
