@@ -26,6 +26,7 @@ type Shared[ID comparable, T any] struct {
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
+	read      Reader[T]     // of the call that joined last, because it knows most
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
@@ -168,16 +169,17 @@ func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]
 	if r := s.pending[id]; r != nil {
 		r.users++
 		r.forList = r.forList || isList
+		r.read = read
 		return r
 	}
-	r := &sharedRead[T]{done: make(chan struct{}), users: 2, forList: isList, account: Account{memory: s.memory}}
+	r := &sharedRead[T]{done: make(chan struct{}), users: 2, read: read, forList: isList, account: Account{memory: s.memory}}
 	s.pending[id] = r
 	if s.inUse[id] == nil {
 		s.inUse[id] = make(chan struct{}, maxLargeResults)
 	}
 	if s.running[id] == nil {
 		s.running[id] = make(chan struct{}, 1)
-		go s.run(id, s.running[id], s.inUse[id], read)
+		go s.run(id, s.running[id], s.inUse[id])
 	}
 	return r
 }
@@ -191,7 +193,7 @@ func (s *Shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 }
 
 // run reads until no call waits.
-func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, read Reader[T]) {
+func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}) {
 	for {
 		select {
 		case <-time.After(linger):
@@ -207,7 +209,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}, rea
 		}
 		r := s.next(id)
 		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
-		r.value, r.err = read(r.account.Yielding(ctx), &r.account)
+		r.value, r.err = r.read(r.account.Yielding(ctx), &r.account)
 		cancel()
 		s.weigh(id, r)
 		s.leave(id, r)

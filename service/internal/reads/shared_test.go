@@ -3,6 +3,7 @@ package reads
 import (
 	"context"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -101,5 +102,26 @@ func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
 		time.Sleep(2 * linger) // the readers end
 		require.Zero(t, m.used)
 		require.False(t, lists.heldByLists(0))
+	})
+}
+
+// A reader may hold what its call has found out, such as the brokers that are up to date.
+func TestAReadUsesTheReaderOfOneOfItsCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewShared[int, int](Unlimited())
+		var calls sync.WaitGroup
+		for call := range 3 {
+			calls.Go(func() {
+				got, err := s.Get(t.Context(), 0, time.Now(), func(context.Context, *Account) (int, error) {
+					time.Sleep(time.Second)
+					return call, nil
+				})
+				assert.NoError(t, err)
+				assert.Equal(t, call, got)
+			})
+			time.Sleep(900 * time.Millisecond)
+		}
+		calls.Wait()
+		time.Sleep(2 * linger) // the reader ends
 	})
 }
