@@ -72,7 +72,7 @@ func (l *Lease) exchangeAsPing(ctx context.Context, req kafkawire.Request, into 
 // checkAlive pings the broker, unless it has responded on this lease. A frozen broker, or a connection that a firewall
 // has forgotten, would otherwise keep the lane of the next request.
 func (l *Lease) checkAlive(ctx context.Context) error {
-	if l.responded || l.conn.Err() != nil {
+	if l.responded || l.hasJustResponded() || l.conn.Err() != nil {
 		return l.conn.Err()
 	}
 	slow := l.conn.Slow
@@ -80,6 +80,12 @@ func (l *Lease) checkAlive(ctx context.Context) error {
 	_, err := l.prove(ctx, l.cluster.sendPing)
 	l.conn.Slow = slow
 	return err
+}
+
+// hasJustResponded reports whether the last response is as recent as that of a ping would be. On a slow link, a ping
+// for each lease would double the time of a verdict.
+func (l *Lease) hasJustResponded() bool {
+	return l.cluster.clock.now()-l.conn.respondedAt < min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
 // prove is [pingOrReplace] for a lease. Behind a load balancer, a new connection may lead to another broker.

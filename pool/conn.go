@@ -13,6 +13,7 @@ type conn struct {
 	accepted       bool                    // the broker had accepted us when the connection became ready
 	epoch          int64                   // of the broker when the dial began, see [Cluster.reset]
 	expires        int64                   // MaxLifetime ends
+	respondedAt    int64                   // last; only the holder of the lease writes this
 	idle           int64                   // since when it is idle
 	closeOnRelease bool                    // see [Lease.Retire]
 	awaited        bool                    // [Cluster.awaitResponse] closes it; only the holder of the lease writes this

@@ -95,7 +95,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 		return nil, err
 	}
 	c.dialTook.Store(c.clock.now() - created)
-	cn = &conn{Conn: ready, accepted: ready.Accepted(), idle: c.clock.now(),
+	cn = &conn{Conn: ready, accepted: ready.Accepted(), idle: c.clock.now(), respondedAt: c.clock.now(),
 		expires: created + int64((0.9+0.1*rand.Float64())*float64(c.cfg.MaxLifetime))}
 	cn.session.Store(newSession(ready.Session(), c.clock))
 	return cn, nil

@@ -137,6 +137,7 @@ func (l *Lease) exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 func (l *Lease) noteResult(err error) {
 	if err == nil {
 		l.responded = true
+		l.conn.respondedAt = l.cluster.clock.now()
 	} else if !l.conn.Slow || KindOf(err) == Unreachable {
 		l.cluster.lookupFailed(l.broker, l.conn, err)
 	}
