@@ -75,7 +75,7 @@ func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advic
 	return problem, advice + " Otherwise Kafka changes the in-sync replicas within a minute."
 }
 
-// doubtWords returns nothing if only min.insync.replicas is not known. A gap says that.
+// doubtWords returns nothing if coordsvc only lacks a fact. A gap or a problem of an address says that.
 func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advice string) {
 	silent := slices.Sorted(slices.Values(p.SilentFollowers(e)))
 	switch {

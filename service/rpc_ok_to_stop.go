@@ -64,6 +64,7 @@ func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.F
 	}
 	nodes, err = findNodes(facts, ids, hosts, racks)
 	if err != nil || len(without(facts.Brokers, nodes)) > 0 {
+		s.inspector.CheckObservers(ctx, facts, nodes)
 		return nodes, err
 	}
 	bad := violations{cause: verdict.NoBrokerRemains, retriable: facts.MayReturn()}

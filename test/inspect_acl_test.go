@@ -98,7 +98,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	require.EqualValues(t, 3, counted(resp))
 	require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), resp.GetMessage())
 	for _, what := range resp.GetNotSeen() {
-		require.Regexp(t, "transactional ids|the number of partitions", what)
+		require.Regexp(t, "transactional ids|the number of partitions|whether the leaders serve", what)
 	}
 	require.NotEmpty(t, resp.GetNotSeen())
 }

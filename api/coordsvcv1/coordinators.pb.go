@@ -4084,8 +4084,8 @@ type KeyPartition struct {
 	//   - `LOADING`: the leader is still loading the partition.
 	//   - `NOT_SERVED`: the leader refuses the keys, for example because it could not load them.
 	//   - `COMMITS_FAIL`: too few replicas are in sync, or one of them is dead and still counts.
-	//   - `NOT_CHECKED`: commits may fail. The quorum or an in-sync replica does not respond, or
-	//     `min.insync.replicas` is not known.
+	//   - `NOT_CHECKED`: commits may fail. The quorum or an in-sync replica does not respond,
+	//     coordsvc could not ask the leader, or `min.insync.replicas` is not known.
 	//   - `HEALTHY`: coordsvc found nothing wrong. Kafka does not show `LOADING` and `NOT_SERVED` for
 	//     SHARE, for TRANSACTION before 3.0, for GROUP before 0.10.2, or with the gap `SERVING`.
 	Health string `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"`

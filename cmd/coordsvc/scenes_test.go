@@ -119,6 +119,7 @@ var scenes = map[string][]sceneRow{
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than its min.insync.replicas", "20 groups cannot commit"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -164,6 +165,9 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "Not safe to stop broker 4", "NOT SAFE to stop broker 4"},
 		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the listener that coordsvc uses to broker 4", "Add the listener"},
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
+	},
+	"no-listener-hidden": {
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "may be a broker without the listener", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Wait until controller 9 runs", "name the controllers of the rack"},

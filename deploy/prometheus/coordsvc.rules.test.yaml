@@ -88,14 +88,16 @@ tests:
           - exp_labels: {severity: critical, job: c, key_type: GROUP}
             exp_annotations:
               summary: The leaders of 1 partitions behind GROUP keys do not serve them
-              description: The clients of their keys stand still. coordsvc partitions --problems shows the partitions and the cause.
+              description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
       - eval_time: 9m
         alertname: CoordsvcNoQuorum
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
               summary: The quorum of the controllers or ZooKeeper does not respond (cluster eu)
-              description: No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+              description: >-
+                No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+                After a long outage of ZooKeeper, run coordsvc is-whole --server URL to end this alert.
       - eval_time: 9m
         alertname: CoordsvcDiskFailed
         exp_alerts:

@@ -13,17 +13,18 @@ func sickScenes() map[string]Layout {
 	scratch := Topic{Name: "scratch", Replicas: []int32{1}, MinInSync: 1}
 	aroundFour := []Topic{{Name: "ledger", Replicas: []int32{1, 4}, MinInSync: 2}, {Name: "logs", Replicas: []int32{2, 4, 3}, MinInSync: 1}}
 	return map[string]Layout{
-		"damaged":          {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: damage(43)},
-		"failed-disk":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
-		"frozen":           {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
-		"behind":           {Brokers: 3, Groups: groups, Voters: dedicated, Alter: observe(1, false)},
-		"migration":        {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
-		"migration-frozen": {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},
-		"no-listener":      {Brokers: 4, Unused: true, Topics: aroundFour, Alter: hideFour},
-		"racks":            {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}},
-		"starting":         {Brokers: 2, Groups: groups, Voters: dedicated, Down: []int32{1}},
-		"observer":         {Brokers: 3, Groups: groups, Alter: observe(8, true)},
-		"new-disk":         {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}, Alter: observe(9, true)},
+		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: damage(43)},
+		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
+		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
+		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Alter: observe(1, false)},
+		"migration":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
+		"migration-frozen":   {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},
+		"no-listener":        {Brokers: 4, Unused: true, Topics: aroundFour, Alter: hideFour},
+		"no-listener-hidden": {Brokers: 4, Unused: true, Topics: []Topic{{Name: "ledger", Replicas: []int32{1, 4}, Hidden: true}}, Alter: hideFourAndTopics},
+		"racks":              {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}},
+		"starting":           {Brokers: 2, Groups: groups, Voters: dedicated, Down: []int32{1}},
+		"observer":           {Brokers: 3, Groups: groups, Alter: observe(8, true)},
+		"new-disk":           {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}, Alter: observe(9, true)},
 	}
 }
 
@@ -118,4 +119,12 @@ func hideFour(node int32, resp kafkawire.Response) {
 		m.Brokers = m.Brokers[:3]
 	}
 	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) { p.OfflineReplicas = []int32{4} })
+}
+
+// hideFourAndTopics is hideFour without a permission for all topics.
+func hideFourAndTopics(node int32, resp kafkawire.Response) {
+	hideFour(node, resp)
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) == 0 {
+		m.Topics = []kafkawire.MetadataTopic{{Name: "any", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}}
+	}
 }

@@ -104,7 +104,7 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 	}
 	if p := i.misleads(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
 		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
-		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotAsked)
+		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotReached)
 	} else {
 		keys.doubts = i.Unidentified(keys.Node)
 	}
@@ -129,7 +129,7 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	for _, e := range refused {
 		if p != nil {
 			e.Finding, e.Trouble = Unreachable, Trouble{Text: p.Error(), Problem: p}
-			e.response = partitions.NotAsked
+			e.response = partitions.NotReached
 		} else if gaps != nil {
 			e.AddressNotSeen = &gaps[0]
 		}

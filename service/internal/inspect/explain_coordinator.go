@@ -61,9 +61,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 		finding, trouble := blame(err, excused)
 		for _, e := range open {
 			e.Finding, e.Trouble = finding, trouble
-			if isSilence(err, excused) {
-				e.response = partitions.NoResponse
-			}
+			e.response = responseAfter(err, excused)
 		}
 	}
 	if !Listable(t) {

@@ -26,6 +26,8 @@ type Facts struct {
 	CutOff []int32
 	// Hosts says which nodes have replicas of any topic. It is zero until coordsvc has read all topics.
 	Hosts Hosts
+	// HostsNotSeen is not zero if ACLs may hide the replicas of a node that only follows the quorum.
+	HostsNotSeen Cause
 
 	// UserTopics are sorted by name. If there is no list, TopicsNotSeen says why.
 	UserTopics    []UserTopic
@@ -43,34 +45,52 @@ type Facts struct {
 	fenced   []int32   // only if a node that is not listed follows the quorum
 }
 
-// Facts reads the quorum, and then the internal topics of all key types from a broker that keeps up with it.
+// Facts reads the quorum, and the internal topics of all key types from a broker that keeps up with it.
 func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	began := time.Now()
 	roll, err := i.callRoll(ctx)
 	if err != nil {
 		return nil, err
 	}
-	f := &Facts{Quorum: i.quorum(withSources(ctx, roll.sources), began)}
-	roll.dropBehind(f.Quorum)
-	ctx = withSources(ctx, roll.sources)
+	ctx, cancel := context.WithCancel(withSources(ctx, roll.sources))
+	defer cancel()
+	quorums := make(chan *Quorum, 1)
+	go func() { quorums <- i.quorum(ctx, began) }()
+	f, err := i.readFacts(ctx, began)
+	if err != nil {
+		return nil, err
+	}
+	quorum := <-quorums
+	if roll.dropBehind(quorum) && len(roll.sources) > 0 { // the view may be from that broker
+		if f, err = i.readFacts(withSources(ctx, roll.sources), time.Now()); err != nil {
+			return nil, err
+		}
+	}
+	f.Quorum = quorum
+	f.addRollCall(roll)
+	f.addQuorum(quorum)
+	f.CutOff = f.cutOff()
+	i.findFenced(f.within(ctx), f)
+	return f, nil
+}
+
+// readFacts returns facts that have only a view, which was requested after began.
+func (i *Inspector) readFacts(ctx context.Context, began time.Time) (f *Facts, err error) {
+	f = new(Facts)
 	f.View, err = anyBroker(ctx, i.cluster, readSmallView)
 	if err == nil && f.View == nil {
 		if f.snapshot, err = i.snapshot(ctx, began); err == nil {
 			f.View = f.snapshot.view.clone()
 		}
 	}
+	if err == nil {
+		err = i.addSettings(ctx, f.View)
+	}
 	if err != nil {
 		return nil, err
 	}
 	f.began = began
-	f.addRollCall(roll)
-	f.addQuorum(f.Quorum)
-	f.CutOff = f.cutOff()
-	if err := i.addSettings(ctx, f.View); err != nil {
-		return nil, err
-	}
 	i.confirm(ctx, f.View)
-	i.findFenced(ctx, f)
 	return f, nil
 }
 

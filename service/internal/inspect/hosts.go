@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"crypto/rand"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -58,6 +59,27 @@ func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 	}
 	f.Hosts = f.snapshot.hosts
 	return nil
+}
+
+// CheckObservers sets f.HostsNotSeen. It needs [Inspector.ReadHosts].
+func (i *Inspector) CheckObservers(ctx context.Context, f *Facts, nodes []int32) {
+	if !f.snapshot.authorizer || !slices.ContainsFunc(nodes, f.OnlyObserves) {
+		return
+	}
+	denied, err := i.deniedTopics(f.within(ctx), []string{rand.Text()})
+	switch {
+	case err != nil:
+		f.HostsNotSeen = failed(err)
+	case denied != nil:
+		f.HostsNotSeen = DescribeTopics
+	default:
+		f.HostsNotSeen = Cause{Text: "a DENY ACL may hide its topics"}
+	}
+}
+
+// OnlyObserves reports whether a node follows the quorum, but has neither a vote nor a replica that coordsvc can see.
+func (f *Facts) OnlyObserves(node int32) bool {
+	return slices.Contains(f.Quorum.observers, node) && !slices.Contains(f.Quorum.Voters, node) && !f.IsBroker(node)
 }
 
 // findFenced tells a broker that is starting from a controller without a vote, from Kafka 4.0 on. Both follow the

@@ -41,6 +41,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
@@ -50,7 +51,8 @@ import (
 type Inspector struct {
 	cluster  *pool.Cluster
 	seen     seen
-	kraft    atomic.Bool // a broker does not use ZooKeeper
+	mayProbe [kafkawire.KeyTypeShare + 1]atomic.Bool // Kafka allowed the last made-up key
+	kraft    atomic.Bool                             // a broker does not use ZooKeeper
 	searches searches
 
 	lists     *reads.Shared[listID, *keyList]

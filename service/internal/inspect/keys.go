@@ -85,11 +85,18 @@ const loadingPause = 250 * time.Millisecond
 // serve, without an error. In the first second after its start, these are all. So keysOf asks for each partition.
 func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, node int32) Keys {
 	keys := Keys{Node: node}
-	verified := !topic.leads(node)
-	for round := 1; ; round++ {
+	verified := !topic.leads(node) // before the list was requested
+	for {
+		var why Cause
+		var late bool
+		var asking sync.WaitGroup
+		if !verified {
+			asking.Go(func() { why, late = i.askLeader(ctx, topic, node) })
+		}
 		l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.list(ctx, topic.KeyType, node)
 		})
+		asking.Wait()
 		switch {
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
@@ -104,11 +111,10 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 			return Keys{Node: node, List: l.keys}
 		}
 		keys.List = l.keys
-		asked := time.Now()
-		final := i.checkServing(ctx, topic, &keys, l.loading)
+		final := keys.checkServing(topic, why, l.loading)
 		verified = !final && keys.Incomplete == (Cause{})
-		listIsRecent := len(l.keys) > 0 && time.Since(asked) < loadingPause && round == 1
-		if final || verified && listIsRecent {
+		mayBeOlder := len(l.keys) == 0 || late // than the moment at which the broker began to serve
+		if final || verified && !mayBeOlder {
 			return keys
 		}
 		if !verified && pause(ctx, loadingPause) != nil {
@@ -118,30 +124,33 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 	}
 }
 
-// checkServing sets why a list may lack the keys of a partition. If final is true, another attempt gives the same result.
-func (i *Inspector) checkServing(ctx context.Context, topic *Topic, keys *Keys, listSaysLoading bool) (final bool) {
-	why := i.askLeader(ctx, topic, keys.Node)
-	refused := topic.ledWith(keys.Node, partitions.Refuses)
-	keys.notAsked = why.MissingACL != ACL{}
-	keys.Incomplete = Cause{}
+// checkServing sets why a list may lack the keys of a partition. why is the result of askLeader. If final is true,
+// another attempt gives the same result.
+func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
+	left := topic.ledWith(k.Node, partitions.HasLeft)
+	refused := topic.ledWith(k.Node, partitions.Refuses)
+	k.notAsked = why.MissingACL != ACL{}
+	k.Incomplete = Cause{}
 	switch {
-	case listSaysLoading, topic.ledWith(keys.Node, partitions.Loads) != nil:
+	case listSaysLoading, topic.ledWith(k.Node, partitions.Loads) != nil:
 		topic.Responses.set(refused, partitions.Loads)
-		keys.Incomplete = stillLoading
+		k.Incomplete = stillLoading
 		return false
 	case why.Failed:
-		keys.Incomplete = Cause{Text: why.Text}
+		k.Incomplete = Cause{Text: why.Text}
 		return false
+	case left != nil:
+		k.Incomplete = Cause{Text: "it no longer leads " + topic.Names(left) + "; ask again"}
 	case why == Cause{} && refused == nil:
 		return false
 	case why == Cause{}:
-		keys.Incomplete = Cause{Text: "it leads " + topic.Names(refused) + ", but does not serve " + english.Form(len(refused), "it", "them"), unserved: true}
-	case len(keys.List) > 0: // at least the broker has started
-	case keys.notAsked:
-		keys.Incomplete = why
-		keys.Incomplete.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
+		k.Incomplete = Cause{Text: "it leads " + topic.Names(refused) + ", but does not serve " + english.Form(len(refused), "it", "them"), unserved: true}
+	case len(k.List) > 0: // at least the broker has started
+	case k.notAsked:
+		k.Incomplete = why
+		k.Incomplete.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
 	default:
-		keys.Incomplete = mayBeStarting
+		k.Incomplete = mayBeStarting
 	}
 	return true
 }

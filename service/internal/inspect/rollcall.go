@@ -16,8 +16,8 @@ import (
 
 // A rollCall has what all brokers said when coordsvc asked them for the list of brokers.
 type rollCall struct {
-	// responded and silent are sorted. They lack the brokers whose address coordsvc cannot use.
-	responded, silent []int32
+	// These are sorted. It is not the fault of an unreached broker that it did not respond.
+	responded, silent, unreached []int32
 	// sources are the brokers that may give facts, in random order: they responded, and every other one lists them.
 	sources []int32
 }
@@ -55,6 +55,8 @@ func (i *Inspector) callRoll(ctx context.Context) (*rollCall, error) {
 			r.sources = append(r.sources, node)
 		case isSilence(errs[n], wait < fairWait):
 			r.silent = append(r.silent, node)
+		default:
+			r.unreached = append(r.unreached, node)
 		}
 	}
 	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
@@ -95,9 +97,11 @@ func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err err
 	return slices.Compact(nodes), nil
 }
 
-// dropBehind takes no facts from brokers that lag the quorum.
-func (r *rollCall) dropBehind(q *Quorum) {
-	r.sources = slices.DeleteFunc(r.sources, func(node int32) bool { return slices.Contains(q.behind, node) })
+// dropBehind takes no facts from brokers that lag the quorum. It reports whether a source does.
+func (r *rollCall) dropBehind(q *Quorum) bool {
+	before := r.sources
+	r.sources = slices.DeleteFunc(slices.Clone(before), func(node int32) bool { return slices.Contains(q.behind, node) })
+	return len(r.sources) < len(before)
 }
 
 type sourcesKey struct{}
@@ -116,6 +120,7 @@ func sourcesOf(ctx context.Context) []int32 {
 func (view *View) addRollCall(r *rollCall) {
 	view.roll = r
 	view.Evidence.Silent = r.silent
+	view.Evidence.Unreached = r.unreached
 	if len(r.sources) == 0 && len(r.responded) > 0 {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapMetadata, Fact: "current Metadata", Cause: Cause{
 			Text: "every broker that responds is behind the controllers, or another broker does not list it", Failed: true,

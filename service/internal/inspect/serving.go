@@ -64,8 +64,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 // its partitions a moment after Metadata names it.
 const refusalTimeout = 2 * time.Second
 
-// askLeader records which of its partitions a broker serves. If the broker does not tell, the cause says why.
-func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) Cause {
+// askLeader records which of its partitions a broker serves. If the broker does not tell, the cause says why. late
+// reports that it refused some at first.
+func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
 		if p := &topic.Partitions[n]; p.Leader == node {
@@ -73,31 +74,38 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) Cau
 		}
 	}
 	if led == nil || !Listable(topic.KeyType) {
-		return Cause{}
+		return Cause{}, false
 	}
 	began := time.Now()
 	patience, cancel := halfOf(ctx)
 	defer cancel()
-	for open := led; ; {
+	for open := led; ; late = true {
 		why, err := i.askLeaderOnce(ctx, topic, node, open)
-		if err != nil && isSilence(err, time.Since(began) < fairWait) {
-			topic.Responses.set(led, partitions.NoResponse)
+		if err != nil {
+			topic.Responses.set(open, responseAfter(err, time.Since(began) < fairWait))
 		}
 		if why != (Cause{}) {
-			return why
+			return why, late
 		}
 		open = topic.ledWith(node, partitions.Refuses)
 		if topic.ledWith(node, partitions.Loads) != nil { // before Kafka 4.0, the other partitions wait in a queue
 			topic.Responses.set(open, partitions.Loads)
-			return Cause{}
+			return Cause{}, late
 		}
 		if open == nil || time.Since(began) >= refusalTimeout || pause(patience, loadingPause) != nil {
-			return Cause{}
+			return Cause{}, late
 		}
 	}
 }
 
-// askLeaderOnce sends one key first, because Kafka logs each key that it denies.
+// responseAfter returns what a failed request says about a leader. excused is that of blame.
+func responseAfter(err error, excused bool) partitions.Response {
+	if isSilence(err, excused) {
+		return partitions.NoResponse
+	}
+	return partitions.NotReached
+}
+
 func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
@@ -105,29 +113,58 @@ func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32,
 	}
 	defer lease.Release()
 	keys := topic.madeUpKeys(indexes)
-	codes, err := lease.Probe(ctx, topic.KeyType, keys[:1])
-	if err == nil && denied(codes[0]) {
-		return missing(describeAll(topic.KeyType)), nil
-	}
-	if err == nil {
-		var rest []kafkawire.ErrorCode
-		rest, err = lease.Probe(ctx, topic.KeyType, keys[1:])
-		codes = append(codes, rest...)
-	}
+	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
 		return cannotTell, nil
 	case err != nil:
 		return failed(err), err
+	case denied(codes[0]):
+		return missing(describeAll(topic.KeyType)), nil
 	}
+	var elsewhere []int32
 	for n, code := range codes {
-		response := responseOf(code)
-		if response == partitions.Refuses && namesAnother(ctx, lease, topic.KeyType, keys[n], node) {
-			response = partitions.NotAsked
+		topic.Responses.set(indexes[n:n+1], responseOf(code))
+		if responseOf(code) == partitions.Refuses && namesAnother(ctx, lease, topic.KeyType, keys[n], node) {
+			elsewhere = append(elsewhere, indexes[n])
 		}
-		topic.Responses.set(indexes[n:n+1], response)
 	}
+	topic.excuse(ctx, lease, node, elsewhere)
 	return Cause{}, nil
+}
+
+// probeIfAllowed sends one key first, unless Kafka allowed the last probe, because Kafka logs each key that it denies.
+func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
+	first := 1
+	if i.mayProbe[t].Load() {
+		first = len(keys)
+	}
+	codes, err := lease.Probe(ctx, t, keys[:first])
+	if err != nil {
+		return nil, err
+	}
+	i.mayProbe[t].Store(!denied(codes[0]))
+	if denied(codes[0]) {
+		return codes, nil
+	}
+	rest, err := lease.Probe(ctx, t, keys[first:])
+	return append(codes, rest...), err
+}
+
+// excuse is for partitions whose keys a broker refuses because it names another coordinator. Either it no longer
+// leads them, or it puts the keys into other partitions (resized.go). Its own Metadata shows which.
+func (t *Topic) excuse(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
+	if indexes == nil {
+		return
+	}
+	t.Responses.set(indexes, partitions.HasLeft)
+	lease.ExpectSlow()
+	own, err := readTopic(ctx, lease, t.KeyType)
+	if err != nil {
+		return
+	}
+	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
+	t.Responses.set(stillLed, partitions.NotAsked)
 }
 
 var cannotTell = Cause{Text: "this release does not show it"}
@@ -147,8 +184,7 @@ func responseOf(code kafkawire.ErrorCode) partitions.Response {
 
 func isAboutPartition(code kafkawire.ErrorCode) bool { return responseOf(code) != partitions.NotAsked }
 
-// namesAnother reports whether a broker is right to refuse a key, because it names another coordinator. The leader
-// has moved then, or the broker puts the key into another partition (resized.go).
+// namesAnother reports whether a broker names another coordinator for a key.
 func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, key string, node int32) bool {
 	var resp kafkawire.FindCoordinatorResponse
 	err := lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}, &resp)

@@ -76,7 +76,9 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		s.addResponses(&view.Topics[t])
 	}
 	if nodes != nil { // they have had more time than in the roll call
-		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), func(node int32) bool { return s.Silent[node] == "" })
+		responded := func(node int32) bool { return s.Silent[node] == "" }
+		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), responded)
+		view.Evidence.Unreached = slices.DeleteFunc(slices.Clone(view.Evidence.Unreached), responded)
 	}
 	return s
 }
@@ -88,7 +90,7 @@ func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32
 	for _, node := range topic.Leaders() {
 		if !slices.Contains(except, node) {
 			wait.Go(func() {
-				if why := i.askLeader(ctx, topic, node); why.MissingACL != (ACL{}) {
+				if why, _ := i.askLeader(ctx, topic, node); why.MissingACL != (ACL{}) {
 					denied.Store(true)
 				}
 			})

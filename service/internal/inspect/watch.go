@@ -53,7 +53,7 @@ func (w *Watch) Read(ctx context.Context) (*View, *Quorum, error) {
 	var wait sync.WaitGroup
 	for n := range view.Topics {
 		if topic := &view.Topics[n]; w.mayAsk(topic.KeyType, GapServing) {
-			wait.Go(func() { denied[n] = i.askLeaders(ctx, topic, view.roll.silent) })
+			wait.Go(func() { denied[n] = i.askLeaders(ctx, topic, slices.Concat(view.roll.silent, view.roll.unreached)) })
 		}
 	}
 	quorum := i.AddQuorum(ctx, view)

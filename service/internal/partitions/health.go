@@ -27,28 +27,42 @@ const (
 // A Response is what the leader of a partition said when coordsvc asked it for a key of the partition.
 type Response int
 
-// The responses. NotAsked is also for a leader that cannot or may not tell.
+// The responses.
 const (
-	NotAsked Response = iota
+	NotAsked Response = iota // or it cannot or may not tell
 	Serves
 	Loads
 	Refuses
+	HasLeft // it no longer leads the partition
 	NoResponse
+	NotReached // by a fault of its address, or of coordsvc
 )
 
 // Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.
 type Evidence struct {
 	// Silent are the brokers that Metadata lists, but that did not respond.
 	Silent []int32
+	// Unreached are the brokers that coordsvc could not ask, for example because it has never reached their address.
+	Unreached []int32
 	// Current are the nodes that keep up with the quorum, and Behind those that do not. Other nodes are not known.
 	Current, Behind []int32
 	// Frozen reports that the quorum or ZooKeeper does not work, so that no leader and no in-sync replica can change.
 	Frozen bool
 }
 
+// silent also has the unreached brokers if Metadata is frozen. Otherwise Kafka would drop them if they were dead.
+func (e *Evidence) silent() []int32 {
+	if e.Frozen {
+		return slices.Concat(e.Silent, e.Unreached)
+	}
+	return e.Silent
+}
+
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health {
-	leaderIsSilent := leader == NoResponse || leader == NotAsked && slices.Contains(e.Silent, p.Leader)
+	noWord := leader == NotAsked || leader == NotReached
+	leaderIsSilent := leader == NoResponse || noWord && slices.Contains(e.silent(), p.Leader)
+	leaderNotSeen := leader == HasLeft || leader == NotReached || noWord && slices.Contains(e.Unreached, p.Leader)
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
 	switch {
 	case p.Hidden:
@@ -63,7 +77,7 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 		return NotServed
 	case len(p.InSync) < p.Required(minInSync), p.Blocking(e) != nil:
 		return CannotCommit
-	case e.Frozen, p.SilentFollowers(e) != nil, mayHaveTooFew:
+	case leaderNotSeen, e.Frozen, p.SilentFollowers(e) != nil, mayHaveTooFew:
 		return NotChecked
 	default:
 		return Healthy
@@ -73,7 +87,7 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 // SilentFollowers returns the in-sync followers that show no sign of life. If the quorum still hears a broker, only
 // the way from coordsvc to the broker is broken.
 func (p *Partition) SilentFollowers(e *Evidence) []int32 {
-	return without(both(p.InSync, e.Silent), append([]int32{p.Leader}, e.Current...))
+	return without(both(p.InSync, e.silent()), append([]int32{p.Leader}, e.Current...))
 }
 
 // Blocking returns the silent followers that are dead as far as anybody can tell. A commit waits for every in-sync replica.

@@ -67,14 +67,14 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 	return s.reasonFor(t, t.String()+" "+predicate, distinct(t.noListener))
 }
 
-// reasonFor chooses the advice for the partitions of a tally. noListener are brokers that would have to lead them.
-func (s *Stop) reasonFor(t *tally, message string, noListener []int32) *Reason {
+// reasonFor chooses the advice for the partitions of a tally. leaders would have to lead them, but lack the listener.
+func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
-	case t.obstacle > nextLacksListener:
+	case t.obstacle > noListener:
 		return t.choice().reason(message)
-	case noListener != nil:
-		return &Reason{Message: message, Brokers: noListener,
-			Advice: "Add the listener that coordsvc uses to " + english.Brokers(noListener) + ", or connect coordsvc to a listener that every broker has."}
+	case leaders != nil:
+		return &Reason{Message: message, Brokers: leaders,
+			Advice: "Add the listener that coordsvc uses to " + english.Brokers(leaders) + ", or connect coordsvc to a listener that every broker has."}
 	case t.failedDisk:
 		return s.repairDisks(message)
 	default:

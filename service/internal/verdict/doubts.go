@@ -62,6 +62,11 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if s.facts.DefaultsNotSeen.Failed && s.Brokers != nil {
 		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
 	}
+	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
+		deniedButWanted := s.Strict && why == inspect.DescribeTopics
+		observers := filter(s.Nodes, s.facts.OnlyObserves)
+		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+" may be a broker without the listener of coordsvc", why, why.Failed || deniedButWanted)
+	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
 	}

@@ -37,6 +37,9 @@ func (p placement) leaderless() bool { return p.Leader == kafkawire.NoNode }
 // reallyLeaderless is false if the leader only lacks the listener of coordsvc.
 func (p placement) reallyLeaderless() bool { return p.leaderless() && !p.Hidden }
 
+// neverWorks reports whether writes fail although all replicas may be in sync.
+func (p placement) neverWorks() bool { return p.Hidden || len(p.Replicas) < p.needed() }
+
 // needed returns how many in-sync replicas the partition needs for a write.
 func (p placement) needed() int { return max(1, p.Required(p.minInSync)) }
 
@@ -49,7 +52,7 @@ func (s *Stop) effectOn(p *placement) Effect {
 		}
 	}
 	tooFewInSync := !s.whole && left < p.needed()
-	fails := p.reallyLeaderless() || tooFewInSync
+	fails := p.reallyLeaderless() || tooFewInSync || s.whole && p.neverWorks()
 	lagMatters := touched || s.whole
 	switch {
 	case touched && left == 0 && p.unclean && s.remaining(p.Replicas) != nil:
@@ -124,7 +127,7 @@ type obstacle int
 // The advice is for the greatest obstacle.
 const (
 	noObstacle obstacle = iota
-	nextLacksListener
+	noListener
 	needsIgnoredBroker
 	tooFewReplicas
 	oneReplica
@@ -136,6 +139,10 @@ func (s *Stop) obstacleOf(p *placement) obstacle {
 	final.Replicas = filter(p.Replicas, func(node int32) bool { return !slices.Contains(p.move.Removing, node) })
 	usable := filter(final.Replicas, func(node int32) bool { return !s.gone(p, node) })
 	switch {
+	case s.whole && p.Hidden:
+		return noListener
+	case s.whole && len(final.Replicas) < final.needed():
+		return tooFewReplicas
 	case !slices.ContainsFunc(final.Replicas, s.stops):
 		return noObstacle
 	case len(final.Replicas) == 1:
@@ -143,7 +150,7 @@ func (s *Stop) obstacleOf(p *placement) obstacle {
 	case len(final.Replicas) <= final.needed():
 		return tooFewReplicas
 	case s.losesListener(p):
-		return nextLacksListener
+		return noListener
 	case len(s.remaining(usable)) >= final.needed():
 		return noObstacle
 	case len(usable) > final.needed():

@@ -138,7 +138,11 @@ func TestVerdictAgreesWithAModel(t *testing.T) {
 		if got.Verdict != Safe {
 			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
 		}
-		require.Equal(t, Safe, judgeOf(m.healed().facts(), Options{}).Whole(nil, nil).Verdict, "%+v", m)
+		healed := m.healed()
+		someFail := slices.ContainsFunc(healed.partitions, func(p modelPartition) bool { return !healed.writable(p) })
+		whole := judgeOf(healed.facts(), Options{}).Whole(nil, nil)
+		require.Equal(t, !someFail, whole.Verdict == Safe, "%+v", m)
+		require.False(t, whole.WaitingHelps, "%+v", m)
 	}
 	for _, verdict := range []Verdict{Safe, Wait, NotSafe} {
 		require.Greater(t, seen[verdict], 1000, "the layouts must reach each verdict")

@@ -221,7 +221,11 @@ func brokerDown(s *Stop) *Reason {
 
 func alreadyFailing(s *Stop) *Reason {
 	t := &s.unsettled[AlreadyFailing]
-	return s.topicFailure(t, english.Form(t.partitions, "already has", "already have")+" no leader or too few in-sync replicas")
+	leader := "no leader"
+	if t.noListener != nil {
+		leader += " on this listener,"
+	}
+	return s.topicFailure(t, english.Form(t.partitions, "already has ", "already have ")+leader+" or too few in-sync replicas")
 }
 
 func replicasLagging(s *Stop) *Reason {

@@ -36,6 +36,8 @@ type Stop struct {
 	involved, silent, loading, lagging, failedDisks []int32
 	// missed are the brokers that Metadata does not list. down are those of them that do not respond either.
 	missed, down []int32
+	// unlisted are missed, but in sync. With ZooKeeper, they have just died or lack the listener of coordsvc.
+	unlisted []int32
 }
 
 // LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
@@ -117,6 +119,9 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 		if matters && !s.isInvolved(node) {
 			s.involved = append(s.involved, node)
 		}
+	}
+	if s.facts.Quorum.ZooKeeper && !p.leaderless() {
+		s.unlisted = union(s.unlisted, filter(p.InSync, func(node int32) bool { return !s.runs(node) }))
 	}
 	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
 	if effect == NoEffect {

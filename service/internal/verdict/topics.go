@@ -49,7 +49,7 @@ type tally struct {
 	lasting    TopicList // waiting does not help them
 	obstacle   obstacle
 	awaited    []int32
-	noListener []int32 // next leaders that lack the listener of coordsvc
+	noListener []int32 // leaders, now or after the stop, that lack the listener of coordsvc
 	failedDisk bool
 }
 
@@ -71,9 +71,8 @@ func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waiti
 	if effect == Lagging || o == noObstacle {
 		return !failedDisk
 	}
-	if o == nextLacksListener {
-		next, _ := p.IfStopped(s.Nodes, 0)
-		t.noListener = union(t.noListener, []int32{next})
+	if o == noListener {
+		t.noListener = union(t.noListener, p.ToStart())
 	}
 	t.obstacle = max(t.obstacle, o)
 	if topic != t.lasting.last {

@@ -18,6 +18,9 @@ func (s *Stop) warnings() (list []string) {
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
 		list = append(list, "Kafka does not show the rack of "+english.Nodes(others, others)+". Name each controller that stops with the rack.")
 	}
+	if nodes := distinct(s.unlisted); nodes != nil {
+		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " runs, it lacks", " run, they lack")+" the listener that coordsvc uses, and waiting does not help.")
+	}
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
 	}

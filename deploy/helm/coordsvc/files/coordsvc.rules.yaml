@@ -97,12 +97,12 @@ groups:
           description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
 
       - alert: CoordsvcPartitionsNotServed
-        expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
+        expr: min by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The leaders of {{ $value }} partitions behind {{ $labels.key_type }} keys do not serve them{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: The clients of their keys stand still. coordsvc partitions --problems shows the partitions and the cause.
+          description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
 
       - alert: CoordsvcNoQuorum
         expr: max by (job, cluster) (coordsvc_quorum_up) == 0
@@ -110,7 +110,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The quorum of the controllers or ZooKeeper does not respond{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+          description: >-
+            No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
+            After a long outage of ZooKeeper, run coordsvc is-whole --server URL to end this alert.
 
       - alert: CoordsvcDiskFailed
         expr: max by (job, cluster, node) (coordsvc_broker_disk_failed) > 0

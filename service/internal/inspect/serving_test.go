@@ -1,0 +1,39 @@
+package inspect
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A broker that names another coordinator has either handed the partition over, or counts other partitions.
+func TestALeaderThatNamesAnotherCoordinator(t *testing.T) {
+	for moved, want := range map[bool]partitions.Health{true: partitions.NotChecked, false: partitions.Healthy} {
+		simulate(t, func(t *testing.T) {
+			s := newScript(t)
+			i, view := s.view(t)
+			s.serves(s.stubs[1], kafkawire.ErrNotCoordinator)
+			s.stubs[1].On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+				resp := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
+				resp.Coordinators[0].NodeID = 3
+				r.Reply(resp)
+			})
+			if moved {
+				s.believes(2, 3, 2, 1)
+			}
+			_, notSeen := s.count(t, i, view, 5*time.Second)
+			topic := &view.Topics[0]
+			require.Equal(t, want, topic.Health(&topic.Partitions[1]))
+			if moved {
+				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; ask again"}, notSeen)
+			} else {
+				require.Empty(t, notSeen)
+			}
+		})
+	}
+}
