@@ -179,6 +179,12 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	c.count.closed[closedBroken].Add(1)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if cn.epoch == b.epoch { // no earlier replacement has done it
+		c.zooKeeper.lose(b)
+		for _, ln := range b.lanes {
+			ln.lose(b)
+		}
+	}
 	c.reset(b, cn)
 	cn.Conn = fresh.Conn
 	cn.accepted = fresh.accepted

@@ -108,3 +108,42 @@ func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
 		require.Empty(t, stubs[1].Lookups())
 	})
 }
+
+// A deafConn drops all responses after the firewall has forgotten it.
+type deafConn struct {
+	net.Conn
+
+	forgotten *atomic.Bool
+}
+
+func (c deafConn) Read(p []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(p)
+		if err != nil || !c.forgotten.Load() {
+			return n, err
+		}
+	}
+}
+
+func TestOverdueRequestOnAForgottenConnection(t *testing.T) {
+	var current atomic.Pointer[atomic.Bool]
+	current.Store(new(atomic.Bool))
+	behindFirewall := func(cfg *Config) {
+		dial := cfg.Dial
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			nc, err := dial(ctx, network, addr)
+			return deafConn{nc, current.Load()}, err
+		}
+	}
+	inOutage(t, func(t *testing.T, o *outage) {
+		require.Error(t, o.settings(t.Context(), 0))
+		time.Sleep(10 * time.Second)
+		current.Swap(new(atomic.Bool)).Store(true)
+		time.Sleep(10 * time.Second)
+		require.Error(t, o.settings(t.Context(), 1), "the lost request may still hold a thread")
+		require.EqualValues(t, 1, o.held.Load())
+		o.end.Open()
+		time.Sleep(firstPause)
+		require.NoError(t, o.settings(t.Context(), 1))
+	}, behindFirewall)
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 // This file keeps requests from piling up at a sick broker. A broker has a few threads for all clients, its handlers.
@@ -46,12 +48,13 @@ type lane struct {
 	turn      chan struct{} // has an element while a request is open
 
 	mu        sync.Mutex
-	broker    *broker       // of the last request; nil if it has left the cluster since
-	sent      time.Time     // of the open request; zero if there is none
-	overdue   chan struct{} // closed while the open request is overdue
-	isOverdue bool          // overdue is closed
-	timer     *time.Timer   // closes overdue
-	abandon   func()        // closes the connection of the open request if its caller has left; else nil
+	broker    *broker         // of the last request; nil if it has left the cluster since
+	conn      *kafkaconn.Conn // of the open request
+	sent      time.Time       // of the open request; zero if there is none
+	overdue   chan struct{}   // closed while the open request is overdue
+	isOverdue bool            // overdue is closed
+	timer     *time.Timer     // closes overdue
+	abandon   func()          // closes the connection of the open request if its caller has left; else nil
 
 	// Since the last success:
 	lostAt  time.Time     // when a connection was last lost before its response
@@ -87,6 +90,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 		return err
 	}
 	ln.broker = l.broker
+	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
@@ -167,6 +171,7 @@ func (ln *lane) leave(recovered bool) {
 		ln.timer = nil
 	}
 	ln.sent = time.Time{}
+	ln.conn = nil
 	ln.abandon = nil
 	<-ln.turn
 }
@@ -206,6 +211,16 @@ func (ln *lane) forget(b *broker) {
 	ln.clearLosses()
 	if ln.abandon != nil {
 		ln.abandon()
+	}
+}
+
+// lose is for a broker whose connections a firewall has forgotten. The response to a slow request would never
+// arrive, so its connection counts as lost.
+func (ln *lane) lose(b *broker) {
+	ln.mu.Lock()
+	defer ln.mu.Unlock()
+	if ln.broker == b && ln.isSlow() {
+		ln.conn.Close()
 	}
 }
 
