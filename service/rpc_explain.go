@@ -117,7 +117,9 @@ func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.
 	if problem == "" {
 		return
 	}
-	m.Message += " " + problem
+	if e.SettingsNotSeen == nil || e.Partition.OnFailedDisk != nil { // its sentence names ZooKeeper
+		m.Message += " " + problem
+	}
 	m.Advice = strings.TrimSpace(m.GetAdvice() + " " + advice)
 	if d := m.GetDescription(); d != nil && d.GetProblem() == "" && m.GetPartition().GetHealth() == string(partitions.NotChecked) {
 		d.Problem = "may be unable to store its " + stored(t)

@@ -43,7 +43,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	}
 	l.Gaps = slices.Concat(view.Gaps, gaps, leaderless, i.HiddenKeys(ctx, view, topic))
 	l.Incomplete = leaderless != nil || view.Doubted() || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
-	return l, nil //nolint:nilerr // a mixed list is a gap
+	return l, nil
 }
 
 // selects reports whether a sorted list is empty or has n.
