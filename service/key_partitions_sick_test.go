@@ -102,3 +102,19 @@ func TestTheWatchStaysCheapAndQuiet(t *testing.T) {
 		require.Equal(t, 50, s.KeyPartitions()[0].Healthy)
 	})
 }
+
+// A broker returns such an error when its session with ZooKeeper has expired.
+func TestTheWatchDoesNotTakeAnErrorForADenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var recovered atomic.Bool
+		s := watchScene(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
+			if described, ok := resp.(*kafkawire.DescribeConfigsResponse); ok && !recovered.Load() {
+				described.Resources[0].ErrorCode = kafkawire.ErrUnknownServerError
+			}
+		}})
+		require.False(t, s.KeyPartitions()[0].CommitsKnown)
+		recovered.Store(true)
+		time.Sleep(30 * time.Second)
+		require.True(t, s.KeyPartitions()[0].CommitsKnown)
+	})
+}

@@ -75,7 +75,8 @@ func (w *Watch) addSettings(ctx context.Context, view *View) error {
 		return err
 	}
 	for _, gap := range view.Gaps {
-		if gap.Topic != nil && !view.ZooKeeper.Failed && w.mayAsk(gap.Topic.KeyType, gap.Kind) {
+		lasts := gap.Topic != nil && !gap.Cause.Failed && !view.ZooKeeper.Failed
+		if lasts && w.mayAsk(gap.Topic.KeyType, gap.Kind) {
 			w.deny(gap.Topic.KeyType, gap.Kind)
 		}
 	}
