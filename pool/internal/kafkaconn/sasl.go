@@ -5,27 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
-
-// The supported SASL mechanisms.
-const (
-	MechanismPlain       = "PLAIN"         // RFC 4616
-	MechanismScramSHA256 = "SCRAM-SHA-256" // RFC 7677
-	MechanismScramSHA512 = "SCRAM-SHA-512"
-	MechanismOAuthBearer = "OAUTHBEARER" // RFC 7628, KIP-255
-	MechanismAWSMSKIAM   = "AWS_MSK_IAM" // Amazon MSK
-)
-
-// Mechanisms returns the supported SASL mechanisms.
-func Mechanisms() []string {
-	return []string{MechanismPlain, MechanismScramSHA256, MechanismScramSHA512, MechanismOAuthBearer, MechanismAWSMSKIAM}
-}
 
 // SASL says how connections authenticate.
 type SASL struct {
@@ -45,20 +30,11 @@ type SASL struct {
 
 // Validate returns an error if a connection could not authenticate in this way.
 func (s *SASL) Validate() error {
-	switch {
-	case !slices.Contains(Mechanisms(), s.Mechanism):
+	m := mechanismOf(s.Mechanism)
+	if m == nil {
 		return fmt.Errorf("SASL mechanism %q is none of %s", s.Mechanism, strings.Join(Mechanisms(), ", "))
-	case s.Mechanism == MechanismAWSMSKIAM:
-		if s.Sign == nil {
-			return fmt.Errorf("SASL mechanism %s needs Sign", s.Mechanism)
-		}
-		return nil
-	case s.Credential == nil:
-		return errors.New("SASL without a credential")
-	case s.Username == "" && s.Mechanism != MechanismOAuthBearer:
-		return fmt.Errorf("SASL mechanism %s needs a username", s.Mechanism)
 	}
-	return nil
+	return m.validate(s)
 }
 
 // Session is a successful authentication (KIP-368).
@@ -88,7 +64,10 @@ const (
 // be in flight. After an error the connection is broken.
 func (c *Conn) Authenticate(ctx context.Context) error {
 	sasl := c.cfg.SASL
-	secret, err := c.credential(ctx)
+	m := mechanismOf(sasl.Mechanism)
+	soon, cancel := context.WithTimeout(ctx, c.cfg.DialTimeout)
+	defer cancel()
+	conv, secret, err := m.begin(soon, c)
 	if err != nil {
 		return c.refused(err)
 	}
@@ -96,55 +75,17 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	c.timeout = c.cfg.DialTimeout
 	defer func() { c.timeout = timeout }()
 
-	s := &saslExchange{c: c, ctx: ctx, secret: secret, mechanism: sasl.Mechanism}
+	s := &saslExchange{c: c, ctx: ctx, secret: secret, mechanism: sasl.Mechanism, advice: m.advice}
 	if err := s.handshake(); err != nil {
 		return err
 	}
 	begun := time.Now() // before the broker starts to count
 	c.in.secret = secret
-	if err := s.converse(c.cfg.begin(secret)); err != nil {
+	if err := s.converse(conv); err != nil {
 		return err
 	}
 	c.session = Session{Mechanism: sasl.Mechanism, Begun: begun, Lifetime: s.lifetime}
 	return nil
-}
-
-// credential returns the password, the token or the signed message.
-func (c *Conn) credential(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.DialTimeout)
-	defer cancel()
-	sasl := c.cfg.SASL
-	if sasl.Mechanism == MechanismAWSMSKIAM {
-		host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has checked it
-		message, err := sasl.Sign(ctx, host)
-		if err != nil {
-			return "", Advise(asPrintable(err), "")
-		}
-		return message, nil
-	}
-	secret, err := sasl.Credential(ctx)
-	switch {
-	case err != nil:
-		return "", Advise(fmt.Errorf("no credential to authenticate with: %w", asPrintable(err)), "check kafka.sasl.*")
-	case secret == "":
-		return "", Advise(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
-	}
-	return secret, nil
-}
-
-// begin starts the mechanism's conversation.
-func (cfg *Config) begin(secret string) conversation {
-	s := cfg.SASL
-	switch s.Mechanism {
-	case MechanismPlain:
-		return &oneMessage{message: "\x00" + s.Username + "\x00" + secret}
-	case MechanismAWSMSKIAM:
-		return &oneMessage{message: secret}
-	case MechanismOAuthBearer:
-		return &oauthBearer{token: secret, extensions: s.Extensions}
-	default:
-		return cfg.scram.begin(s.Mechanism, s.Username, secret)
-	}
 }
 
 // saslExchange is one authentication of a connection.
@@ -152,6 +93,7 @@ type saslExchange struct {
 	c         *Conn
 	ctx       context.Context
 	mechanism string
+	advice    string // for refused credentials
 	secret    string
 	bare      bool // after SaslHandshake v0, tokens have no Kafka headers
 	lifetime  time.Duration
@@ -258,7 +200,7 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 		s.lifetime = lifetime(resp.SessionLifetimeMillis)
 		return append([]byte{}, resp.AuthBytes...), nil // the frame is valid only until the next one
 	case kafkawire.ErrSaslAuthenticationFailed:
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker refused the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.credentialAdvice()))
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker refused the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.advice))
 	default:
 		return nil, s.c.refused(fmt.Errorf("%w%s", &CodeError{resp.ErrorCode}, s.words(resp.ErrorMessage)))
 	}
@@ -270,20 +212,9 @@ func (s *saslExchange) sendBare(token []byte) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token)
 	if KindOf(err) == Unreachable {
 		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering, as Kafka before 1.0 does if it refuses the credentials (%s)", s.mechanism),
-			s.credentialAdvice()))
+			s.advice))
 	}
 	return answer, err
-}
-
-// credentialAdvice says what to do about refused credentials.
-func (s *saslExchange) credentialAdvice() string {
-	switch s.mechanism {
-	case MechanismOAuthBearer:
-		return "compare the token's issuer, audience and scope with the broker's configuration"
-	case MechanismAWSMSKIAM:
-		return "check that the AWS credentials have not expired, that their IAM policy allows kafka-cluster:Connect on this cluster, and that the region is right (kafka.sasl.aws.region)"
-	}
-	return "check the user and the password in kafka.sasl.*, and that the user exists for this mechanism"
 }
 
 // words returns the broker's text without the secret.
@@ -300,7 +231,7 @@ func (s *saslExchange) withStatus(conv conversation, err error) error {
 	if !ok || bearer.status == "" || KindOf(err) != SASLFailed {
 		return err
 	}
-	return s.c.refused(Advise(fmt.Errorf("the broker refused the token%s", s.words(bearer.status)), s.credentialAdvice()))
+	return s.c.refused(Advise(fmt.Errorf("the broker refused the token%s", s.words(bearer.status)), s.advice))
 }
 
 // refused breaks the connection after a failed authentication.
@@ -326,51 +257,4 @@ func (c *Conn) exchangeToken(ctx context.Context, token []byte) ([]byte, error) 
 	}
 	c.observer.Responded(c.ready)
 	return slices.Clone(response), nil
-}
-
-// oneMessage is a mechanism in which only the client has something to prove: PLAIN and AWS_MSK_IAM.
-type oneMessage struct {
-	message string
-	sent    bool
-}
-
-func (o *oneMessage) next([]byte) ([]byte, bool, error) {
-	if o.sent {
-		return nil, true, nil
-	}
-	o.sent = true
-	return []byte(o.message), false, nil
-}
-
-// oauthBearer is RFC 7628.
-type oauthBearer struct {
-	token      string
-	extensions map[string]string
-	sent       bool
-	status     string // the broker's text about the token
-}
-
-const endOfPair = "\x01"
-
-func (o *oauthBearer) next(challenge []byte) ([]byte, bool, error) {
-	if o.sent {
-		if len(challenge) == 0 {
-			return nil, true, nil
-		}
-		o.status = string(challenge) // JSON; after this fixed response, the broker rejects the token
-		return []byte(endOfPair), false, nil
-	}
-	o.sent = true
-	var b strings.Builder
-	b.WriteString("n,," + endOfPair + "auth=Bearer " + o.token + endOfPair)
-	names := make([]string, 0, len(o.extensions))
-	for name := range o.extensions {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		b.WriteString(name + "=" + o.extensions[name] + endOfPair)
-	}
-	b.WriteString(endOfPair)
-	return []byte(b.String()), false, nil
 }

@@ -1,0 +1,169 @@
+package kafkaconn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+)
+
+// The supported SASL mechanisms.
+const (
+	MechanismPlain       = "PLAIN"         // RFC 4616
+	MechanismScramSHA256 = "SCRAM-SHA-256" // RFC 7677
+	MechanismScramSHA512 = "SCRAM-SHA-512"
+	MechanismOAuthBearer = "OAUTHBEARER" // RFC 7628, KIP-255
+	MechanismAWSMSKIAM   = "AWS_MSK_IAM" // Amazon MSK
+)
+
+// A mechanism has all that differs between the ways to log in.
+type mechanism struct {
+	name     string
+	validate func(*SASL) error
+	// begin gets the credentials. No error may show the secret.
+	begin func(context.Context, *Conn) (_ conversation, secret string, _ error)
+	// advice says what to do if a broker refuses the credentials.
+	advice string
+}
+
+const passwordAdvice = "check the user and the password in kafka.sasl.*, and that the user exists for this mechanism"
+
+var mechanisms = []mechanism{
+	{MechanismPlain, needsUser, beginPlain, passwordAdvice},
+	{MechanismScramSHA256, needsUser, beginScram, passwordAdvice},
+	{MechanismScramSHA512, needsUser, beginScram, passwordAdvice},
+	{MechanismOAuthBearer, needsCredential, beginOAuthBearer, "compare the token's issuer, audience and scope with the broker's configuration"},
+	{MechanismAWSMSKIAM, needsSign, beginIAM,
+		"check that the AWS credentials have not expired, that their IAM policy allows kafka-cluster:Connect on this cluster, and that the region is right (kafka.sasl.aws.region)"},
+}
+
+// Mechanisms returns the supported SASL mechanisms.
+func Mechanisms() (names []string) {
+	for _, m := range mechanisms {
+		names = append(names, m.name)
+	}
+	return names
+}
+
+// mechanismOf returns nil for an unknown name.
+func mechanismOf(name string) *mechanism {
+	if i := slices.IndexFunc(mechanisms, func(m mechanism) bool { return m.name == name }); i >= 0 {
+		return &mechanisms[i]
+	}
+	return nil
+}
+
+func needsCredential(s *SASL) error {
+	if s.Credential == nil {
+		return errors.New("SASL without a credential")
+	}
+	return nil
+}
+
+func needsUser(s *SASL) error {
+	if s.Credential != nil && s.Username == "" {
+		return fmt.Errorf("SASL mechanism %s needs a username", s.Mechanism)
+	}
+	return needsCredential(s)
+}
+
+func needsSign(s *SASL) error {
+	if s.Sign == nil {
+		return fmt.Errorf("SASL mechanism %s needs Sign", s.Mechanism)
+	}
+	return nil
+}
+
+// credential returns the password or the token.
+func (s *SASL) credential(ctx context.Context) (string, error) {
+	secret, err := s.Credential(ctx)
+	switch {
+	case err != nil:
+		return "", Advise(fmt.Errorf("no credential to authenticate with: %w", asPrintable(err)), "check kafka.sasl.*")
+	case secret == "":
+		return "", Advise(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
+	}
+	return secret, nil
+}
+
+func beginPlain(ctx context.Context, c *Conn) (conversation, string, error) {
+	password, err := c.cfg.SASL.credential(ctx)
+	return &oneMessage{message: "\x00" + c.cfg.SASL.Username + "\x00" + password}, password, err
+}
+
+func beginScram(ctx context.Context, c *Conn) (conversation, string, error) {
+	s := c.cfg.SASL
+	password, err := s.credential(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	return c.cfg.scram.begin(s.Mechanism, s.Username, password), password, nil
+}
+
+func beginOAuthBearer(ctx context.Context, c *Conn) (conversation, string, error) {
+	token, err := c.cfg.SASL.credential(ctx)
+	return &oauthBearer{token: token, extensions: c.cfg.SASL.Extensions}, token, err
+}
+
+func beginIAM(ctx context.Context, c *Conn) (conversation, string, error) {
+	message, err := c.cfg.SASL.Sign(ctx, c.host())
+	if err != nil {
+		return nil, "", Advise(asPrintable(err), "")
+	}
+	return &oneMessage{message: message}, message, nil
+}
+
+// host returns the name by which the broker is known, also behind a tunnel.
+func (c *Conn) host() string {
+	host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has checked it
+	return host
+}
+
+// oneMessage is a mechanism in which only the client has something to prove: PLAIN and AWS_MSK_IAM.
+type oneMessage struct {
+	message string
+	sent    bool
+}
+
+func (o *oneMessage) next([]byte) ([]byte, bool, error) {
+	if o.sent {
+		return nil, true, nil
+	}
+	o.sent = true
+	return []byte(o.message), false, nil
+}
+
+// oauthBearer is RFC 7628.
+type oauthBearer struct {
+	token      string
+	extensions map[string]string
+	sent       bool
+	status     string // the broker's text about the token
+}
+
+const endOfPair = "\x01"
+
+func (o *oauthBearer) next(challenge []byte) ([]byte, bool, error) {
+	if o.sent {
+		if len(challenge) == 0 {
+			return nil, true, nil
+		}
+		o.status = string(challenge) // JSON; after this fixed response, the broker rejects the token
+		return []byte(endOfPair), false, nil
+	}
+	o.sent = true
+	var b strings.Builder
+	b.WriteString("n,," + endOfPair + "auth=Bearer " + o.token + endOfPair)
+	names := make([]string, 0, len(o.extensions))
+	for name := range o.extensions {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		b.WriteString(name + "=" + o.extensions[name] + endOfPair)
+	}
+	b.WriteString(endOfPair)
+	return []byte(b.String()), false, nil
+}
