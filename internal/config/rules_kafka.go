@@ -103,6 +103,8 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 		l.needs(broken, awsKeyID, awsSecretKey)
 		l.needs(broken, awsSecretKey, awsKeyID)
 		l.needs(broken, awsSessionToken, awsKeyID)
+	case "GSSAPI":
+		unused(passwordSettings, "it is not for the mechanism GSSAPI, which has a keytab or a ticket cache in place of a user and a password")
 	default:
 		if !l.given("kafka.sasl.username") {
 			broken(path, "%s needs kafka.sasl.username", mechanism)

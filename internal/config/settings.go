@@ -63,6 +63,17 @@ type KafkaSASL struct {
 	TokenFile    string
 	OAuth        KafkaOAuth
 	AWS          KafkaAWS
+	Kerberos     KafkaKerberos
+}
+
+// KafkaKerberos has the settings of GSSAPI. Kerberos has defaults for those that are empty.
+type KafkaKerberos struct {
+	ServiceName     string
+	Principal       string
+	KeytabFile      string
+	TicketCacheFile string
+	UseTicketCache  bool
+	ConfigFile      string
 }
 
 // KafkaOAuth has the settings of the token endpoint for brokers.

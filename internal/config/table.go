@@ -232,8 +232,8 @@ var table = []*Setting{
 		Example: "SCRAM-SHA-512",
 		Doc: "SASL mechanism for connections to brokers. Without it, connections do not authenticate. " +
 			"PLAIN and OAUTHBEARER send the secret itself, so use them with TLS. " +
-			"AWS_MSK_IAM is for Amazon MSK: coordsvc finds the AWS credentials as the AWS CLI does.",
-		Limit: oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM"),
+			"AWS_MSK_IAM is for Amazon MSK: coordsvc finds the AWS credentials as the AWS CLI does. GSSAPI is Kerberos.",
+		Limit: oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM", "GSSAPI"),
 		field: func(s *Settings) any { return &s.Kafka.SASL.Mechanism },
 	},
 	{
@@ -345,6 +345,45 @@ var table = []*Setting{
 		Doc:     "SASL extensions to send with the token (KIP-342), as name=value. Confluent Cloud requires logicalCluster and identityPoolId.",
 		Limit:   saslExtensions(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.Extensions },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.service-name",
+		Default: "kafka",
+		Doc:     "First part of the brokers' Kerberos principal, SERVICE/HOST. HOST is the name by which coordsvc knows a broker.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.ServiceName },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.principal",
+		Example: "coordsvc@EXAMPLE.COM",
+		Doc:     "Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the principal of the ticket cache, or the only one in the keytab.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.Principal },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.keytab-file",
+		Example: "/run/secrets/coordsvc.keytab",
+		Doc:     "Keytab for GSSAPI. coordsvc gets new tickets by itself, and reads the file again if it changes.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.KeytabFile },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.ticket-cache-file",
+		Example: "/tmp/krb5cc_1000",
+		Doc: "Ticket cache for GSSAPI, as kinit -c writes it. coordsvc reads it again if it changes, but does not renew its tickets. " +
+			"Without a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.",
+		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.TicketCacheFile },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.use-ticket-cache",
+		Default: "false",
+		Doc:     "Try the default ticket cache before the keytab, as Java does with useTicketCache=true.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.UseTicketCache },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.config-file",
+		Example: "/etc/coordsvc/krb5.conf",
+		Doc:     "The krb5.conf with the realms and their KDCs. The default is KRB5_CONFIG, then /etc/krb5.conf.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.ConfigFile },
 	},
 	{
 		Path:    "kafka.sasl.aws.region",
