@@ -113,6 +113,10 @@ linters:
             - {pkg: github.com/coordsvc/coordsvc/service, desc: "the console is a caller of the API"}
             - {pkg: github.com/coordsvc/coordsvc/pool, desc: "the console is a caller of the API"}
             - {pkg: github.com/coordsvc/coordsvc/kafkawire, desc: "the console is a caller of the API"}
+        kerberos:
+          files: ["**/*.go", "!**/internal/brokerauth/kerberos/*.go"]
+          deny:
+            - {pkg: github.com/jcmturner, desc: "only internal/brokerauth/kerberos uses gokrb5, see docs/adr/0015"}
         aws:
           files: ["**/*.go", "!**/internal/brokerauth/mskiam/*.go"]
           deny:

@@ -10,7 +10,16 @@ import "github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 //	            authentication, so that a new password is used without a restart. It has DialTimeout.
 //	Extensions  sent with the token of OAUTHBEARER (KIP-342)
 //	Sign        replaces Credential for AWS_MSK_IAM: returns the signed message for a broker's host
+//	Kerberos    replaces Credential for GSSAPI: begins an authentication at a broker's host
 type SASL = kafkaconn.SASL
+
+// A KerberosLogin has the client's part of one authentication with GSSAPI. Its fields:
+//
+//	Principal  of the client
+//	Token      the first token, which does not ask for mutual authentication
+//	Answer     checks the broker's token, and returns the last one
+//	Refused    called if the authentication fails, so that the next one does not use the same ticket
+type KerberosLogin = kafkaconn.KerberosLogin
 
 // The SASL mechanisms that the pool supports.
 const (
@@ -19,6 +28,7 @@ const (
 	MechanismScramSHA512 = kafkaconn.MechanismScramSHA512
 	MechanismOAuthBearer = kafkaconn.MechanismOAuthBearer // RFC 7628, KIP-255
 	MechanismAWSMSKIAM   = kafkaconn.MechanismAWSMSKIAM   // Amazon MSK
+	MechanismGSSAPI      = kafkaconn.MechanismGSSAPI      // Kerberos, RFC 4752
 )
 
 // Mechanisms returns the SASL mechanisms that the pool supports.

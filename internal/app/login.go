@@ -17,7 +17,7 @@ import (
 )
 
 // newLogin returns the principal that Kafka gives coordsvc with the default settings of a broker. For
-// OAUTHBEARER it wraps sasl.Credential, so call it before the pool gets sasl. Both arguments may be nil.
+// OAUTHBEARER and GSSAPI it wraps a function of sasl, so call it before the pool gets sasl. Both arguments may be nil.
 func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 	login := service.Login{Secured: secure != nil || sasl != nil}
 	switch {
@@ -27,6 +27,8 @@ func newLogin(secure func() *tls.Config, sasl *pool.SASL) service.Login {
 		login.IAM = true
 	case sasl.Mechanism == pool.MechanismOAuthBearer:
 		login.Principal = followSubject(sasl)
+	case sasl.Mechanism == pool.MechanismGSSAPI:
+		login.Principal = followKerberos(sasl)
 	default:
 		login.Principal = func() string { return "User:" + sasl.Username }
 	}
@@ -70,6 +72,23 @@ func followSubject(sasl *pool.SASL) func() string {
 			last.Store(principalOfToken(token))
 		}
 		return token, err
+	}
+	return func() string {
+		principal, _ := last.Load().(string)
+		return principal
+	}
+}
+
+// followKerberos returns a function for the principal of the last login. By default, a broker drops its host and its realm.
+func followKerberos(sasl *pool.SASL) func() string {
+	var last atomic.Value
+	begin := sasl.Kerberos
+	sasl.Kerberos = func(ctx context.Context, host string) (*pool.KerberosLogin, error) {
+		login, err := begin(ctx, host)
+		if err == nil {
+			last.Store("User:" + login.Principal[:strings.IndexAny(login.Principal, "/@")])
+		}
+		return login, err
 	}
 	return func() string {
 		principal, _ := last.Load().(string)

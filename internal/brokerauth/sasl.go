@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/kerberos"
 	"github.com/coordsvc/coordsvc/internal/brokerauth/mskiam"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/pool"
@@ -22,6 +23,13 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 			return nil, err
 		}
 		return &pool.SASL{Mechanism: settings.Mechanism, Sign: signer.Message}, nil
+	}
+	if settings.Mechanism == pool.MechanismGSSAPI {
+		client, err := kerberos.New(settings.Kerberos, logger)
+		if err != nil {
+			return nil, err
+		}
+		return &pool.SASL{Mechanism: settings.Mechanism, Kerberos: client.Begin}, nil
 	}
 	credential, err := credentialOf(&kafka, logger)
 	if err != nil {

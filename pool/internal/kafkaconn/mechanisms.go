@@ -16,6 +16,7 @@ const (
 	MechanismScramSHA512 = "SCRAM-SHA-512"
 	MechanismOAuthBearer = "OAUTHBEARER" // RFC 7628, KIP-255
 	MechanismAWSMSKIAM   = "AWS_MSK_IAM" // Amazon MSK
+	MechanismGSSAPI      = "GSSAPI"      // Kerberos, RFC 4752
 )
 
 // A mechanism has all that differs between the ways to log in.
@@ -37,6 +38,8 @@ var mechanisms = []mechanism{
 	{MechanismOAuthBearer, needsCredential, beginOAuthBearer, "compare the token's issuer, audience and scope with the broker's configuration"},
 	{MechanismAWSMSKIAM, needsSign, beginIAM,
 		"check that the AWS credentials have not expired, that their IAM policy allows kafka-cluster:Connect on this cluster, and that the region is right (kafka.sasl.aws.region)"},
+	{MechanismGSSAPI, needsKerberos, beginGSSAPI,
+		"compare the clocks of this machine and of the broker, check kafka.sasl.kerberos.service-name, and search the broker's log for an old keytab or a principal that it cannot map"},
 }
 
 // Mechanisms returns the supported SASL mechanisms.

@@ -26,6 +26,9 @@ type SASL struct {
 	// Sign replaces Credential for AWS_MSK_IAM. It returns the signed message for a broker, whose host name is part of
 	// the signature. Its errors should name the cause and the fix.
 	Sign func(ctx context.Context, host string) (string, error)
+	// Kerberos replaces Credential for GSSAPI. It begins an authentication at a broker, whose host name is part of its
+	// principal. Its errors should name the cause and the fix.
+	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
 }
 
 // Validate returns an error if a connection could not authenticate in this way.
@@ -82,6 +85,9 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	begun := time.Now() // before the broker starts to count
 	c.in.secret = secret
 	if err := s.converse(conv); err != nil {
+		if g, ok := conv.(*gssapi); ok && KindOf(err) == SASLFailed {
+			g.Refused()
+		}
 		return err
 	}
 	c.session = Session{Mechanism: sasl.Mechanism, Begun: begun, Lifetime: s.lifetime}
@@ -167,7 +173,7 @@ func (s *saslExchange) converse(conv conversation) error {
 			return nil
 		}
 		if s.bare {
-			challenge, err = s.sendBare(response)
+			challenge, err = s.sendBare(response, !getsNoAnswer(conv))
 		} else {
 			challenge, err = s.send(response)
 		}
@@ -208,8 +214,8 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 
 // sendBare exchanges a token as Kafka 0.10 and 0.11 do: a size and the bytes. Such a broker rejects credentials by closing the
 // connection.
-func (s *saslExchange) sendBare(token []byte) ([]byte, error) {
-	answer, err := s.c.exchangeToken(s.ctx, token)
+func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
+	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
 		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering, as Kafka before 1.0 does if it refuses the credentials (%s)", s.mechanism),
 			s.advice))
@@ -240,8 +246,8 @@ func (c *Conn) refused(err error) error {
 	return c.broken
 }
 
-// exchangeToken sends a token without Kafka's headers, and reads the like.
-func (c *Conn) exchangeToken(ctx context.Context, token []byte) ([]byte, error) {
+// exchangeToken sends a token without Kafka's headers, and reads the like if the broker answers it.
+func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) ([]byte, error) {
 	if err := c.usable(ctx); err != nil {
 		return nil, err
 	}
@@ -250,6 +256,9 @@ func (c *Conn) exchangeToken(ctx context.Context, token []byte) ([]byte, error) 
 	c.out = append(binary.BigEndian.AppendUint32(c.out[:0], uint32(len(token))), token...)
 	if err := c.write(); err != nil {
 		return nil, c.lost(key, v, err)
+	}
+	if !answered {
+		return nil, nil
 	}
 	response, err := c.in.sized(0, maxToken)
 	if err != nil {

@@ -1,0 +1,156 @@
+package kerberos
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/cryptobyte"
+
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/text/redact"
+)
+
+const cacheSetting = "kafka.sasl.kerberos.ticket-cache-file"
+
+var cacheType = regexp.MustCompile(`^([A-Z]+):(.*)$`)
+
+// cachePath returns the file of a ticket cache. name is the setting, which may be empty.
+func cachePath(name string, c *conf) (string, error) {
+	uid := strconv.Itoa(os.Getuid())
+	usual := "/tmp/krb5cc_" + uid
+	configured := strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).
+		Replace(word(c.first("libdefaults", "default_ccache_name")))
+	given := cmp.Or(name, os.Getenv("KRB5CCNAME"))
+	name = cmp.Or(given, configured, usual)
+	found := cacheType.FindStringSubmatch(name)
+	switch {
+	case found == nil:
+		return name, nil
+	case found[1] == "FILE":
+		return found[2], nil
+	case found[1] == "DIR" && strings.HasPrefix(found[2], ":"):
+		return found[2][1:], nil
+	case found[1] == "DIR":
+		primary, _ := reload.Read(filepath.Join(found[2], "primary")) // without it, the cache has its first name
+		return filepath.Join(found[2], cmp.Or(word(string(primary)), "tkt")), nil
+	case given == "" && existing(usual) != nil: // Java ignores default_ccache_name
+		return usual, nil
+	default:
+		return "", fmt.Errorf("the ticket cache is of the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
+	}
+}
+
+// readCache returns the ticket-granting ticket in a file.
+func readCache(path string, wanted principal) (*ticket, error) {
+	fail := func(problem string) error {
+		return fmt.Errorf("the ticket cache %s %s; run kinit -c with this path, or set %s", redact.Path(path), problem, keytabSetting)
+	}
+	if existing(path) == nil {
+		return nil, fail("does not exist")
+	}
+	content, err := reload.Read(path)
+	if err != nil {
+		return nil, fail("cannot be read (" + err.Error() + ")")
+	}
+	owner, tgt, err := parseCache(content)
+	switch {
+	case err != nil:
+		return nil, fail(err.Error())
+	case !wanted.accepts(owner):
+		return nil, fail(fmt.Sprintf("belongs to %s, and not to the principal in %s", owner, principalSetting))
+	case tgt == nil:
+		return nil, fail("has no ticket-granting ticket of " + owner.String())
+	case time.Now().After(tgt.ends):
+		return nil, fail(fmt.Sprintf("has a ticket of %s that expired at %s UTC", owner, tgt.ends.UTC().Format(time.DateTime)))
+	}
+	return tgt, nil
+}
+
+// parseCache reads the format of MIT Kerberos in its versions 3 and 4. The library allocates as much as a damaged file
+// announces, and a process does not survive that.
+func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
+	r := &cacheReader{rest: content}
+	version := r.uint16()
+	if version != 0x0503 && version != 0x0504 {
+		return principal{}, nil, errors.New("is empty or is not a ticket cache")
+	}
+	if version == 0x0504 {
+		r.bytes(int(r.uint16()))
+	}
+	owner = r.principal()
+	for !r.rest.Empty() && !r.failed {
+		t, server, encoded := r.credential(version)
+		isTGT := t.owner == owner && server == principal{"krbtgt/" + owner.realm, owner.realm}
+		if isTGT && (tgt == nil || t.ends.After(tgt.ends)) {
+			r.failed = r.failed || withoutPanic(func() error { return t.sealed.Unmarshal(encoded) }) != nil
+			tgt = t
+		}
+	}
+	if r.failed || !owner.isValid() {
+		return principal{}, nil, errors.New("is cut or damaged")
+	}
+	return owner, tgt, nil
+}
+
+// A cacheReader returns zero values after the end of the file.
+type cacheReader struct {
+	rest   cryptobyte.String
+	failed bool
+}
+
+func (r *cacheReader) uint16() (n uint16) {
+	r.failed = r.failed || !r.rest.ReadUint16(&n)
+	return n
+}
+
+func (r *cacheReader) uint32() (n uint32) {
+	r.failed = r.failed || !r.rest.ReadUint32(&n)
+	return n
+}
+
+func (r *cacheReader) bytes(n int) (b []byte) {
+	r.failed = r.failed || !r.rest.ReadBytes(&b, n)
+	return b
+}
+
+func (r *cacheReader) data() []byte { return r.bytes(int(r.uint32())) }
+
+func (r *cacheReader) principal() principal {
+	r.uint32() // the type of the name
+	count := r.uint32()
+	realm := string(r.data())
+	var parts []string
+	for ; count > 0 && !r.failed; count-- {
+		parts = append(parts, string(r.data()))
+	}
+	return principal{strings.Join(parts, "/"), realm}
+}
+
+func (r *cacheReader) credential(version uint16) (t *ticket, server principal, encoded []byte) {
+	t = &ticket{owner: r.principal()}
+	server = r.principal()
+	if version == 0x0503 { // it has the type of the key twice
+		r.uint16()
+	}
+	t.key.KeyType = int32(r.uint16())
+	t.key.KeyValue = r.data()
+	r.bytes(4 + 4) // the times of the login and of the start
+	t.ends = time.Unix(int64(r.uint32()), 0)
+	r.bytes(4 + 1 + 4) // the end of renewals, and flags
+	for range 2 {      // addresses, and authorization data
+		for count := r.uint32(); count > 0 && !r.failed; count-- {
+			r.uint16()
+			r.data()
+		}
+	}
+	encoded = r.data()
+	r.data() // a second ticket
+	return t, server, encoded
+}

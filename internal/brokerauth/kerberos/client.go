@@ -1,0 +1,193 @@
+package kerberos
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A Client logs in to the brokers of one cluster. It is safe for concurrent use.
+type Client struct {
+	settings config.KafkaKerberos
+	logger   *slog.Logger
+	keytab   *reload.Value[keys]  // nil without one
+	conf     atomic.Pointer[conf] // the last one that could be read
+	tickets  tickets
+}
+
+// New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
+func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
+	c := &Client{settings: settings, logger: logger, tickets: tickets{slots: map[slotID]*slot{}}}
+	conf, err := readConf(settings.ConfigFile)
+	if err != nil {
+		return nil, err
+	}
+	c.conf.Store(conf)
+	if settings.KeytabFile == "" {
+		_, err := cachePath(settings.TicketCacheFile, conf)
+		return c, err
+	}
+	file := reload.File{Setting: keytabSetting, Path: strings.TrimPrefix(strings.TrimPrefix(settings.KeytabFile, "WRFILE:"), "FILE:")}
+	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {
+		k, err := readKeytab(contents[0], c.wanted())
+		if err != nil {
+			return nil, &reload.Error{File: file, Err: err}
+		}
+		return k, nil
+	})
+	return c, err
+}
+
+func (c *Client) wanted() principal {
+	return parsePrincipal(c.settings.Principal, c.conf.Load().defaultRealm())
+}
+
+// credentials have a ticket from the cache, or else keys.
+type credentials struct {
+	owner principal
+	tgt   *ticket
+	keys  *keys
+}
+
+// credentials reads the files again. It prefers the cache to the keytab, as Java does.
+func (c *Client) credentials() (credentials, error) {
+	if c.keytab == nil || c.settings.UseTicketCache || c.settings.TicketCacheFile != "" {
+		tgt, err := c.cachedTicket()
+		if err == nil {
+			return credentials{owner: tgt.owner, tgt: tgt}, nil
+		}
+		if c.keytab == nil {
+			return credentials{}, err
+		}
+	}
+	reload.Refresh(c.keytab, c.logger)
+	k := c.keytab.Get()
+	return credentials{owner: k.owner, keys: k}, nil
+}
+
+func (c *Client) cachedTicket() (*ticket, error) {
+	path, err := cachePath(c.settings.TicketCacheFile, c.conf.Load())
+	if err != nil {
+		return nil, err
+	}
+	return readCache(path, c.wanted())
+}
+
+// Begin implements the field Kerberos of [pool.SASL].
+func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, error) {
+	current, err := c.credentials()
+	if err != nil {
+		return nil, err
+	}
+	id := slotID{current.owner, host}
+	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetch(current, host) })
+	if err != nil && ctx.Err() != nil {
+		return nil, c.silence(current.owner, host)
+	}
+	if err != nil {
+		return nil, err
+	}
+	token, err := t.firstToken()
+	return &pool.KerberosLogin{Principal: t.owner.String(), Token: token, Answer: t.lastToken, Refused: func() { c.tickets.forget(id, t) }}, err
+}
+
+// silence returns the error for a fetch that is still in progress.
+func (c *Client) silence(owner principal, host string) error {
+	conf := c.conf.Load()
+	realms := slices.Compact([]string{owner.realm, conf.realmsOf(host, owner.realm)[0]})
+	var addrs []string
+	for _, realm := range realms {
+		addrs = append(addrs, conf.kdcs(realm)...)
+	}
+	if addrs == nil {
+		addrs = []string{"the address in DNS"}
+	}
+	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
+}
+
+// fetch gets a ticket for a broker.
+func (c *Client) fetch(current credentials, host string) (*ticket, error) {
+	conf := c.currentConf()
+	tgt := current.tgt
+	if tgt == nil {
+		var err error
+		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys) })
+		if err != nil {
+			return nil, explainLogin(err, current.keys)
+		}
+	}
+	var first principal
+	for name := range namesOf(host) {
+		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
+			server := principal{c.settings.ServiceName + "/" + name, realm}
+			first = cmp.Or(first, server)
+			t, err := conf.ticketInRealm(server, tgt)
+			if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
+				continue
+			}
+			if err != nil && !hasCode(err, noResponse) { // the KDC may have a new key
+				c.tickets.forget(slotID{owner: current.owner}, tgt)
+			}
+			return t, err
+		}
+	}
+	return nil, unknownServer(first)
+}
+
+func (c *Client) currentConf() *conf {
+	conf, err := readConf(c.settings.ConfigFile)
+	if err != nil {
+		c.logger.Warn("krb5.conf cannot be used, so its last good content stays in use", "error", err)
+		return c.conf.Load()
+	}
+	c.conf.Store(conf)
+	return conf
+}
+
+// ticketInRealm first crosses to the realm of the server, if that is another one.
+func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
+	if own := tgt.owner.realm; server.realm != own {
+		var err error
+		tgt, err = c.ticketFor(principal{"krbtgt/" + server.realm, own}, tgt)
+		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
+			return nil, noTrust(own, server.realm)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return c.ticketFor(server, tgt)
+}
+
+// namesOf returns the names that the principal of a broker may have. Kerberos writes hosts in lower case. For an
+// IP address, Java's client asks DNS.
+func namesOf(host string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		names := slices.Compact([]string{strings.ToLower(strings.TrimSuffix(host, ".")), host})
+		for _, name := range names {
+			if !yield(name) {
+				return
+			}
+		}
+		if net.ParseIP(host) == nil {
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		if found, _ := net.DefaultResolver.LookupAddr(ctx, host); len(found) > 0 {
+			yield(strings.ToLower(strings.TrimSuffix(found[0], ".")))
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package kerberos
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	confSetting = "kafka.sasl.kerberos.config-file"
+	defaultConf = "/etc/krb5.conf"
+)
+
+// A conf is a krb5.conf with the files that it includes.
+type conf struct{ profile }
+
+// readConf reads the file of the setting, those of KRB5_CONFIG, or the default one. Without the last, DNS must name the KDCs.
+func readConf(path string) (*conf, error) {
+	source, paths := confSetting, []string{path}
+	if path == "" {
+		source, paths = "krb5.conf", existing(defaultConf)
+	}
+	if list := filepath.SplitList(os.Getenv("KRB5_CONFIG")); path == "" && len(list) > 0 {
+		source, paths = "KRB5_CONFIG", existing(list...)
+		if paths == nil {
+			paths = list[:1] // for its error
+		}
+	}
+	c := &conf{profile{values: map[string][]string{}}}
+	for _, path := range paths {
+		if err := c.read(path); err != nil {
+			return nil, fmt.Errorf("%s: %w", source, err)
+		}
+	}
+	return c, nil
+}
+
+func existing(paths ...string) (found []string) {
+	for _, path := range paths {
+		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+			found = append(found, path)
+		}
+	}
+	return found
+}
+
+// word drops a comment after a value.
+func word(value string) string {
+	if fields := strings.Fields(value); len(fields) > 0 {
+		return fields[0]
+	}
+	return ""
+}
+
+func (c *conf) defaultRealm() string { return word(c.first("libdefaults", "default_realm")) }
+
+// asksDNS reports whether SRV records may name the KDCs. That is the default of MIT Kerberos.
+func (c *conf) asksDNS() bool {
+	value := cmp.Or(c.first("libdefaults", "dns_lookup_kdc"), c.first("libdefaults", "dns_fallback"))
+	return !slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(word(value)))
+}
+
+// kdcs returns host:port of each KDC of a realm. It leaves out KDC proxies, which need HTTPS.
+func (c *conf) kdcs(realm string) (addrs []string) {
+	for _, value := range c.values[pathOf("realms", realm, "kdc")] {
+		value, _, _ = strings.Cut(value, "#")
+		for addr := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
+			addr = strings.TrimPrefix(strings.TrimPrefix(addr, "tcp/"), "udp/")
+			if _, _, err := net.SplitHostPort(addr); err != nil {
+				addr = net.JoinHostPort(strings.Trim(addr, "[]"), "88")
+			}
+			if !strings.Contains(addr, "/") && !slices.Contains(addrs, addr) {
+				addrs = append(addrs, addr)
+			}
+		}
+	}
+	return addrs
+}
+
+// realmsOf returns the realms that may have the principal of a host. Without a mapping, Java takes the default
+// realm, and MIT Kerberos that of the client.
+func (c *conf) realmsOf(host, ofClient string) []string {
+	for domain := strings.ToLower(host); domain != ""; {
+		if realm := word(c.first("domain_realm", domain)); realm != "" {
+			return []string{realm}
+		}
+		if parent, dotted := strings.CutPrefix(domain, "."); dotted {
+			domain = parent
+		} else {
+			domain = strings.TrimLeftFunc(domain, func(r rune) bool { return r != '.' })
+		}
+	}
+	return slices.Compact([]string{cmp.Or(c.defaultRealm(), ofClient), ofClient})
+}
+
+// realms returns the realms that have a KDC.
+func (c *conf) realms() (names []string) {
+	for path := range c.values {
+		if parts := strings.Split(path, "\n"); len(parts) == 3 && parts[0] == "realms" && parts[2] == "kdc" {
+			names = append(names, parts[1])
+		}
+	}
+	return names
+}

@@ -1,0 +1,14 @@
+// Package kerberos logs in to brokers with GSSAPI, from a keytab or a ticket cache. It is the only package that
+// imports gokrb5 (docs/adr/0015-kerberos.md).
+//
+//	client.go   the way from the files to a token for one broker
+//	conf.go     what coordsvc needs of krb5.conf; profile.go reads its syntax
+//	keytab.go   the keys of one principal
+//	cache.go    the ticket that kinit has saved
+//	tickets.go  keeps tickets, and fetches each one once for all connections
+//	kdc.go      the requests to the KDCs
+//	gssapi.go   the tokens for the broker
+//	errors.go   the words for what a KDC refuses
+//
+// No error of the library leaves this package, because some of them contain keys.
+package kerberos

@@ -1,0 +1,77 @@
+package kerberos
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/jcmturner/gokrb5/v8/asn1tools"
+	"github.com/jcmturner/gokrb5/v8/gssapi"
+	"github.com/jcmturner/gokrb5/v8/iana/chksumtype"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+)
+
+// This file has the two tokens of the client in RFC 4752. Each names its section of RFC 4121.
+
+// beforeRequest is the OID of Kerberos 5, and the id of a token with an AP-REQ (4.1).
+var beforeRequest = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
+
+var errUnusableTicket = errors.New("coordsvc cannot use the key of its ticket; get a new ticket with an AES key")
+
+// firstToken returns a new token each time, because a broker refuses one that it has seen.
+func (t *ticket) firstToken() (token []byte, err error) {
+	err = withoutPanic(func() error {
+		authenticator, err := types.NewAuthenticator(t.owner.realm, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.owner.name))
+		if err != nil {
+			return err
+		}
+		const sizeOfBindings = 16 // which stay zero (4.1.1)
+		flags := make([]byte, 4+sizeOfBindings+4)
+		flags[0] = sizeOfBindings
+		flags[4+sizeOfBindings] = gssapi.ContextFlagInteg
+		authenticator.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: flags}
+		request, err := messages.NewAPReq(t.sealed, t.key, authenticator)
+		if err != nil {
+			return err
+		}
+		encoded, err := request.Marshal()
+		token = asn1tools.AddASNAppTag(slices.Concat(beforeRequest, encoded), 0)
+		return err
+	})
+	if err != nil {
+		return nil, errUnusableTicket
+	}
+	return token, nil
+}
+
+// noSecurityLayer is the only choice that Kafka implements. TLS protects the connection.
+const noSecurityLayer = 1
+
+// lastToken checks that the broker knows the key of the ticket, and accepts its offer (4.2.6.2).
+func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
+	var wrapped gssapi.WrapToken
+	verified := false
+	err = withoutPanic(func() (err error) {
+		if err := wrapped.Unmarshal(offer, true); err != nil {
+			return err
+		}
+		verified, err = wrapped.Verify(t.key, keyusage.GSSAPI_ACCEPTOR_SEAL)
+		return err
+	})
+	if err != nil || !verified {
+		return nil, errors.New("the broker has not proved that it knows the key of its principal; check that the address leads to the right broker")
+	}
+	if len(wrapped.Payload) != 4 || wrapped.Payload[0]&noSecurityLayer == 0 {
+		return nil, errors.New("the broker demands that GSSAPI protects each message, which Kafka's clients do not support; use a listener with SASL_SSL")
+	}
+	choice, err := gssapi.NewInitiatorWrapToken([]byte{noSecurityLayer, 0, 0, 0}, t.key)
+	if err == nil {
+		token, err = choice.Marshal()
+	}
+	if err != nil {
+		return nil, errUnusableTicket
+	}
+	return token, nil
+}

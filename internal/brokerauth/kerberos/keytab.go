@@ -1,0 +1,135 @@
+package kerberos
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+const (
+	keytabSetting    = "kafka.sasl.kerberos.keytab-file"
+	principalSetting = "kafka.sasl.kerberos.principal"
+)
+
+// A principal is a name such as coordsvc/app.example, with its realm.
+type principal struct{ name, realm string }
+
+func (p principal) String() string { return p.name + "@" + p.realm }
+
+// printable matches what a message may show. In a damaged file, a name can run on into a key.
+var printable = regexp.MustCompile(`^[^\p{C}\x{FFFD}]{1,255}$`)
+
+func (p principal) isValid() bool {
+	return printable.MatchString(p.name) && printable.MatchString(p.realm)
+}
+
+// parsePrincipal returns the zero principal for "". The realm may be empty.
+func parsePrincipal(text, defaultRealm string) principal {
+	if at := strings.LastIndex(text, "@"); at >= 0 {
+		return principal{text[:at], text[at+1:]}
+	}
+	if text == "" {
+		return principal{}
+	}
+	return principal{text, defaultRealm}
+}
+
+// accepts reports whether the principal of a file is the one of the settings, which may leave out name or realm.
+func (p principal) accepts(other principal) bool {
+	return p.name == "" || p.name == other.name && slices.Contains([]string{"", other.realm}, p.realm)
+}
+
+// aesTypes are the types of session keys that work with brokers, best first. RC4 has other tokens (RFC 4757).
+var aesTypes = []int32{
+	etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96, etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128,
+}
+
+// keys are the newest keys of one principal.
+type keys struct {
+	owner   principal
+	version uint32
+	table   *keytab.Keytab
+}
+
+var errDamagedKeytab = errors.New("is cut or damaged; copy it again as a binary file")
+
+func readKeytab(content []byte, wanted principal) (*keys, error) {
+	table := keytab.New()
+	if len(content) < 2 || content[0] != 5 || content[1] > 2 {
+		return nil, errors.New("is not a keytab; give the binary file that ktadd or ktpass wrote, and decode it if it is in base64")
+	}
+	if err := withoutPanic(func() error { return table.Unmarshal(content) }); err != nil || len(table.Entries) == 0 {
+		return nil, errDamagedKeytab
+	}
+	owners := make([]principal, len(table.Entries))
+	for n, e := range table.Entries {
+		owners[n] = principal{strings.Join(e.Principal.Components, "/"), e.Principal.Realm}
+		if !owners[n].isValid() {
+			return nil, errDamagedKeytab
+		}
+	}
+	owner, err := chooseOwner(owners, wanted)
+	if err != nil {
+		return nil, err
+	}
+	k := &keys{owner: owner, table: keytab.New()}
+	for n, e := range table.Entries { // the library would choose by the time of an entry
+		if owners[n] == owner && e.KVNO > k.version {
+			k.version = e.KVNO
+			k.table.Entries = nil
+		}
+		if owners[n] == owner && e.KVNO == k.version {
+			k.table.Entries = append(k.table.Entries, e)
+		}
+	}
+	return k, nil
+}
+
+func chooseOwner(owners []principal, wanted principal) (principal, error) {
+	var all []string
+	accepted := map[principal]bool{}
+	var last principal
+	for _, owner := range owners {
+		all = append(all, owner.String())
+		if wanted.accepts(owner) {
+			accepted[owner] = true
+			last = owner
+		}
+	}
+	slices.Sort(all)
+	all = slices.Compact(all)
+	const maxNamed = 5
+	switch names := english.Some(all, maxNamed, len(all)); len(accepted) {
+	case 1:
+		return last, nil
+	case 0:
+		return principal{}, fmt.Errorf("has no key of %s; set %s to one that it has: %s", strings.TrimSuffix(wanted.String(), "@"), principalSetting, names)
+	default:
+		return principal{}, fmt.Errorf("has several principals; set %s to one of them: %s", principalSetting, names)
+	}
+}
+
+// types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.
+// The others remain for the session key.
+func (k *keys) types() []int32 {
+	var own, others []int32
+	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {
+		has := false
+		for _, e := range k.table.Entries {
+			has = has || e.Key.KeyType == t
+		}
+		if has {
+			own = append(own, t)
+		} else if t != etypeID.RC4_HMAC {
+			others = append(others, t)
+		}
+	}
+	return append(own, others...)
+}

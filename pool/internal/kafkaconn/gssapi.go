@@ -1,0 +1,61 @@
+package kafkaconn
+
+import (
+	"context"
+	"fmt"
+)
+
+// A KerberosLogin has the client's part of one authentication with GSSAPI (RFC 4752).
+type KerberosLogin struct {
+	// Principal is that of the client, such as coordsvc/app.example@EXAMPLE.COM.
+	Principal string
+	// Token is the first token. It has the ticket for the broker, and does not ask for mutual authentication.
+	Token []byte
+	// Answer checks the broker's token, and returns the last one.
+	Answer func(offer []byte) ([]byte, error)
+	// Refused is called if the authentication fails, so that the next one does not use the same ticket.
+	Refused func()
+}
+
+func needsKerberos(s *SASL) error {
+	if s.Kerberos == nil {
+		return fmt.Errorf("SASL mechanism %s needs Kerberos", s.Mechanism)
+	}
+	return nil
+}
+
+func beginGSSAPI(ctx context.Context, c *Conn) (conversation, string, error) {
+	login, err := c.cfg.SASL.Kerberos(ctx, c.host())
+	if err != nil {
+		return nil, "", Advise(asPrintable(err), "")
+	}
+	return &gssapi{KerberosLogin: login}, "", nil
+}
+
+type gssapi struct {
+	*KerberosLogin
+
+	sent int // tokens
+}
+
+func (g *gssapi) next(challenge []byte) ([]byte, bool, error) {
+	g.sent++
+	switch g.sent {
+	case 1:
+		return g.Token, false, nil
+	case 2:
+		token, err := g.Answer(challenge)
+		if err != nil {
+			return nil, false, Advise(asPrintable(err), "")
+		}
+		return token, false, nil
+	default:
+		return nil, true, nil
+	}
+}
+
+// getsNoAnswer reports whether Kafka before 1.0 stays silent after the token that a conversation has just returned.
+func getsNoAnswer(conv conversation) bool {
+	g, ok := conv.(*gssapi)
+	return ok && g.sent == 2
+}
