@@ -152,6 +152,10 @@ var replaces = map[string][]string{
 	"kafka.sasl.aws.profile":              {awsKeyID, awsSecretKey, awsSessionToken},
 	"kafka.sasl.oauth.token-endpoint-url": {"kafka.sasl.token-file"},
 	"kafka.sasl.token-file":               {"kafka.sasl.oauth.token-endpoint-url"},
+	kerberosKeytab:                        {kerberosPrincipal, kerberosCache, kerberosUseCache},
+	kerberosCache:                         {kerberosPrincipal, kerberosKeytab, kerberosUseCache},
+	kerberosUseCache:                      {kerberosCache},
+	jaasFile:                              {kerberosPrincipal, kerberosKeytab, kerberosCache, kerberosUseCache},
 	"kafka.tls.cert-file":                 {"kafka.tls.key-file"},
 	"kafka.tls.key-file":                  {"kafka.tls.cert-file"},
 	propertiesFile:                        tlsAndSASL(), // a client's file without TLS or a login means none

@@ -37,17 +37,17 @@ clusters:
 	require.Equal(t, []string{"eu-1:9093", "eu-2:9093"}, eu.Kafka.Brokers)
 	require.Equal(t, "shared", eu.Kafka.ClientID)
 	require.Equal(t, KafkaTLS{Enabled: true, CAFile: "/ca.pem"}, eu.Kafka.TLS)
-	require.Equal(t, KafkaSASL{Mechanism: "SCRAM-SHA-512", Username: "coordsvc", PasswordFile: "/run/secrets/eu"}, eu.Kafka.SASL)
+	require.Equal(t, KafkaSASL{Mechanism: "SCRAM-SHA-512", Username: "coordsvc", PasswordFile: "/run/secrets/eu", Kerberos: noKerberos}, eu.Kafka.SASL)
 	require.Equal(t, path+":9", eu.Origin("kafka.sasl.password-file").Name)
 
 	require.Equal(t, []string{"a:1"}, staging.Kafka.Brokers)
 	require.Equal(t, "of-the-client", staging.Kafka.ClientID, "what belongs to one cluster counts more")
 	require.Equal(t, KafkaTLS{}, staging.Kafka.TLS)
-	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: client}, staging.Kafka.SASL)
+	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: client, Kerberos: noKerberos}, staging.Kafka.SASL)
 
 	require.Equal(t, []string{"dev:9092"}, dev.Kafka.Brokers)
 	require.Equal(t, KafkaTLS{}, dev.Kafka.TLS)
-	require.Equal(t, KafkaSASL{}, dev.Kafka.SASL)
+	require.Equal(t, KafkaSASL{Kerberos: noKerberos}, dev.Kafka.SASL)
 }
 
 func TestEntriesOfClusters(t *testing.T) {

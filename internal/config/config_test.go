@@ -29,6 +29,7 @@ func TestDefaults(t *testing.T) {
 			RequestTimeout:  10 * time.Second,
 			MaxAPIVersions:  3,
 			MaxListBytes:    64 << 20,
+			SASL:            KafkaSASL{Kerberos: KafkaKerberos{ServiceName: "kafka"}},
 		},
 		Pool: Pool{
 			MaxConnectionsPerBroker: 4,

@@ -38,6 +38,9 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 
 // holdsOneSecret reports whether a setting names a file with a password or a token for Kafka.
 func holdsOneSecret(path string) bool {
+	if path == jaasFile || strings.HasPrefix(path, kerberosGroup) {
+		return false
+	}
 	return strings.HasPrefix(path, "kafka.sasl.") && strings.HasSuffix(path, "-file") && !strings.HasSuffix(path, ".ca-file")
 }
 

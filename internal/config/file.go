@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
@@ -210,7 +211,11 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 }
 
 func (r *fileReader) give(s *Setting, line int, value raw) {
-	if r.folder != "" && s.isPath() && value.text != "" && !filepath.IsAbs(value.text) {
+	isFile := s.isPath()
+	if s.hasKerberosType() {
+		value.text, isFile = clientfile.KerberosPath(value.text)
+	}
+	if r.folder != "" && isFile && value.text != "" && !filepath.IsAbs(value.text) {
 		value.text = redact.Join(r.folder, value.text)
 	}
 	r.values = append(r.values, located{s.Path, value, r.origin(line)})

@@ -19,9 +19,9 @@ func TestKafkaSecurityMistakes(t *testing.T) {
 		"--kafka-tls-enabled --kafka-tls-key-file=a":                                                                         "kafka.tls.key-file (flag --kafka-tls-key-file): it needs kafka.tls.cert-file, the file with the key's certificate",
 		"--kafka-tls-enabled --kafka-tls-key-file=a --kafka-tls-cert-file=b --kafka-tls-ca-file=c --kafka-tls-server-name=d": "",
 
-		"--kafka-sasl-mechanism=SCRAM":                                                                                    `kafka.sasl.mechanism (flag --kafka-sasl-mechanism): "SCRAM" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM`,
-		"--kafka-sasl-mechanism=PLAN":                                                                                     `kafka.sasl.mechanism (flag --kafka-sasl-mechanism): "PLAN" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM; did you mean PLAIN?`,
-		"--kafka-sasl-mechanism=GSSAPI":                                                                                   `kafka.sasl.mechanism (flag --kafka-sasl-mechanism): "GSSAPI" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM`,
+		"--kafka-sasl-mechanism=SCRAM":                                                                                    `kafka.sasl.mechanism (flag --kafka-sasl-mechanism): "SCRAM" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI`,
+		"--kafka-sasl-mechanism=PLAN":                                                                                     `kafka.sasl.mechanism (flag --kafka-sasl-mechanism): "PLAN" is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI; did you mean PLAIN?`,
+		"--kafka-sasl-mechanism=GSSAPI":                                                                                   "",
 		"--kafka-sasl-username=a":                                                                                         "kafka.sasl.username (flag --kafka-sasl-username): it has no effect without kafka.sasl.mechanism",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-password=b":                                                            "kafka.sasl.mechanism (flag --kafka-sasl-mechanism): PLAIN needs kafka.sasl.username",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a":                                                            "kafka.sasl.mechanism (flag --kafka-sasl-mechanism): PLAIN needs kafka.sasl.password or kafka.sasl.password-file",

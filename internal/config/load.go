@@ -128,6 +128,9 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 	if len(mistakes) == 0 {
 		mistakes = loaded.checkRules(sources.Listens)
 	}
+	for _, cluster := range loaded.Clusters() {
+		loaded.Warnings = append(loaded.Warnings, cluster.javaOptionWarnings()...)
+	}
 	return loaded, errors.Join(mistakes...)
 }
 

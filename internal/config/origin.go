@@ -8,7 +8,7 @@ type Source int
 // The sources, from the weakest to the strongest.
 const (
 	SourceDefault    Source = iota
-	SourceProperties        // the file of kafka.properties-file
+	SourceProperties        // the file of kafka.properties-file or kafka.sasl.jaas-file
 	SourceFile
 	SourceEnv
 	SourceFlag

@@ -31,12 +31,12 @@ var pairs = [][]string{
 	{"kafka.tls.key-file", "kafka.tls.cert-file"},
 }
 
-// addProperties adds the settings of the properties file to given, as the weakest ones. The
-// clusters may share the file.
+// addProperties adds the settings of the properties file and of the JAAS file to given, as the weakest
+// ones. The clusters may share the file.
 func (l *Loaded) addProperties(given map[string][]located, clusters []namedCluster) []error {
 	named := given[propertiesFile]
 	if named == nil {
-		return nil
+		return l.addJAAS(given, &clientfile.File{})
 	}
 	strongest := named[len(named)-1]
 	if find(l.table, propertiesFile).assign(&l.Settings, strongest.value) != nil {
@@ -54,29 +54,13 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 			file, wrong = clientfile.Read(path, text, l.Kafka.Variables...)
 		}
 	}
-	if file != nil {
-		for _, w := range file.Warnings {
-			l.Warnings = append(l.Warnings, (&Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason}).Error())
-		}
-	}
-	if wrong != nil {
-		mistakes := make([]error, 0, len(wrong))
-		for _, w := range wrong {
-			mistakes = append(mistakes, &Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason})
-		}
+	if mistakes := l.report(path, file, wrong); mistakes != nil {
 		return mistakes
 	}
 	if !isRegular(path) {
 		l.Kafka.Properties = file
 	}
-	overridden := make(map[string]bool)
-	for _, pair := range pairs {
-		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return given[path] != nil }) {
-			for _, path := range pair {
-				overridden[path] = true
-			}
-		}
-	}
+	overridden := overriddenIn(file, given)
 	for _, setting := range file.Settings {
 		if setting.Value == path && !isRegular(path) {
 			setting = l.readOnce(setting, file)
@@ -89,7 +73,40 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 			given[setting.Path] = slices.Insert(given[setting.Path], 0, weakest)
 		}
 	}
-	return nil
+	return l.addJAAS(given, file)
+}
+
+// report adds the warnings about the file at path to l, and returns its mistakes.
+func (l *Loaded) report(path string, file *clientfile.File, wrong []*clientfile.Error) []error {
+	if file != nil {
+		for _, w := range file.Warnings {
+			l.Warnings = append(l.Warnings, (&Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason}).Error())
+		}
+	}
+	var mistakes []error
+	for _, w := range wrong {
+		mistakes = append(mistakes, &Error{Setting: w.Key, Origin: inProperties(path, w.Line), Reason: w.Reason})
+	}
+	return mistakes
+}
+
+// overriddenIn returns the settings of a file that do not fit the settings of stronger sources.
+func overriddenIn(file *clientfile.File, given map[string][]located) map[string]bool {
+	overridden := make(map[string]bool)
+	for _, pair := range pairs {
+		if file.Value(pair[0]) != "" && slices.ContainsFunc(pair, func(path string) bool { return given[path] != nil }) {
+			for _, path := range pair {
+				overridden[path] = true
+			}
+		}
+	}
+	// A principal from another source keeps the file's keytab. Otherwise the login would fall back to the default cache.
+	for _, stronger := range []string{kerberosKeytab, kerberosCache, kerberosUseCache} {
+		for _, path := range replaces[stronger] {
+			overridden[path] = overridden[path] || given[stronger] != nil
+		}
+	}
+	return overridden
 }
 
 // variablesFor returns the environment variables of the file's client if the login is incomplete without

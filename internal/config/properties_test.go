@@ -53,13 +53,13 @@ func TestOverriddenProperties(t *testing.T) {
 		cert string
 	}{
 		{args: "--command-config=" + plaintext + " --kafka-sasl-username=bob --kafka-sasl-password=b",
-			want: KafkaSASL{Mechanism: "PLAIN", Username: "bob", Password: "b"}},
+			want: KafkaSASL{Mechanism: "PLAIN", Username: "bob", Password: "b", Kerberos: noKerberos}},
 		{args: "--command-config=" + plaintext + " --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=/t",
-			want: KafkaSASL{Mechanism: "OAUTHBEARER", TokenFile: "/t"}},
+			want: KafkaSASL{Mechanism: "OAUTHBEARER", TokenFile: "/t", Kerberos: noKerberos}},
 		{args: "--command-config=" + ssl + " --kafka-tls-cert-file=/c --kafka-tls-key-file=/k",
-			want: KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: ssl}, cert: "/c /k"},
+			want: KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: ssl, Kerberos: noKerberos}, cert: "/c /k"},
 		{args: "--command-config=" + ssl + " --kafka-tls-enabled=false",
-			want: KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: ssl}, cert: " "},
+			want: KafkaSASL{Mechanism: "PLAIN", Username: "alice", PasswordFile: ssl, Kerberos: noKerberos}, cert: " "},
 	} {
 		loaded, err := Load(Sources{Flags: parseFlags(t, table, strings.Split(tc.args, " ")...)})
 		require.NoError(t, err, tc.args)
@@ -73,9 +73,9 @@ func TestOverriddenProperties(t *testing.T) {
 }
 
 func TestWrongPropertiesFile(t *testing.T) {
-	path := properties(t, "SASL_PLAINTEXT", "sasl.mechanism=GSSAPI\n")
+	path := properties(t, "SASL_PLAINTEXT", "sasl.mechanism=NTLM\n")
 	_, err := Load(Sources{Flags: parseFlags(t, table, "--command-config="+path), Require: []string{"kafka.brokers"}})
-	require.EqualError(t, err, "sasl.mechanism (file "+path+":5): GSSAPI is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM")
+	require.EqualError(t, err, "sasl.mechanism (file "+path+":5): NTLM is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI")
 	empty := writeFile(t, "# nothing\n")
 	_, err = Load(Sources{Flags: parseFlags(t, table, "--command-config="+empty), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "file "+empty+": has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol")
@@ -95,7 +95,7 @@ func TestPropertiesFromAPipe(t *testing.T) {
 	require.NoError(t, writer.Close())
 	loaded, err := Load(Sources{Flags: parseFlags(t, table, fmt.Sprintf("--command-config=/dev/fd/%d", reader.Fd()))})
 	require.NoError(t, err)
-	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2"}, loaded.Kafka.SASL)
+	require.Equal(t, KafkaSASL{Mechanism: "PLAIN", Username: "alice", Password: "hunter2", Kerberos: noKerberos}, loaded.Kafka.SASL)
 }
 
 // The user of one client must not log in with another client, or at the endpoint of another cluster.

@@ -59,6 +59,8 @@ var (
 	tokenSettings = append([]string{"kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url", "kafka.sasl.oauth.extensions"}, clientSettings...)
 	roleSettings  = []string{"kafka.sasl.aws.role-external-id", "kafka.sasl.aws.sts-region", awsKeyID, awsSecretKey, awsSessionToken}
 	awsSettings   = append([]string{"kafka.sasl.aws.region", "kafka.sasl.aws.profile", "kafka.sasl.aws.role-arn", "kafka.sasl.aws.role-session-name"}, roleSettings...)
+
+	kerberosSettings = []string{jaasFile, kerberosService, kerberosPrincipal, kerberosKeytab, kerberosCache, kerberosUseCache, kerberosConfig}
 )
 
 const (
@@ -69,6 +71,14 @@ const (
 	awsKeyID          = "kafka.sasl.aws.role-access-key-id"
 	awsSecretKey      = "kafka.sasl.aws.role-secret-access-key-file"
 	awsSessionToken   = "kafka.sasl.aws.role-session-token-file"
+
+	kerberosGroup     = "kafka.sasl.kerberos."
+	kerberosService   = kerberosGroup + "service-name"
+	kerberosPrincipal = kerberosGroup + "principal"
+	kerberosKeytab    = kerberosGroup + "keytab-file"
+	kerberosCache     = kerberosGroup + "ticket-cache-file"
+	kerberosUseCache  = kerberosGroup + "use-ticket-cache"
+	kerberosConfig    = kerberosGroup + "config-file"
 )
 
 func (l *Loaded) checkKafkaSASL(broken brokenRule) {
@@ -80,7 +90,7 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 		}
 	}
 	if mechanism == "" {
-		unused(slices.Concat(passwordSettings, tokenSettings, awsSettings), "it has no effect without "+path)
+		unused(slices.Concat(passwordSettings, tokenSettings, awsSettings, kerberosSettings), "it has no effect without "+path)
 		return
 	}
 	if mechanism != "OAUTHBEARER" {
@@ -88,6 +98,9 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	}
 	if mechanism != "AWS_MSK_IAM" {
 		unused(awsSettings, "it is for the mechanism AWS_MSK_IAM, but kafka.sasl.mechanism is "+mechanism)
+	}
+	if mechanism != "GSSAPI" {
+		unused(kerberosSettings, "it is for the mechanism GSSAPI, but kafka.sasl.mechanism is "+mechanism)
 	}
 	switch mechanism {
 	case "OAUTHBEARER":

@@ -8,6 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 	"github.com/coordsvc/coordsvc/internal/files/plainyaml"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
@@ -81,6 +82,9 @@ func shownVariable(table []*Setting, name string) string {
 // isPath reports whether the setting names a file.
 func (s *Setting) isPath() bool { return strings.HasSuffix(s.Path, "-file") }
 
+// hasKerberosType reports whether the value may begin with a type, such as FILE: or KEYRING:.
+func (s *Setting) hasKerberosType() bool { return s.Path == kerberosKeytab || s.Path == kerberosCache }
+
 const goesOn = "the value goes on in the next line, which is not shown; check the indentation, or put the value in quotes"
 
 // hideSecret keeps a valid text that may be a secret out of all output. v is the place that has just set it.
@@ -90,7 +94,11 @@ const goesOn = "the value goes on in the next line, which is not shown; check th
 func (l *Loaded) hideSecret(s *Setting, v located) {
 	delete(l.shown, s.Path)
 	value, isText := s.field(&l.Settings).(*string)
-	if isText && s.isPath() {
+	isFile := isText && s.isPath()
+	if isFile && s.hasKerberosType() {
+		*value, isFile = clientfile.KerberosPath(*value)
+	}
+	if isFile {
 		*value = redact.Path(*value)
 	}
 	if isText && v.value.firstLine != "" {

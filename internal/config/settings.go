@@ -61,6 +61,7 @@ type KafkaSASL struct {
 	Password     string
 	PasswordFile string
 	TokenFile    string
+	JAASFile     string // Load puts its settings into Kerberos
 	OAuth        KafkaOAuth
 	AWS          KafkaAWS
 	Kerberos     KafkaKerberos

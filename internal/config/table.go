@@ -347,6 +347,13 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.Extensions },
 	},
 	{
+		Path:    "kafka.sasl.jaas-file",
+		Example: "/etc/kafka/jaas.conf",
+		Doc: "JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. It implies the mechanism GSSAPI. " +
+			"Every other source overrides it, and it has no effect if kafka.properties-file has sasl.jaas.config.",
+		field: func(s *Settings) any { return &s.Kafka.SASL.JAASFile },
+	},
+	{
 		Path:    "kafka.sasl.kerberos.service-name",
 		Default: "kafka",
 		Doc:     "First part of the brokers' Kerberos principal, SERVICE/HOST. HOST is the name by which coordsvc knows a broker.",

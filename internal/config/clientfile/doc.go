@@ -1,6 +1,7 @@
 // Package clientfile reads the settings files of Kafka's clients, and returns coordsvc's own
 // settings: bootstrap.servers becomes kafka.brokers. It knows the files of the Java client, which
-// Kafka's tools take as --command-config, and those of librdkafka and kcat.
+// Kafka's tools take as --command-config, and those of librdkafka and kcat. ReadJAAS reads the
+// Kerberos login in a JAAS file.
 //
 // It ignores settings that a lookup does not need. A login that coordsvc does not support is an
 // error. Any other setting of TLS or of the login that the translation does not use gets a

@@ -13,8 +13,13 @@ import (
 func FuzzRead(f *testing.F) {
 	f.Add("security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.B required a='\\101\\u0041' /* b */ c=d; \\\n")
 	f.Add("metadata.broker.list=a,[::1]\nclient.id \\uD83D\\uDE00")
+	f.Add("security.protocol=SASL_SSL\nsasl.jaas.config=" + sunModule + " required useKeyTab=true keyTab='FILE:a' serviceName=b;")
+	f.Add("security.protocol=SASL_SSL\nsasl.kerberos.keytab=a\nsasl.kerberos.kinit.cmd=kinit -R")
+	f.Add("/* a */ Client { a.B required; };\r\nKafkaClient{" + sunModule + " required useTicketCache=true;};")
 	f.Fuzz(func(t *testing.T, text string) {
 		file, mistakes := Read("FILE", []byte(text))
+		require.True(t, file != nil || mistakes != nil)
+		file, mistakes = ReadJAAS([]byte(text))
 		require.True(t, file != nil || mistakes != nil)
 	})
 }

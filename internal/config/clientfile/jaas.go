@@ -11,6 +11,8 @@ type login struct {
 	class   string
 	options map[string]string
 	written map[string]string // the values of the options with their quotes and escapes
+	// remaining is the number of bytes from the class to the end of the text.
+	remaining int
 }
 
 var className = regexp.MustCompile(`^[A-Za-z_$][\w$]*(\.[A-Za-z_$][\w$]*)+$`)
@@ -22,12 +24,24 @@ var className = regexp.MustCompile(`^[A-Za-z_$][\w$]*(\.[A-Za-z_$][\w$]*)+$`)
 // "-", "_", "$" and ".". We read the whole value.
 func parseJAAS(text string) (*login, error) {
 	s := &jaasScanner{rest: text}
+	if strings.HasPrefix(strings.TrimSpace(text), `"`) || strings.HasPrefix(strings.TrimSpace(text), "'") {
+		return nil, errors.New("remove the quotes around the whole value")
+	}
+	found, err := s.module()
+	if err == nil && s.next() != 0 {
+		return nil, errors.New("text follows after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
+	}
+	return found, err
+}
+
+// module reads one login module with its semicolon.
+func (s *jaasScanner) module() (*login, error) {
+	s.next()
+	remaining := len(s.rest)
 	class, err := s.word()
 	switch {
 	case err != nil:
 		return nil, err
-	case strings.HasPrefix(strings.TrimSpace(text), `"`) || strings.HasPrefix(strings.TrimSpace(text), "'"):
-		return nil, errors.New("remove the quotes around the whole value")
 	case s.next() == '{' || strings.HasSuffix(class, "{"):
 		return nil, errors.New("give only the login module, without the name and the braces around it")
 	}
@@ -43,16 +57,13 @@ func parseJAAS(text string) (*login, error) {
 	if !className.MatchString(class) { // it may be a misplaced password
 		return nil, errors.New("it does not begin with the class of a login module")
 	}
-	found := &login{class: class, options: make(map[string]string), written: make(map[string]string)}
+	found := &login{class: class, options: make(map[string]string), written: make(map[string]string), remaining: remaining}
 	for {
 		switch s.next() {
 		case ';':
 			s.rest = s.rest[1:]
-			if s.next() != 0 {
-				return nil, errors.New("text follows after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
-			}
 			return found, nil
-		case 0:
+		case 0, '}':
 			return nil, errors.New("the semicolon at its end is missing")
 		case ',':
 			return nil, errors.New("separate the options by blanks, not by commas")
@@ -86,6 +97,15 @@ func (s *jaasScanner) next() byte {
 			return s.rest[0]
 		}
 	}
+}
+
+// skip consumes the next byte if it is c, and reports whether it was.
+func (s *jaasScanner) skip(c byte) bool {
+	if s.next() != c {
+		return false
+	}
+	s.rest = s.rest[1:]
+	return true
 }
 
 // word returns the text up to the next blank or semicolon, or the text in quotes.

@@ -27,6 +27,8 @@ type entry struct {
 
 const blanks = " \t\f"
 
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
 // parse returns the entries by name. If a name is repeated, the last entry counts.
 //
 // Java and librdkafka write the same lines, but only Java has escapes and values of several
@@ -37,7 +39,7 @@ func parse(content []byte) (map[string]entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
+	lines := strings.Split(lineEnds.Replace(text), "\n")
 	librdkafka := isLibrdkafka(lines)
 	entries := make(map[string]entry)
 	for i := 0; i < len(lines); i++ {
@@ -46,7 +48,7 @@ func parse(content []byte) (map[string]entry, error) {
 			continue
 		}
 		found := entry{key: key, line: i + 1}
-		if keys[key] == forLibrdkafka || librdkafka {
+		if keys[key] == forLibrdkafka || key == librdkafkaKeytab || librdkafka {
 			found.value = strings.TrimSpace(value)
 			entries[key] = found
 			continue

@@ -22,6 +22,8 @@ type File struct {
 	Settings []Setting
 	// Warnings are about settings that coordsvc does not obey, and about likely mistakes.
 	Warnings []*Error
+	// HasLoginModule is true if the login comes from sasl.jaas.config.
+	HasLoginModule bool
 
 	// The passwords of the stores and of the private key.
 	TruststorePassword, KeystorePassword, KeyPassword string
@@ -69,12 +71,8 @@ func (e *Error) Error() string {
 // File.Variables, override the file.
 func Read(path string, content []byte, variables ...Variable) (*File, []*Error) {
 	entries, err := parse(content)
-	var line *textfile.LineError
-	switch {
-	case errors.As(err, &line):
-		return nil, []*Error{{Line: line.Line, Reason: "the line " + line.Reason}}
-	case err != nil:
-		return nil, []*Error{{Reason: err.Error()}}
+	if err != nil {
+		return nil, notText(err)
 	}
 	t := &translator{path: path, entries: entries, variables: variables, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
 	if !t.known() {
@@ -83,6 +81,15 @@ func Read(path string, content []byte, variables ...Variable) (*File, []*Error) 
 	t.translate()
 	t.warnAboutUnused()
 	return &t.file, t.mistakes
+}
+
+// notText returns the mistake for an error of decode.
+func notText(err error) []*Error {
+	var line *textfile.LineError
+	if errors.As(err, &line) {
+		return []*Error{{Line: line.Line, Reason: "the line " + line.Reason}}
+	}
+	return []*Error{{Reason: err.Error()}}
 }
 
 // translator turns the entries of a file into settings.

@@ -130,14 +130,14 @@ func TestMistakes(t *testing.T) {
 	const sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
-		"":                                      "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol",
-		"spring.kafka.bootstrap-servers=a:1\n":  "it is a file of Spring",
-		"kafka:\n  brokers: a:1\n":              "use --config",
-		"security.protocol=TLS\n":               `line 1: security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
-		"\nsecurity.protocol=SASL_PLAINTEXT\n":  "line 2: sasl.mechanism: it is not set, and its default GSSAPI (Kerberos) is not supported",
-		sasl + "sasl.mechanism=GSSAPI\n":        "line 3: sasl.mechanism: GSSAPI is not supported",
-		sasl + "sasl.login.class=com.example.A": "line 3: sasl.login.class: the class com.example.A is not supported",
-		"client.id=C:\\users\n":                 `line 1: client.id: it has a \u without four hexadecimal digits`,
+		"":                                     "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol",
+		"spring.kafka.bootstrap-servers=a:1\n": "it is a file of Spring",
+		"kafka:\n  brokers: a:1\n":             "use --config",
+		"security.protocol=TLS\n":              `line 1: security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
+		"\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=a":                "line 2: sasl.mechanism: it is not set, and its default GSSAPI (Kerberos) does not fit the login",
+		sasl + "sasl.mechanism=NTLM\n":                                       "line 3: sasl.mechanism: NTLM is not supported",
+		sasl + "sasl.login.class=com.example.A":                              "line 3: sasl.login.class: the class com.example.A is not supported",
+		"client.id=C:\\users\n":                                              `line 1: client.id: it has a \u without four hexadecimal digits`,
 		"security.protocol=SSL\nssl.engine.factory.class=com.example.A":      "line 2: ssl.engine.factory.class: the class com.example.A is not supported",
 		"security.protocol=SSL\nssl.endpoint.identification.algorithm=ldaps": `line 2: ssl.endpoint.identification.algorithm: "ldaps" is not supported`,
 

@@ -11,7 +11,7 @@ const (
 	clientHandler = "sasl.client.callback.handler.class"
 
 	securityPackage = "org.apache.kafka.common.security."
-	mechanisms      = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM"
+	mechanisms      = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI"
 )
 
 // sasl translates the login. protocol is the entry that requires one.
@@ -19,8 +19,10 @@ func (t *translator) sasl(protocol entry) {
 	t.inEffect = append(t.inEffect, ofLogin...)
 	mechanism, ok := t.find("sasl.mechanism", "sasl.mechanisms")
 	if !ok {
-		mechanism = entry{key: "sasl.mechanism", line: protocol.line}
-		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) is not supported; use "+mechanisms)
+		mechanism = entry{key: "sasl.mechanism", line: protocol.line, value: "GSSAPI"}
+	}
+	if !ok && t.hasOtherLogin() {
+		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) does not fit the login in the file; set it to "+mechanisms)
 		return
 	}
 	name := strings.ToUpper(mechanism.value)
@@ -35,11 +37,21 @@ func (t *translator) sasl(protocol entry) {
 		t.token()
 	case name == "AWS_MSK_IAM":
 		t.aws(iamModule)
+	case name == "GSSAPI":
+		t.kerberos()
 	default:
 		t.fail(mechanism, "%s is not supported; use "+mechanisms, strings.Trim(quoted(mechanism.value), `"`))
 		return
 	}
 	t.give("kafka.sasl.mechanism", name, mechanism)
+}
+
+// hasOtherLogin reports whether the file has a login that is not for Kerberos.
+func (t *translator) hasOtherLogin() bool {
+	if module, ok := t.find(jaasConfig); ok {
+		return !strings.Contains(module.value, "Krb5LoginModule")
+	}
+	return t.has("sasl.username") || t.has("sasl.password") || slices.ContainsFunc(t.withPrefix(ofToken[0]), t.has)
 }
 
 // password translates the login by user name and password.
@@ -74,6 +86,7 @@ func (t *translator) jaas(classes ...string) bool {
 	if !ok {
 		return false
 	}
+	t.file.HasLoginModule = true
 	found, err := parseJAAS(e.value)
 	switch {
 	case err != nil && strings.Contains(e.value, "\u00a0"):
@@ -83,15 +96,20 @@ func (t *translator) jaas(classes ...string) bool {
 	case !endsInOne(found.class, classes):
 		t.fail(e, "the login module %s is not supported for this mechanism; use %s", found.class, strings.Join(classes, " or "))
 	default:
-		for name, value := range found.options {
-			written := found.written[name]
-			bare := written == value
-			t.entries[option(name)] = entry{
-				key: option(name), line: e.line, value: value, bare: bare, lostBackslash: !bare && dropsBackslash(written, "abfnrtv01234567"),
-			}
-		}
+		t.addOptions(found, e.line)
 	}
 	return true
+}
+
+// addOptions adds the options of a login module to the entries.
+func (t *translator) addOptions(found *login, line int) {
+	for name, value := range found.options {
+		written := found.written[name]
+		bare := written == value
+		t.entries[option(name)] = entry{
+			key: option(name), line: line, value: value, bare: bare, lostBackslash: !bare && dropsBackslash(written, "abfnrtv01234567"),
+		}
+	}
 }
 
 // refuseClasses reports classes with their own way to log in. Classes that end in one of the

@@ -65,7 +65,7 @@ var (
 	plainName = regexp.MustCompile(`^[\w.-]{1,80}$`)
 	// startOfSecret matches the name of a secret that has lost its separator, and so goes on with the secret.
 	startOfSecret = regexp.MustCompile(`^(.*(?:password|passphrase|[sS]ecret(?:AccessKey)?|[tT]oken|assertion))([^.].*)?$`)
-	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$)`)
+	knownOption   = regexp.MustCompile(`^(aws[A-Z]|oauth\.|ssl\.|sasl\.|client(Id|Secret)$|username$|password$|scope$|(try|use)FirstPass$|(store|clear)Pass$)`)
 )
 
 // nameWithoutSecret returns the name of an unused entry. A password with a blank and without quotes

@@ -13,18 +13,20 @@ import (
 // This file warns about each setting of TLS or of the login that the translation did not use. So
 // a setting that a client gains later gets a warning too.
 
-// The beginnings of the names that count for TLS, for any login, and for a login by a token.
+// The beginnings of the names that count for TLS, for any login, for a login by a token, and for Kerberos.
 var (
-	ofTLS   = []string{"ssl.", "enable.ssl.", "security."}
-	ofLogin = []string{"sasl.", "security.", "plugin.library.paths"}
-	ofToken = []string{"sasl.oauthbearer.", "enable.sasl.oauthbearer.", "https.", "oauth."}
+	ofTLS      = []string{"ssl.", "enable.ssl.", "security."}
+	ofLogin    = []string{"sasl.", "security.", "plugin.library.paths"}
+	ofToken    = []string{"sasl.oauthbearer.", "enable.sasl.oauthbearer.", "https.", "oauth."}
+	ofKerberos = []string{"sasl.kerberos."}
 )
 
 // harmless matches names that decide neither who logs in nor whom we trust: times, retries, logs,
-// how a client reads its own token, Kerberos, and the settings of brokers.
+// how a client reads its own token, how it keeps its Kerberos tickets, and the settings of brokers.
 var harmless = regexp.MustCompile(`^(` + strings.Join([]string{
 	`sasl\.login\.(refresh|retry|connect|read)\..*`,
-	`sasl\.kerberos\..*|serviceName|debug`,
+	`sasl\.kerberos\.(min\.time\.before\.relogin|ticket\.renew\..*|principal\.to\.local\.rules)`,
+	`serviceName|debug|storeKey|doNotPrompt|renewTicket|renewTGT|renewable|refreshKrb5Config|client|isInitiator|credsType`,
 	`sasl\.oauthbearer\.(.*\.claim\.name|header\.urlencode|jwks\..*|expected\..*|clock\.skew\.seconds)`,
 	`sasl\.(enabled\.mechanisms|server\..*|mechanism\..*\.protocol)|security\.inter\.broker\.protocol|ssl\.(client\.auth|principal\.mapping\.rules)`,
 	`(oauth\.)?ssl\.secure\.random\.implementation`,
@@ -65,15 +67,23 @@ var asWeDo = map[string][]string{
 	"awsAddDefaultProviders":                        {"true"},
 }
 
+const notObeyed = "coordsvc does not obey this setting, and connects without it"
+
 func (t *translator) warnAboutUnused() {
 	if t.mistakes != nil {
 		return // the translation has stopped early
 	}
-	reason := "coordsvc does not obey this setting, and connects without it"
+	reason := notObeyed
 	if !t.has("security.protocol") {
 		t.inEffect = slices.Concat(ofTLS, ofLogin, ofToken)
 		reason = "it has no effect, because the file has no security.protocol, whose default is PLAINTEXT"
 	}
+	t.warnAboutEntries(reason)
+	t.warnAboutSlips()
+}
+
+// warnAboutEntries warns about each unused entry that matters.
+func (t *translator) warnAboutEntries(reason string) {
 	var unused []entry
 	for e := range maps.Values(t.entries) {
 		if !t.used[e.key] && t.matters(e) {
@@ -85,7 +95,6 @@ func (t *translator) warnAboutUnused() {
 		e.key = nameWithoutSecret(e)
 		t.warn(e, "%s", reason)
 	}
-	t.warnAboutSlips()
 }
 
 // maxSlipChecks is more than a client has settings. Each comparison of names takes time.
@@ -122,6 +131,8 @@ func (t *translator) matters(e entry) bool {
 	value := strings.ToLower(e.value[strings.LastIndex(e.value, ".")+1:])
 	switch {
 	case !beginsWithOne(e.key, t.inEffect), beginsWithOne(e.key, ofToken) && !slices.Contains(t.inEffect, ofToken[0]):
+		return false
+	case beginsWithOne(e.key, ofKerberos) && !slices.Contains(t.inEffect, ofKerberos[0]):
 		return false
 	case e.value == "":
 		return strings.HasSuffix(name, "endpoint.identification.algorithm") // here it turns the check off

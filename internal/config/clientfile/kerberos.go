@@ -1,0 +1,133 @@
+package clientfile
+
+import (
+	"regexp"
+	"strings"
+)
+
+const (
+	sunModule = "com.sun.security.auth.module.Krb5LoginModule"
+	ibmModule = "com.ibm.security.auth.module.Krb5LoginModule"
+
+	kerberos        = "kafka.sasl.kerberos."
+	keytabFile      = kerberos + "keytab-file"
+	ticketCacheFile = kerberos + "ticket-cache-file"
+
+	librdkafkaKeytab = "sasl.kerberos.keytab"
+	defaultKeytab    = "/etc/krb5.keytab"
+)
+
+// kerberos translates the login by GSSAPI.
+func (t *translator) kerberos() {
+	t.inEffect = append(t.inEffect, ofKerberos...)
+	t.refuseClasses([]string{securityPackage + "kerberos.KerberosLogin", securityPackage + "kerberos.KerberosClientCallbackHandler",
+		securityPackage + "authenticator.AbstractLogin$DefaultLoginCallbackHandler"}, loginClass, loginHandler, clientHandler)
+	if t.jaas(sunModule, ibmModule) {
+		t.kerberosModule(t.entries[jaasConfig])
+	} else {
+		t.librdkafkaKerberos()
+	}
+	t.serviceName()
+	t.kinitCommand()
+}
+
+// kerberosModule translates the options of Krb5LoginModule, which begins at the entry module.
+func (t *translator) kerberosModule(module entry) {
+	t.value(kerberos+"principal", option("principal"))
+
+	// In each pair of names, the first is Sun's and the second is IBM's.
+	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
+	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
+		t.give(keytabFile, defaultKeytab, module)
+	}
+	useCache := t.isTrue(option("useTicketCache"), option("useDefaultCcache")) || t.has(option("useCcache"))
+	if useCache && !t.kerberosFile(ticketCacheFile, option("ticketCache"), option("useCcache")) {
+		t.give(kerberos+"use-ticket-cache", "true", module)
+	}
+	if !useKeytab && !useCache {
+		t.fail(module, "Krb5LoginModule would ask for a password, which coordsvc does not take; add useKeyTab=true and keyTab, or useTicketCache=true")
+	}
+	t.warnWithout("keyTab", "useKeyTab")
+	t.warnWithout("ticketCache", "useTicketCache")
+}
+
+// isTrue reports whether a boolean option is true. Java takes any other word for false.
+func (t *translator) isTrue(names ...string) bool {
+	e, ok := t.find(names...)
+	isTrue := strings.EqualFold(e.value, "true")
+	if ok && !isTrue && !strings.EqualFold(e.value, "false") {
+		t.warn(e, "the value is neither true nor false, so it counts as false")
+	}
+	return isTrue
+}
+
+// warnWithout warns about an option that is unused because another option does not turn it on.
+func (t *translator) warnWithout(name, needed string) {
+	if t.has(option(name)) && !t.used[option(name)] {
+		t.used[option(name)] = true
+		t.warn(t.entries[option(name)], "it has no effect without %s=true", needed)
+	}
+}
+
+func (t *translator) librdkafkaKerberos() {
+	const principal = "sasl.kerberos.principal"
+	hasKeytab := t.kerberosFile(keytabFile, librdkafkaKeytab)
+	if !hasKeytab && t.entries[principal].value == "kafkaclient" {
+		t.used[principal] = true // librdkafka passes this default only to kinit, and logs in as the owner of the cache
+		return
+	}
+	t.value(kerberos+"principal", principal)
+}
+
+func (t *translator) serviceName() {
+	const setting = "sasl.kerberos.service.name"
+	inModule := option("serviceName")
+	t.value(kerberos+"service-name", setting, inModule)
+	if t.has(inModule) && !t.used[inModule] {
+		e, _ := t.find(setting)
+		if e.value != t.entries[inModule].value { // a reference may resolve to the same name
+			t.fail(e, "it differs from serviceName in %s; remove one of them", jaasConfig)
+		}
+	}
+}
+
+// usualKinitWord matches the words of a command that only renews a ticket or uses the keytab of the file.
+var usualKinitWord = regexp.MustCompile(`^((.*/)?(kinit|true)|:|\|\||-[RVkt]+|"?%\{sasl\.kerberos\.(keytab|principal)\}"?)$`)
+
+// kinitCommand warns if the command may get a ticket in another way than coordsvc. The command may contain a password.
+func (t *translator) kinitCommand() {
+	const name = "sasl.kerberos.kinit.cmd"
+	t.used[name] = true
+	for word := range strings.FieldsSeq(t.entries[name].value) {
+		if !usualKinitWord.MatchString(word) {
+			t.warn(t.entries[name], "coordsvc never runs this command; give it a keytab, or run the command yourself to fill the ticket cache")
+			return
+		}
+	}
+}
+
+// kerberosFile is like location, for a keytab or a ticket cache.
+func (t *translator) kerberosFile(path string, names ...string) bool {
+	e, ok := t.find(names...)
+	if !ok {
+		return false
+	}
+	file, isFile := KerberosPath(e.value)
+	if isFile {
+		file = absolute(file)
+	}
+	t.give(path, file, e)
+	return true
+}
+
+var (
+	fileType  = regexp.MustCompile(`^(?i:(WR)?FILE:(//)?)`)
+	otherType = regexp.MustCompile(`^(KEYRING|KCM|API|DIR|MEMORY|MSLSA):`)
+)
+
+// KerberosPath returns the path in the name of a keytab or a ticket cache, without FILE: or file://.
+// If the name has another type, such as KEYRING:, it returns the name and false.
+func KerberosPath(name string) (path string, isFile bool) {
+	path = fileType.ReplaceAllString(name, "")
+	return path, !otherType.MatchString(path)
+}

@@ -1,0 +1,75 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
+)
+
+// This file adds the settings from kafka.sasl.jaas-file, in which Java's clients have their Kerberos login.
+
+const jaasFile = "kafka.sasl.jaas-file"
+
+// addJAAS adds the settings of the JAAS file to given, as the weakest ones. client is the properties file, or an empty File.
+func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []error {
+	named := given[jaasFile]
+	if named == nil {
+		return nil
+	}
+	strongest := named[len(named)-1]
+	if find(l.table, jaasFile).assign(&l.Settings, strongest.value) != nil {
+		return nil // load reports it
+	}
+	path := l.Kafka.SASL.JAASFile
+	if path == "" {
+		return nil
+	}
+	if client.HasLoginModule {
+		ignored := &Error{Setting: jaasFile, Origin: strongest.origin, Reason: "it has no effect, because " + propertiesFile + " has sasl.jaas.config"}
+		l.Warnings = append(l.Warnings, ignored.Error())
+		delete(given, jaasFile)
+		return nil
+	}
+	text, err := readFile(path, maxProperties)
+	if err != nil {
+		return []error{&Error{Setting: jaasFile, Origin: strongest.origin, Reason: "cannot read the file: " + err.Error()}}
+	}
+	file, wrong := clientfile.ReadJAAS(text)
+	if mistakes := l.report(path, file, wrong); mistakes != nil {
+		return mistakes
+	}
+	overridden := overriddenIn(file, given)
+	overridden["kafka.sasl.mechanism"] = client.Value("kafka.tls.enabled") != "" // security.protocol decides whether to log in
+	for _, setting := range file.Settings {
+		origin := inProperties(path, setting.Line)
+		inClient := client.Value(kerberosService)
+		if setting.Path == kerberosService && inClient != "" && inClient != setting.Value {
+			return []error{&Error{Setting: "serviceName", Origin: origin, Reason: "it differs from sasl.kerberos.service.name in " + propertiesFile + "; remove one of them"}}
+		}
+		if !overridden[setting.Path] {
+			given[setting.Path] = slices.Insert(given[setting.Path], 0, located{setting.Path, raw{text: setting.Value}, origin})
+		}
+	}
+	return nil
+}
+
+// javaOptionWarnings returns a warning for each file in KAFKA_OPTS that the Kerberos login of this cluster may need.
+func (l *Loaded) javaOptionWarnings() []string {
+	if l.Kafka.SASL.Mechanism != "GSSAPI" {
+		return nil
+	}
+	var warnings []string
+	warn := func(option, setting string) {
+		if strings.Contains(lookupEnv(l.environ, "KAFKA_OPTS"), option+"=") {
+			warnings = append(warnings, l.OwnNames("KAFKA_OPTS (environment): coordsvc ignores "+option+"; set "+setting+" to the path of that file"))
+		}
+	}
+	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosCache, kerberosUseCache}, l.given) {
+		warn("-Djava.security.auth.login.config", jaasFile)
+	}
+	if !l.given(kerberosConfig) && lookupEnv(l.environ, "KRB5_CONFIG") == "" {
+		warn("-Djava.security.krb5.conf", kerberosConfig)
+	}
+	return warnings
+}
