@@ -95,7 +95,7 @@ kafka:
   sasl:
     # SASL mechanism for connections to brokers. Without it, connections do not authenticate. PLAIN
     # and OAUTHBEARER send the secret itself, so use them with TLS. AWS_MSK_IAM is for Amazon MSK:
-    # coordsvc finds the AWS credentials as the AWS CLI does.
+    # coordsvc finds the AWS credentials as the AWS CLI does. GSSAPI is Kerberos.
     #mechanism: "SCRAM-SHA-512"
 
     # User name for PLAIN and SCRAM. To look up a group or a transactional id, the user needs the
@@ -161,6 +161,36 @@ kafka:
       # SASL extensions to send with the token (KIP-342), as name=value. Confluent Cloud requires
       # logicalCluster and identityPoolId.
       #extensions: "logicalCluster=lkc-abc123,identityPoolId=pool-1"
+
+    # JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. It implies the
+    # mechanism GSSAPI. Every other source overrides it, and it has no effect if
+    # kafka.properties-file has sasl.jaas.config.
+    #jaas-file: "/etc/kafka/jaas.conf"
+
+    kerberos:
+      # First part of the brokers' Kerberos principal, SERVICE/HOST. HOST is the name by which
+      # coordsvc knows a broker.
+      #service-name: "kafka"
+
+      # Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the
+      # principal of the ticket cache, or the only one in the keytab.
+      #principal: "coordsvc@EXAMPLE.COM"
+
+      # Keytab for GSSAPI. coordsvc gets new tickets by itself, and reads the file again if it
+      # changes.
+      #keytab-file: "/run/secrets/coordsvc.keytab"
+
+      # Ticket cache for GSSAPI, as kinit -c writes it. coordsvc reads it again if it changes, but
+      # does not renew its tickets. Without a keytab, the default is KRB5CCNAME, then
+      # default_ccache_name, then /tmp/krb5cc_UID.
+      #ticket-cache-file: "/tmp/krb5cc_1000"
+
+      # Try the default ticket cache before the keytab, as Java does with useTicketCache=true.
+      #use-ticket-cache: false
+
+      # The krb5.conf with the realms and their KDCs. The default is KRB5_CONFIG, then
+      # /etc/krb5.conf.
+      #config-file: "/etc/coordsvc/krb5.conf"
 
     aws:
       # AWS region of the brokers, for AWS_MSK_IAM. The default is the region in the broker's host
