@@ -92,10 +92,28 @@ secrets:
     name: ""
     # -- Key of the CA certificates in PEM format.
     key: ca.crt
+  # -- Keytab for SASL GSSAPI, which is Kerberos (`config.kafka.sasl.kerberos.keytab-file`).
+  kafkaKeytab:
+    # -- Name of the Secret.
+    name: ""
+    # -- Key of the keytab.
+    key: krb5.keytab
 
 # -- Secrets of the Kafka clusters in `config.clusters`, by the name of the cluster. Each cluster can have the Secrets that begin with
 # `kafka` in `secrets`, for example `{prod-eu: {kafkaPassword: {name: kafka-eu, key: password}}}`. It uses those in `secrets` for the rest.
 clusterSecrets: {}
+
+# -- The krb5.conf for all clusters whose `sasl.mechanism` in `config` is GSSAPI (`config.kafka.sasl.kerberos.config-file`). The
+# service reads a changed krb5.conf without a restart.
+kerberos:
+  # -- Text of the krb5.conf.
+  config: ""
+  # -- Existing ConfigMap with the krb5.conf. Replaces `kerberos.config`.
+  configMap:
+    # -- Name of the ConfigMap.
+    name: ""
+    # -- Key of the krb5.conf.
+    key: krb5.conf
 
 # -- Rules that say which caller may look up which keys, as in the file of `config.auth.policy-file` (docs/security.md). The
 # service reads a changed policy without a restart. If empty, every caller may look up every key.
@@ -216,13 +234,17 @@ networkPolicy:
   extraIngress: []
   # -- Connections that the Pods may open.
   egress:
-    # -- Allow only DNS, the brokers' ports, and the ports of the issuer, the token endpoint and the collector in `config`. A
+    # -- Allow only DNS, the ports of the brokers and the KDC, and the ports of the issuer, the token endpoint and the collector in `config`. A
     # policy sees the ports of Pods, so a Service with another port than its Pods needs `extra`.
     enabled: false
     # -- Addresses of the brokers, as in the NetworkPolicy's `to`. If empty, all addresses.
     brokersTo: []
     # -- Ports that brokers advertise, in addition to the ports in `config.kafka.brokers`.
     brokerPorts: []
+    # -- Addresses of the Kerberos KDCs, as in the NetworkPolicy's `to`. If empty, all addresses.
+    kdcTo: []
+    # -- Port of the KDCs. If a cluster uses GSSAPI, the policy allows it for TCP and UDP.
+    kdcPort: 88
     # -- More rules, as in the NetworkPolicy's `spec.egress`.
     extra: []
 

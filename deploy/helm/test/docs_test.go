@@ -156,7 +156,7 @@ func TestDocsValues(t *testing.T) {
 		for i, block := range values[section] {
 			t.Run(section+"/"+strconv.Itoa(i), func(t *testing.T) {
 				args := slices.Concat(kafka, file(t, block))
-				if strings.Contains(block, "AWS_MSK_IAM") { // in place of the password
+				if strings.Contains(block, "AWS_MSK_IAM") || strings.Contains(block, "GSSAPI") { // in place of the password
 					args = file(t, block)
 				}
 				if strings.HasPrefix(block, "configFrom:") {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	monitoringv1 "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
@@ -109,6 +110,48 @@ networkPolicy: {egress: {enabled: true, brokerPorts: [9095]}}`, check: func(t *t
 			require.Contains(t, settings, line)
 		}
 		require.Equal(t, []string{"clusters"}, one[*corev1.Pod](t, objects).Spec.Containers[0].Args)
+	}},
+	{name: "Kerberos with a krb5.conf as text", base: "kerberos", check: func(t *testing.T, objects []object) {
+		kerberos := settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.SASL.Kerberos
+		require.Equal(t, "/etc/coordsvc/secrets/kafka-keytab/krb5.keytab", kerberos.KeytabFile)
+		require.Equal(t, "/etc/coordsvc/kerberos/krb5.conf", kerberos.ConfigFile)
+		require.Equal(t, "[libdefaults]\n  default_realm = EXAMPLE.COM\n", named[*corev1.ConfigMap](t, objects, "release-coordsvc-kerberos").Data["krb5.conf"])
+		require.Equal(t, []string{"UDP/53", "TCP/53", "UDP/5353", "TCP/5353", "TCP/9092", "TCP/88", "UDP/88"}, egress(t, objects))
+	}},
+	{name: "Kerberos with a ConfigMap and a known KDC", base: "kerberos", values: `
+kerberos: {config: "", configMap: {name: realms, key: prod.conf}}
+networkPolicy: {egress: {kdcPort: 1088, kdcTo: [{ipBlock: {cidr: 10.1.0.0/24}}]}}`, check: func(t *testing.T, objects []object) {
+		require.Len(t, all[*corev1.ConfigMap](objects), 1)
+		volume := pod(t, objects).Volumes[1].ConfigMap
+		require.Equal(t, "realms", volume.Name)
+		require.Equal(t, []corev1.KeyToPath{{Key: "prod.conf", Path: "krb5.conf"}}, volume.Items)
+		require.Equal(t, []string{"TCP/1088", "UDP/1088"}, egress(t, objects)[5:])
+		require.Equal(t, "10.1.0.0/24", one[*networkingv1.NetworkPolicy](t, objects).Spec.Egress[2].To[0].IPBlock.CIDR)
+	}},
+	{name: "Kerberos with files from the environment", base: "plain", values: `
+config: {kafka: {sasl: {mechanism: gssapi}}}
+extraEnv: [{name: KRB5_CONFIG, value: /a}, {name: KRB5CCNAME, value: /b}]`, check: func(t *testing.T, objects []object) {
+		require.Empty(t, settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.SASL.Kerberos.ConfigFile)
+	}},
+	{name: "Kerberos for some clusters", base: "kerberos", values: `
+config:
+  kafka: {brokers: []}
+  clusters:
+    eu: {brokers: [eu:9092]}
+    file: {}
+    own: {brokers: [own:9092], sasl: {kerberos: {config-file: /a}}}
+    plain: {brokers: ["PLAINTEXT://plain:9092"]}
+    scram: {brokers: [scram:9092], sasl: {mechanism: SCRAM-SHA-512, username: a}}
+clusterSecrets:
+  eu: {kafkaKeytab: {name: eu}}
+  file: {kafkaProperties: {name: file}}
+  scram: {kafkaPassword: {name: scram}}
+networkPolicy: {egress: {brokerPorts: [9092]}}`, check: func(t *testing.T, objects []object) {
+		settings := named[*corev1.ConfigMap](t, objects, "release-coordsvc").Data["coordsvc.yaml"]
+		require.Contains(t, settings, "config-file: /etc/coordsvc/kerberos/krb5.conf\n        keytab-file: /etc/coordsvc/secrets/cluster-0-kafka-keytab/krb5.keytab\n")
+		require.Contains(t, settings, "config-file: /a\n")
+		require.Equal(t, 2, strings.Count(settings, "config-file:"), settings)
+		require.Contains(t, egress(t, objects), "UDP/88")
 	}},
 	{name: "a client id from a Secret", base: "oidc", values: `{config: {kafka: {sasl: {oauth: {client-id: null}}}}, configFrom: {kafkaOAuthClientID: {secretKeyRef: {name: a, key: b}}}}`, check: func(t *testing.T, objects []object) {
 		require.Equal(t, "COORDSVC_KAFKA_SASL_OAUTH_CLIENT_ID", container(t, objects).Env[1].Name)

@@ -172,6 +172,7 @@ kafkaPassword: {kafka.sasl.password-file: key}
 kafkaToken: {kafka.sasl.token-file: key}
 kafkaOAuthClientSecret: {kafka.sasl.oauth.client-secret-file: key}
 kafkaOAuthCA: {kafka.sasl.oauth.ca-file: key}
+kafkaKeytab: {kafka.sasl.kerberos.keytab-file: key}
 {{- end }}
 
 {{/*
@@ -195,7 +196,7 @@ too long for a volume, so a number stands for the cluster.
 {{- define "coordsvc.clusterFiles" -}}
 {{- $mounts := list -}}
 {{- $settings := include "coordsvc.secretFiles" . | fromYaml -}}
-{{- $newer := dict "kafkaProperties" "client.properties" "kafkaOAuthCA" "ca.crt" -}}{{- /* see coordsvc.secretFiles */ -}}
+{{- $newer := dict "kafkaProperties" "client.properties" "kafkaOAuthCA" "ca.crt" "kafkaKeytab" "krb5.keytab" -}}{{- /* see coordsvc.secretFiles */ -}}
 {{- range $i, $cluster := include "coordsvc.clusters" . | fromJsonArray -}}
 {{- range $name := dig $cluster.name dict ($.Values.clusterSecrets | default dict) | keys | sortAlpha -}}
 {{- $secret := index $cluster.Values.secrets $name -}}
@@ -207,6 +208,40 @@ too long for a volume, so a number stands for the cluster.
 {{- end -}}
 {{- end -}}
 {{- toJson $mounts -}}
+{{- end }}
+
+{{/*
+The clusters whose mechanism is GSSAPI, as in coordsvc.clusters. The cluster of `config.kafka` has an empty name. A named cluster does not
+take the mechanism from `config.kafka` if it has its own properties file, or if the protocol of its brokers has no SASL.
+*/}}
+{{- define "coordsvc.kerberosClusters" -}}
+{{- $clusters := include "coordsvc.clusters" . | fromJsonArray -}}
+{{- range $clusters -}}
+{{- $own := index $.Values.config.clusters .name | default dict -}}
+{{- if or (index $own "properties-file") (dig .name "kafkaProperties" "" ($.Values.clusterSecrets | default dict)) -}}
+{{- $_ := set .Values.config.kafka "sasl" $own.sasl -}}
+{{- end -}}
+{{- end -}}
+{{- if or (not $clusters) (include "coordsvc.brokers" . | fromJson).addresses (include "coordsvc.reference" (list . "kafkaBrokers")) (include "coordsvc.kafkaProperties" .) -}}
+{{- $clusters = prepend $clusters (dict "name" "" "Values" (dict "config" .Values.config "secrets" .Values.secrets)) -}}
+{{- end -}}
+{{- $found := list -}}
+{{- range $clusters -}}
+{{- if eq (include "coordsvc.kafkaMechanism" .) "GSSAPI" -}}
+{{- $protocols := (include "coordsvc.brokers" . | fromJson).protocols -}}
+{{- if not (or (has "PLAINTEXT" $protocols) (has "SSL" $protocols)) -}}
+{{- $found = append $found . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $found -}}
+{{- end }}
+
+{{/* The path of the value that has the krb5.conf, or nothing. */}}
+{{- define "coordsvc.krb5Conf" -}}
+{{- with .Values.kerberos -}}
+{{- if .config }}kerberos.config{{ else if (.configMap).name }}kerberos.configMap.name{{ end -}}
+{{- end -}}
 {{- end }}
 
 {{/* The settings file: `config` and the paths of the files that the chart mounts. */}}
@@ -242,10 +277,18 @@ too long for a volume, so a number stands for the cluster.
 {{- $config = mergeOverwrite $config (dict "clusters" (dict $mount.cluster $value)) -}}
 {{- end -}}
 {{- end -}}
+{{- if include "coordsvc.krb5Conf" . -}}
+{{- range include "coordsvc.kerberosClusters" . | fromJsonArray -}}
+{{- if not (include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "")) -}}
+{{- $value := dict "sasl" (dict "kerberos" (dict "config-file" "/etc/coordsvc/kerberos/krb5.conf")) -}}
+{{- $config = mergeOverwrite $config (empty .name | ternary (dict "kafka" $value) (dict "clusters" (dict .name $value))) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- toYaml $config -}}
 {{- end }}
 
-{{/* Volumes for the settings file, the policy and the Secrets. coordsvc.volumeMounts mounts them. */}}
+{{/* Volumes for the settings file, the policy, the krb5.conf and the Secrets. coordsvc.volumeMounts mounts them. */}}
 {{- define "coordsvc.volumes" -}}
 - name: config
   configMap:
@@ -254,6 +297,17 @@ too long for a volume, so a number stands for the cluster.
 - name: policy
   configMap:
     name: {{ printf "%s-policy" (include "coordsvc.fullname" .) | quote }}
+{{- end }}
+{{- if include "coordsvc.krb5Conf" . }}
+- name: kerberos
+  configMap:
+    {{- if .Values.kerberos.config }}
+    name: {{ printf "%s-kerberos" (include "coordsvc.fullname" .) | quote }}
+    {{- else }}
+    name: {{ .Values.kerberos.configMap.name | quote }}
+    items:
+      - {key: {{ .Values.kerberos.configMap.key | quote }}, path: krb5.conf}
+    {{- end }}
 {{- end }}
 {{- range $name, $settings := include "coordsvc.secretFiles" . | fromYaml }}
 {{- $secret := index $.Values.secrets $name | default dict }}
@@ -313,6 +367,9 @@ kafkaOAuthClientID: kafka.sasl.oauth.client-id
 - {name: config, mountPath: /etc/coordsvc/config, readOnly: true}
 {{- if .Values.policy }}
 - {name: policy, mountPath: /etc/coordsvc/policy, readOnly: true}
+{{- end }}
+{{- if include "coordsvc.krb5Conf" . }}
+- {name: kerberos, mountPath: /etc/coordsvc/kerberos, readOnly: true}
 {{- end }}
 {{- range $name := include "coordsvc.secretFiles" . | fromYaml | keys | sortAlpha }}
 {{- if dig $name "name" "" $.Values.secrets }}

@@ -269,7 +269,7 @@ config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client
 {{- if and $endpoint (not $clientSecret) (not $otherLogin) }}
 config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
 {{- end }}
-{{- else if not (has $mechanism (list "" "AWS_MSK_IAM")) }}
+{{- else if not (has $mechanism (list "" "AWS_MSK_IAM" "GSSAPI")) }}
 {{- if not $username }}
 config.kafka.sasl.mechanism: {{ $mechanism }} needs a user name; set config.kafka.sasl.username
 {{- end }}
@@ -277,13 +277,30 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a user name; set config.kafk
 config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafkaPassword.name
 {{- end }}
 {{- end }}
-{{- if has $mechanism (list "" "OAUTHBEARER" "AWS_MSK_IAM") }}
+{{- if has $mechanism (list "" "OAUTHBEARER" "AWS_MSK_IAM" "GSSAPI") }}
 {{- $why := ternary (print "has no effect with the mechanism " $mechanism) "has no effect without config.kafka.sasl.mechanism" (ne $mechanism "") }}
 {{- if $username }}
 {{ include "coordsvc.whereSetting" (list . "kafka.sasl.username" "kafkaUsername") }}: {{ $why }}
 {{- end }}
 {{- if $password }}
 {{ $passwordAt }}: {{ $why }}
+{{- end }}
+{{- end }}
+{{- if ne $mechanism "GSSAPI" }}
+{{- $why := "has no effect unless config.kafka.sasl.mechanism is GSSAPI" }}
+{{- if include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
+{{ include "coordsvc.whereFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}: {{ $why }}
+{{- end }}
+{{- range list "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
+{{- if include "coordsvc.setting" (list $ . "") }}
+config.{{ . }}: {{ $why }}
+{{- end }}
+{{- end }}
+{{- if ne (include "coordsvc.setting" (list . "kafka.sasl.kerberos.service-name" "kafka")) "kafka" }}
+config.kafka.sasl.kerberos.service-name: {{ $why }}
+{{- end }}
+{{- if eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true" }}
+config.kafka.sasl.kerberos.use-ticket-cache: {{ $why }}
 {{- end }}
 {{- end }}
 {{- if ne $mechanism "AWS_MSK_IAM" }}
@@ -328,6 +345,49 @@ config.{{ . }}: has no effect unless config.kafka.sasl.mechanism is OAUTHBEARER
 config.{{ . }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- end }}
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The image has no krb5.conf and no ticket cache. `extraEnv` and `extraVolumeMounts` can supply both. */}}
+{{- define "coordsvc.check.kerberos" -}}
+{{- $clusters := include "coordsvc.kerberosClusters" . | fromJsonArray }}
+{{- $conf := include "coordsvc.krb5Conf" . }}
+{{- $extras := list }}
+{{- range .Values.extraEnv }}{{ $extras = append $extras .name }}{{ end }}
+{{- range .Values.extraVolumeMounts }}{{ $extras = append $extras (clean .mountPath) }}{{ end }}
+{{- $names := list }}
+{{- range $clusters }}
+{{- $names = append $names .name }}
+{{- $at := empty .name | ternary "config.kafka" (print "config.clusters." .name) }}
+{{- $keytab := include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
+{{- $cache := or (include "coordsvc.setting" (list . "kafka.sasl.kerberos.ticket-cache-file" "")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true") (has "KRB5CCNAME" $extras) }}
+{{- if not (or $keytab $cache (include "coordsvc.kafkaProperties" .)) }}
+{{ $at }}.sasl.mechanism: GSSAPI needs a keytab or a ticket cache; set {{ empty .name | ternary "secrets" (print "clusterSecrets." .name) }}.kafkaKeytab.name or {{ $at }}.sasl.kerberos.ticket-cache-file
+{{- end }}
+{{- if not (or $conf (include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "")) (has "KRB5_CONFIG" $extras) (has "/etc/krb5.conf" $extras)) }}
+{{ $at }}.sasl.mechanism: GSSAPI needs a krb5.conf, and the image has none; set kerberos.config or kerberos.configMap.name
+{{- end }}
+{{- end }}
+{{- range include "coordsvc.clusters" . | fromJsonArray }}
+{{- if and (dig .name "kafkaKeytab" "" ($.Values.clusterSecrets | default dict)) (not (has .name $names)) (not (include "coordsvc.kafkaProperties" .)) }}
+clusterSecrets.{{ .name }}.kafkaKeytab.name: has no effect unless config.clusters.{{ .name }}.sasl.mechanism is GSSAPI
+{{- end }}
+{{- end }}
+{{- if $conf }}
+{{- if and .Values.kerberos.config (.Values.kerberos.configMap).name }}
+kerberos.config: kerberos.configMap.name is set too; remove one of them
+{{- end }}
+{{- if include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "") }}
+config.kafka.sasl.kerberos.config-file: {{ $conf }} sets this too; remove one of them
+{{- end }}
+{{- if has "/etc/coordsvc/kerberos" $extras }}
+extraVolumeMounts: the chart uses /etc/coordsvc/kerberos for the krb5.conf; choose another path
+{{- end }}
+{{- end }}
+{{- range list $conf (empty .Values.networkPolicy.egress.kdcTo | ternary "" "networkPolicy.egress.kdcTo") | compact }}
+{{- if not $clusters }}
+{{ . }}: has no effect unless a cluster uses GSSAPI; set sasl.mechanism in config.kafka or config.clusters, even if a properties file has it
 {{- end }}
 {{- end }}
 {{- end }}
@@ -561,7 +621,7 @@ service.trafficDistribution: {{ .Values.service.trafficDistribution }} needs Kub
 networkPolicy.{{ . }}: has no effect while networkPolicy.enabled is false
 {{- end }}
 {{- end }}
-{{- range $path, $peers := dict "grpcFrom" .grpcFrom "httpFrom" .httpFrom "adminFrom" .adminFrom "egress.brokersTo" .egress.brokersTo }}
+{{- range $path, $peers := dict "grpcFrom" .grpcFrom "httpFrom" .httpFrom "adminFrom" .adminFrom "egress.brokersTo" .egress.brokersTo "egress.kdcTo" .egress.kdcTo }}
 {{- range $peers }}
 {{- if and .ipBlock (or (hasKey . "podSelector") (hasKey . "namespaceSelector")) }}
 networkPolicy.{{ $path }}: an entry has ipBlock and a selector; split it into two entries
@@ -571,7 +631,7 @@ networkPolicy.{{ $path }}: an entry has ipBlock and a selector; split it into tw
 {{- if and .egress.enabled (not .enabled) }}
 networkPolicy.egress.enabled: has no effect while networkPolicy.enabled is false
 {{- end }}
-{{- range list "brokersTo" "brokerPorts" "extra" }}
+{{- range list "brokersTo" "brokerPorts" "kdcTo" "extra" }}
 {{- if and (index $.Values.networkPolicy.egress .) (not $.Values.networkPolicy.egress.enabled) }}
 networkPolicy.egress.{{ . }}: has no effect while networkPolicy.egress.enabled is false
 {{- end }}

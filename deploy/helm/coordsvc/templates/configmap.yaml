@@ -16,3 +16,12 @@ data:
   policy.yaml: |
     {{- toYaml . | nindent 4 }}
 {{- end }}
+{{- with (.Values.kerberos).config }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "coordsvc.metadata" (list $ "-kerberos" nil nil) | nindent 2 }}
+data:
+  krb5.conf: {{ toJson . }}
+{{- end }}

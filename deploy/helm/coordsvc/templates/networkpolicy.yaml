@@ -49,6 +49,16 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if include "coordsvc.kerberosClusters" $ | fromJsonArray }}
+    # Kerberos KDCs.
+    - ports:
+        - {protocol: TCP, port: {{ .egress.kdcPort | default 88 }}}
+        - {protocol: UDP, port: {{ .egress.kdcPort | default 88 }}}
+      {{- with .egress.kdcTo }}
+      to:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- with include "coordsvc.urlPorts" $ }}
     # Issuer, token endpoint, collector, and the AWS services that issue credentials.
     - ports:

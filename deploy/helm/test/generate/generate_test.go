@@ -118,7 +118,10 @@ func schemaFile(t *testing.T, values *value) []byte {
 
 // newer are the values that the first release lacks. They are not required, so that
 // "helm upgrade --reuse-values" works.
-var newer = []string{"configFrom", "secrets.kafkaOAuthCA", "secrets.kafkaProperties", "clusterSecrets"}
+var newer = []string{
+	"configFrom", "secrets.kafkaOAuthCA", "secrets.kafkaProperties", "clusterSecrets",
+	"secrets.kafkaKeytab", "kerberos", "kerberos.config", "kerberos.configMap", "networkPolicy.egress.kdcPort",
+}
 
 type schema struct {
 	known, defs map[string]any

@@ -99,10 +99,13 @@ clusterSecrets:
       kafkaToken: *clusterSecret
       kafkaOAuthClientSecret: *clusterSecret
       kafkaOAuthCA: *clusterSecret
+      kafkaKeytab: *clusterSecret
 secrets.*.name: name
 secrets.*.key: secretKey
 secrets.*.certKey: secretKey
 secrets.*.keyKey: secretKey
+kerberos.configMap.name: name
+kerberos.configMap.key: secretKey
 policy:
   type: object
   additionalProperties: false
@@ -212,6 +215,8 @@ networkPolicy.extraIngress:
             endPort: {type: integer, minimum: 1, maximum: 65535}
 networkPolicy.egress.brokersTo: networkPeers
 networkPolicy.egress.brokerPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}}
+networkPolicy.egress.kdcTo: networkPeers
+networkPolicy.egress.kdcPort: port
 networkPolicy.egress.extra:
   type: array
   items:
