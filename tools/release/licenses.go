@@ -22,7 +22,7 @@ func thirdPartyLicenses(src *checkout, p *program) ([]byte, error) {
 		return nil, err
 	}
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "coordsvc %s contains the following software.\n", p.plainVersion())
+	fmt.Fprintf(&b, "coordsvc %s contains the following software. The command \"go mod download MODULE@VERSION\" gets the source of a module.\n", p.plainVersion())
 	goroot, err := output(src.dir, "go", "env", "GOROOT")
 	if err != nil {
 		return nil, err

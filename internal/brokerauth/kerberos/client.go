@@ -39,7 +39,7 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 		_, err := cachePath(settings.TicketCacheFile, conf)
 		return c, err
 	}
-	file := reload.File{Setting: keytabSetting, Path: strings.TrimPrefix(strings.TrimPrefix(settings.KeytabFile, "WRFILE:"), "FILE:")}
+	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
 	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {
 		k, err := readKeytab(contents[0], c.wanted())
 		if err != nil {

@@ -69,7 +69,9 @@ func (c *conf) asksDNS() bool {
 // kdcs returns host:port of each KDC of a realm. It leaves out KDC proxies, which need HTTPS.
 func (c *conf) kdcs(realm string) (addrs []string) {
 	for _, value := range c.values[pathOf("realms", realm, "kdc")] {
-		value, _, _ = strings.Cut(value, "#")
+		if comment := strings.IndexAny(value, "#;"); comment >= 0 {
+			value = value[:comment]
+		}
 		for addr := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
 			addr = strings.TrimPrefix(strings.TrimPrefix(addr, "tcp/"), "udp/")
 			if _, _, err := net.SplitHostPort(addr); err != nil {

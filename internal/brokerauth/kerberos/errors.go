@@ -105,7 +105,7 @@ func explainLogin(err error, k *keys) error {
 
 func unknownServer(server principal) error {
 	return fmt.Errorf("the KDC does not know the broker's principal %s; check kafka.sasl.kerberos.service-name, "+
-		"and name the broker by the host in its principal, not by an alias or an IP address", server)
+		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS", server)
 }
 
 func noTrust(from, to string) error {

@@ -68,7 +68,7 @@ start with the protocol of its listener: SASL_SSL://kafka-0:9092.
 {{- end }}
 
 {{/* The SASL mechanism for the brokers in capitals, or nothing. The service also accepts aws-msk-iam. */}}
-{{- define "coordsvc.kafkaMechanism" }}{{ regexReplaceAll "^AWS[-_]?MSK[-_]?IAM$" (include "coordsvc.setting" (list . "kafka.sasl.mechanism" "") | trim | upper) "AWS_MSK_IAM" }}{{ end }}
+{{- define "coordsvc.kafkaMechanism" }}{{ regexReplaceAll "^AWS[-_]?MSK[-_]?IAM$" (include "coordsvc.setting" (list . "kafka.sasl.mechanism" (include "coordsvc.setting" (list . "kafka.sasl.jaas-file" "") | empty | ternary "" "GSSAPI")) | trim | upper) "AWS_MSK_IAM" }}{{ end }}
 
 {{/* "true" if clients must have a certificate. */}}
 {{- define "coordsvc.clientCertificates" -}}

@@ -291,7 +291,7 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafk
 {{- if include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
 {{ include "coordsvc.whereFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}: {{ $why }}
 {{- end }}
-{{- range list "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
+{{- range list "kafka.sasl.jaas-file" "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: {{ $why }}
 {{- end }}
@@ -362,7 +362,7 @@ config.{{ . }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- $at := empty .name | ternary "config.kafka" (print "config.clusters." .name) }}
 {{- $keytab := include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
 {{- $cache := or (include "coordsvc.setting" (list . "kafka.sasl.kerberos.ticket-cache-file" "")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true") (has "KRB5CCNAME" $extras) }}
-{{- if not (or $keytab $cache (include "coordsvc.kafkaProperties" .)) }}
+{{- if not (or $keytab $cache (include "coordsvc.setting" (list . "kafka.sasl.jaas-file" "")) (include "coordsvc.kafkaProperties" .)) }}
 {{ $at }}.sasl.mechanism: GSSAPI needs a keytab or a ticket cache; set {{ empty .name | ternary "secrets" (print "clusterSecrets." .name) }}.kafkaKeytab.name or {{ $at }}.sasl.kerberos.ticket-cache-file
 {{- end }}
 {{- if not (or $conf (include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "")) (has "KRB5_CONFIG" $extras) (has "/etc/krb5.conf" $extras)) }}

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/brokerauth"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// damageBytes cuts a file, or overwrites a few of its bytes.
+func damageBytes(random *rand.Rand, valid []byte) []byte {
+	if random.IntN(3) == 0 {
+		return valid[:random.IntN(len(valid))]
+	}
+	damaged := slices.Clone(valid)
+	for range 1 + random.IntN(3) {
+		damaged[random.IntN(len(damaged))] = []byte{0, 0x7f, 0xff, byte(random.IntN(256))}[random.IntN(4)]
+	}
+	return damaged
+}
+
+// This is TestDamagedFilesPrintNoSecret for binary files, and for files that only a login reads.
+func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
+	t.Parallel()
+	const secret, prefix = secretStart + secretEnd, "COORDSVC_KAFKA_SASL_KERBEROS_"
+	dir := t.TempDir()
+	path, conf := filepath.Join(dir, "file"), filepath.Join(dir, "krb5.conf")
+	confText := "[libdefaults]\ndefault_realm = A.TEST\ndns_lookup_kdc = false\n[domain_realm]\n.test = A.TEST\n"
+	require.NoError(t, os.WriteFile(conf, []byte(confText), 0o600))
+	key := kafkatest.KeytabEntry{Principal: "app/host@A.TEST", Key: secret}
+	files := map[string][]byte{
+		"KEYTAB_FILE":       kafkatest.Keytab(key, key),
+		"TICKET_CACHE_FILE": kafkatest.TicketCache("alice@A.TEST", secret, time.Now().Add(time.Hour)),
+		"CONFIG_FILE":       []byte(confText + "[plugins]\npin = {\n value = " + secret + "\n}\n"),
+	}
+	try := func(variable string, content []byte) string {
+		require.NoError(t, os.WriteFile(path, content, 0o600))
+		environ := []string{"COORDSVC_KAFKA_BROKERS=127.0.0.1:1", "COORDSVC_KAFKA_SASL_MECHANISM=GSSAPI", prefix + variable + "=" + path}
+		if variable == "CONFIG_FILE" { // without a ticket, no login asks DNS for a KDC
+			environ = append(environ, prefix+"TICKET_CACHE_FILE="+dir+"/absent")
+		} else {
+			environ = append(environ, prefix+"CONFIG_FILE="+conf)
+		}
+		output, err := everythingAbout(environ...)
+		if err == nil {
+			output += fmt.Sprint(logInWith(t, environ))
+		}
+		assertNoSecret(t, hex.Dump(content), output)
+		require.NotContains(t, output, hex.EncodeToString([]byte(secretStart)))
+		return output
+	}
+	for variable, valid := range files {
+		require.Regexp(t, "knows no KDC|does not exist", try(variable, valid), "the login has read the valid file")
+		for other := range files {
+			try(other, valid)
+		}
+		random := rand.New(rand.NewPCG(42, uint64(len(valid))))
+		for range 200 {
+			try(variable, damageBytes(random, valid))
+		}
+	}
+}
+
+func logInWith(t *testing.T, environ []string) error {
+	loaded, err := config.Load(config.Sources{Environ: environ})
+	require.NoError(t, err)
+	sasl, err := brokerauth.SASL(loaded.Kafka, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = sasl.Kerberos(t.Context(), "kafka.test")
+	return err
+}

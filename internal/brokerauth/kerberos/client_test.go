@@ -1,0 +1,157 @@
+package kerberos
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/gssapi"
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := tickets{slots: map[slotID]*slot{}}
+		var fetches atomic.Int32
+		var down atomic.Bool
+		get := func(timeout time.Duration) (*ticket, error) {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			return all.get(ctx, slotID{}, func() (*ticket, error) {
+				fetches.Add(1)
+				time.Sleep(10 * time.Second)
+				if down.Load() {
+					return nil, errors.New("down")
+				}
+				return &ticket{due: time.Now().Add(time.Minute), ends: time.Now().Add(2 * time.Minute)}, nil
+			})
+		}
+		var callers sync.WaitGroup
+		for range 32 {
+			callers.Go(func() {
+				_, err := get(time.Second)
+				assert.ErrorIs(t, err, context.DeadlineExceeded)
+			})
+		}
+		callers.Wait()
+		first, err := get(time.Minute)
+		require.NoError(t, err)
+		require.EqualValues(t, 1, fetches.Load())
+
+		down.Store(true)
+		time.Sleep(90 * time.Second)
+		old, err := get(0)
+		require.NoError(t, err, "nobody waits while the old ticket lasts")
+		require.Same(t, first, old)
+		time.Sleep(time.Minute)
+		_, err = get(time.Minute)
+		require.EqualError(t, err, "down")
+
+		down.Store(false)
+		second, err := get(time.Minute)
+		require.NoError(t, err)
+		all.forget(slotID{}, second)
+		third, err := get(time.Minute)
+		require.NoError(t, err)
+		require.NotSame(t, second, third)
+	})
+}
+
+// refusingKDC returns the address of a KDC that returns an error code. With 0 it stays silent.
+func refusingKDC(t *testing.T, code int32) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	refusal := messages.NewKRBError(types.PrincipalName{NameString: []string{"krbtgt"}}, "A.TEST", code, "")
+	encoded, err := refusal.Marshal()
+	require.NoError(t, err)
+	go func() {
+		for code != 0 {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(encoded))), encoded...))
+			_, _ = io.Copy(io.Discard, conn)
+			conn.Close()
+		}
+	}()
+	return listener.Addr().String()
+}
+
+func TestWhatAKDCRefuses(t *testing.T) {
+	for name, c := range map[string]struct {
+		codes []int32 // one for each KDC
+		cache bool
+		want  string
+	}{
+		"unknown client":          {[]int32{errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN}, false, "the KDC does not know the principal app@A.TEST; check "},
+		"clocks":                  {[]int32{errorcode.KRB_AP_ERR_SKEW}, false, "the clocks of this machine and of the KDC of A.TEST differ too much; synchronize"},
+		"clocks, with a cache":    {[]int32{errorcode.KRB_AP_ERR_SKEW}, true, "the clocks of this machine"},
+		"unknown broker":          {[]int32{errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN}, true, "the KDC does not know the broker's principal kafka/kafka-1.test@A.TEST; check "},
+		"only RC4":                {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
+		"silent":                  {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
+		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
+		"no KDC":                  {nil, false, "coordsvc knows no KDC of the realm A.TEST; name one "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			text := "[libdefaults]\ndns_lookup_kdc = false\n[realms]\nA.TEST = {\n"
+			for _, code := range c.codes {
+				text += "kdc = " + refusingKDC(t, code) + "\n"
+			}
+			settings := config.KafkaKerberos{
+				ServiceName: "kafka", ConfigFile: write(t, dir, "krb5.conf", text+"}\n"), TicketCacheFile: dir + "/cache",
+				KeytabFile: write(t, dir, "keytab", string(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Key: someKey}))),
+			}
+			if c.cache {
+				write(t, dir, "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))
+			}
+			client, err := New(settings, slog.New(slog.DiscardHandler))
+			require.NoError(t, err)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than the library waits for one KDC
+			defer cancel()
+			_, err = client.Begin(ctx, "Kafka-1.test")
+			require.ErrorContains(t, err, c.want)
+		})
+	}
+}
+
+func TestTheBrokerMustKnowTheKey(t *testing.T) {
+	offer := func(key string, layers byte) []byte {
+		wrapped := gssapi.WrapToken{Flags: 1, EC: 12, Payload: []byte{layers, 1, 0, 0}}
+		require.NoError(t, wrapped.SetCheckSum(types.EncryptionKey{KeyType: 17, KeyValue: []byte(key)}, keyusage.GSSAPI_ACCEPTOR_SEAL))
+		encoded, err := wrapped.Marshal()
+		require.NoError(t, err)
+		return encoded
+	}
+	own := &ticket{key: types.EncryptionKey{KeyType: 17, KeyValue: []byte(someKey)}}
+	token, err := own.lastToken(offer(someKey, 1))
+	require.NoError(t, err)
+	require.Equal(t, []byte{1, 0, 0, 0}, token[16:20])
+
+	_, err = own.lastToken(offer(someKey, 4))
+	require.ErrorContains(t, err, "protects each message")
+	for _, wrong := range [][]byte{offer("fedcba9876543210", 1), nil, token} {
+		_, err = own.lastToken(wrong)
+		require.ErrorContains(t, err, "has not proved")
+	}
+}
