@@ -9,6 +9,8 @@
 //     Maven Central; needs Java and Maven. Tests that use it begin with
 //     [RequireReal] or [EachRelease].
 //
+// [StartKDC] starts a real Kerberos KDC for brokers with GSSAPI.
+//
 // [RawFind] is the reference that answers are compared with: hand-made bytes, one
 // key a request.
 package kafkatest
