@@ -1,0 +1,269 @@
+package test
+
+import (
+	"encoding/binary"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+const (
+	keytabFlag    = "--kafka-sasl-kerberos-keytab-file"
+	cacheFlag     = "--kafka-sasl-kerberos-ticket-cache-file"
+	principalFlag = "--kafka-sasl-kerberos-principal"
+
+	// shortTicket is the life of the tickets that must expire during a test.
+	shortTicket = 5 * time.Second
+)
+
+// A kerberized is a broker with GSSAPI, and the KDC of one test.
+type kerberized struct {
+	*secured
+	kdc *kafkatest.KDC
+}
+
+// TestKafkaKerberos logs in to a real broker through a real KDC.
+func TestKafkaKerberos(t *testing.T) {
+	t.Parallel()
+	kafkatest.RequireReal(t, "4.4.0")
+	s := &secured{dir: t.TempDir(), authority: kafkatest.NewAuthority(t, "coordsvc test authority")}
+	s.write(t, "ca.pem", s.authority.PEM)
+	certificate := s.authority.Issue("broker", "localhost")
+	s.Cluster = kafkatest.Start(t, kafkatest.StartKDC(t).Secure(kafkatest.Options{
+		Version:    "4.4.0",
+		Partitions: 1,
+		Listeners:  []kafkatest.Listener{{Name: "SASL_PLAINTEXT"}, {Name: "SASL_SSL"}},
+		Properties: map[string]string{
+			"connections.max.reauth.ms":      "3000",
+			"ssl.keystore.type":              pemType,
+			"ssl.keystore.key":               string(certificate.KeyPEM),
+			"ssl.keystore.certificate.chain": string(certificate.CertPEM),
+			"authorizer.class.name":          "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+			"allow.everyone.if.no.acl.found": "true",
+		},
+	}))
+	require.NoError(t, s.Warm(t.Context(), numberOf(coordsvcv1.KeyType_GROUP)))
+	for name, test := range map[string]func(*testing.T, kerberized){
+		"logins":           kerberosLogins,
+		"errors":           kerberosErrors,
+		"short tickets":    serviceOutlivesTickets,
+		"new key":          serviceTakesNewKeytab,
+		"KDC outage":       serviceSurvivesKDCOutage,
+		"many connections": connectionsShareOneLogin,
+		"ACL advice":       adviceNamesShortPrincipal,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, kerberized{s, kafkatest.StartKDC(t)})
+		})
+	}
+}
+
+// TestKafkaKerberosBareTokens uses a release whose tokens travel without Kafka's headers.
+func TestKafkaKerberosBareTokens(t *testing.T) {
+	t.Parallel()
+	kafkatest.RequireReal(t, "0.10.2.2")
+	k := kerberized{new(secured), kafkatest.StartKDC(t)}
+	k.Cluster = kafkatest.Start(t, k.kdc.Secure(kafkatest.Options{
+		Version:    "0.10.2.2",
+		Partitions: 1,
+		Listeners:  []kafkatest.Listener{{Name: "SASL_PLAINTEXT"}},
+	}))
+	require.NoError(t, k.Warm(t.Context()))
+	code, out := k.lookup(nil, k.flags(keytabFlag, k.kdc.Add("coordsvc"))...)
+	require.Zero(t, code, out)
+	require.Contains(t, out, "localhost")
+
+	k.kdc.ChangeKey("kafka/localhost") // the broker refuses the next ticket by closing the connection
+	code, out = k.lookup(nil, k.flags(keytabFlag, k.kdc.Keytab("coordsvc"))...)
+	t.Log(out)
+	require.Equal(t, 3, code)
+	require.Contains(t, out, "keytab")
+}
+
+// addr returns the address of a listener with the host of the broker's principal.
+func (k kerberized) addr(listener string) string {
+	return strings.Replace(k.Broker(1).AddrOf(listener), "127.0.0.1", "localhost", 1)
+}
+
+// flags returns the flags for GSSAPI without TLS, followed by more.
+func (k kerberized) flags(more ...string) []string {
+	return k.flagsAt(k.addr("SASL_PLAINTEXT"), more...)
+}
+
+func (k kerberized) flagsAt(addr string, more ...string) []string {
+	return with([]string{"--kafka-brokers", addr, "--kafka-sasl-mechanism", "GSSAPI", "--kafka-sasl-kerberos-config-file", k.kdc.Config}, more...)
+}
+
+// lookup returns the exit code and all output of coordsvc lookup.
+func (kerberized) lookup(env []string, flags ...string) (code int, out string) {
+	cmd := command(with([]string{"lookup", "orders", "--timeout", "30s"}, flags...)...)
+	cmd.Env = append(cmd.Env, env...)
+	printed, _ := cmd.CombinedOutput()
+	return cmd.ProcessState.ExitCode(), string(printed)
+}
+
+func kerberosLogins(t *testing.T, k kerberized) {
+	const (
+		guest  = "guest@" + kafkatest.OtherRealm
+		aes128 = "aes128-cts-hmac-sha1-96:normal"
+		aes256 = "aes256-cts-hmac-sha1-96:normal"
+		sha2   = "aes256-cts-hmac-sha384-192:normal,aes128-cts-hmac-sha256-128:normal"
+	)
+	keytab := k.kdc.Add("coordsvc")
+	cache := k.kdc.Kinit("coordsvc", keytab)
+	guestKeytab := k.kdc.Add(guest)
+	tls := k.flagsAt(k.addr("SASL_SSL"), "--kafka-tls-enabled", "--kafka-tls-ca-file", filepath.Join(k.dir, "ca.pem"))
+	bare := []string{"--kafka-brokers", k.addr("SASL_PLAINTEXT"), "--kafka-sasl-mechanism", "GSSAPI"}
+	for name, c := range map[string]struct{ env, flags []string }{
+		"keytab":                       {flags: k.flags(keytabFlag, keytab, principalFlag, "coordsvc@"+kafkatest.Realm)},
+		"keytab over TLS":              {flags: with(tls, keytabFlag, keytab)},
+		"cache":                        {flags: k.flags(cacheFlag, cache)},
+		"cache over TLS":               {flags: with(tls, cacheFlag, cache)},
+		"environment":                  {flags: bare, env: []string{"KRB5_CONFIG=" + k.kdc.Config, "KRB5CCNAME=FILE:" + cache}},
+		"principal without a realm":    {flags: k.flags(keytabFlag, keytab, principalFlag, "coordsvc")},
+		"keytab of the other realm":    {flags: k.flags(keytabFlag, guestKeytab, principalFlag, guest)},
+		"cache of the other realm":     {flags: k.flags(cacheFlag, k.kdc.Kinit(guest, guestKeytab))},
+		"reverse lookup of the broker": {flags: k.flagsAt(k.Broker(1).AddrOf("SASL_PLAINTEXT"), keytabFlag, keytab)},
+		"only AES-128":                 {flags: k.flags(keytabFlag, k.kdc.Add("small", "-e", aes128))},
+		"fewer keys than the KDC":      {flags: k.flags(keytabFlag, withoutFirstKey(t, k.kdc.Add("partial", "-e", aes256+","+aes128)))},
+		"only SHA-2":                   {flags: k.flags(keytabFlag, k.kdc.Add("modern", "-e", sha2))},
+	} {
+		t.Run(name, func(t *testing.T) {
+			code, out := k.lookup(c.env, c.flags...)
+			require.Zero(t, code, out)
+			require.Contains(t, out, "localhost")
+		})
+	}
+}
+
+// withoutFirstKey removes the first entry of a keytab. The file has a version of two bytes, and each entry starts with its size.
+func withoutFirstKey(t *testing.T, keytab string) string {
+	t.Helper()
+	content, err := os.ReadFile(keytab)
+	require.NoError(t, err)
+	second := 6 + binary.BigEndian.Uint32(content[2:])
+	require.NoError(t, os.WriteFile(keytab, append(content[:2], content[second:]...), 0o600))
+	return keytab
+}
+
+func kerberosErrors(t *testing.T, k kerberized) {
+	keytab := k.kdc.Add("coordsvc")
+	expiredCache := k.kdc.Kinit("coordsvc", keytab, "-l", "1s")
+	expired := time.After(time.Second + kafkatest.ClockSkew)
+	oldKeytab := k.kdc.Add("changed")
+	k.kdc.ChangeKey("changed")
+	unknownKeytab := kafkatest.StartKDC(t).Add("unknown")
+	wrongService := []string{keytabFlag, keytab, "--kafka-sasl-kerberos-service-name", "broker"}
+
+	fails := func(name string, flags []string, says ...string) {
+		t.Run(name, func(t *testing.T) {
+			code, out := k.lookup(nil, flags...)
+			t.Log(out)
+			assert.Equal(t, 3, code)
+			assert.Regexp(t, `^coordsvc: .+; .+\n$`, out, "one line must have the cause and the remedy")
+			assert.NotRegexp(t, `KRB Error|Root cause|KDC_ERR`, out, "the library's text must not appear")
+			for _, part := range says {
+				assert.Contains(t, out, part)
+			}
+		})
+	}
+	fails("old key", k.flags(keytabFlag, oldKeytab), "changed@"+kafkatest.Realm, "keytab")
+	fails("unknown client", k.flags(keytabFlag, unknownKeytab), "unknown@"+kafkatest.Realm)
+	fails("wrong service name", k.flags(wrongService...), "broker/localhost", "kafka.sasl.kerberos.service-name")
+	fails("IP address", k.flagsAt(k.Broker(1).AddrOf("SASL_PLAINTEXT"), wrongService...), "broker/127.0.0.1", "IP address")
+	k.kdc.ChangeKey("kafka/localhost")
+	fails("old key of the broker", k.flags(keytabFlag, keytab), "keytab")
+	<-expired
+	fails("expired ticket", k.flags(cacheFlag, expiredCache), "expired", "kinit")
+	k.kdc.Pause()
+	start := time.Now()
+	fails("silent KDC", k.flags(keytabFlag, keytab, "--timeout", "3s"), "KDC", "does not respond")
+	require.Less(t, time.Since(start), 4*time.Second, "the command must end at its timeout")
+}
+
+// serveWithShortTickets starts a service whose tickets are short and renewable.
+func (k kerberized) serveWithShortTickets(t *testing.T) (p *process, keytab string) {
+	t.Helper()
+	keytab = k.kdc.Add("coordsvc", "-maxlife", shortTicket.String())
+	p = serve(t, nil, k.flags(keytabFlag, keytab)...)
+	p.ready(t)
+	return p, keytab
+}
+
+// awaitStatus looks up a key until the service responds with an HTTP status.
+func awaitStatus(t *testing.T, p *process, want int) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		status, _, body := getOne(t, p, groups("orders"))
+		if status == want {
+			return
+		}
+		require.True(t, time.Now().Before(end), "status %d instead of %d: %s\n%s", status, want, body, p.logged())
+	}
+}
+
+func serviceOutlivesTickets(t *testing.T, k kerberized) {
+	p, _ := k.serveWithShortTickets(t)
+	for end := time.Now().Add(2*shortTicket + kafkatest.ClockSkew); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		status, _, body := getOne(t, p, groups("orders"))
+		require.Equal(t, http.StatusOK, status, "%s\n%s", body, p.logged())
+	}
+	awaitRenewals(t, p, 2)
+	require.NotContains(t, p.logged(), "re-authentication failed")
+	require.NotContains(t, p.logged(), `"level":"ERROR"`)
+}
+
+func serviceTakesNewKeytab(t *testing.T, k kerberized) {
+	p, keytab := k.serveWithShortTickets(t)
+	k.kdc.ChangeKey("coordsvc")
+	awaitStatus(t, p, http.StatusServiceUnavailable)
+	require.NoError(t, os.Rename(k.kdc.Keytab("coordsvc"), keytab))
+	awaitStatus(t, p, http.StatusOK)
+}
+
+func serviceSurvivesKDCOutage(t *testing.T, k kerberized) {
+	p, _ := k.serveWithShortTickets(t)
+	k.kdc.Stop()
+	expired := time.After(shortTicket + kafkatest.ClockSkew + time.Second)
+	awaitStatus(t, p, http.StatusServiceUnavailable)
+	<-expired // now the KDC refuses to renew the ticket
+	k.kdc.Start()
+	awaitStatus(t, p, http.StatusOK)
+}
+
+// connectionsShareOneLogin makes each key a request of its own, so the pool opens many connections.
+func connectionsShareOneLogin(t *testing.T, k kerberized) {
+	p := serve(t, nil, k.flags(keytabFlag, k.kdc.Add("coordsvc"), "--pool-max-connections-per-broker", "16", "--lookup-chunk-keys", "1")...)
+	client := p.client(t)
+	q := groups(kafkatest.WellFormedKeys(0, "many", 500)...)
+	for end := time.Now().Add(time.Minute); ; {
+		require.Zero(t, q.send(t, client).GetFailed(), p.logged())
+		list, err := client.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
+		require.NoError(t, err)
+		open := list.GetBrokers()[0].GetConnections().GetOpen()
+		if open >= 8 {
+			break
+		}
+		require.True(t, time.Now().Before(end), "only %d connections are open", open)
+	}
+	require.Equal(t, 1, k.kdc.Logins("coordsvc"))
+}
+
+func adviceNamesShortPrincipal(t *testing.T, k kerberized) {
+	flags := k.flags(keytabFlag, k.kdc.Add("reader/app.test"))
+	k.deny(t, "User:reader", "secret-group")
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		out, _ := command(with([]string{"explain", "secret-group"}, flags...)...).CombinedOutput()
+		assert.Contains(t, string(out), "--allow-principal User:reader ")
+	}, 20*time.Second, 100*time.Millisecond)
+}
