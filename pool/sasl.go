@@ -11,6 +11,7 @@ import "github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 //	Extensions  sent with the token of OAUTHBEARER (KIP-342)
 //	Sign        replaces Credential for AWS_MSK_IAM: returns the signed message for a broker's host
 //	Kerberos    replaces Credential for GSSAPI: begins an authentication at a broker's host
+//	Timeout     limits each call of these three functions, if it is longer than DialTimeout
 type SASL = kafkaconn.SASL
 
 // A KerberosLogin has the client's part of one authentication with GSSAPI. Its fields:

@@ -189,6 +189,10 @@ func kerberosErrors(t *testing.T, k kerberized) {
 	start := time.Now()
 	fails("silent KDC", k.flags(keytabFlag, keytab, "--timeout", "3s"), "KDC", "does not respond")
 	require.Less(t, time.Since(start), 4*time.Second, "the command must end at its timeout")
+
+	time.AfterFunc(6*time.Second, k.kdc.Resume) // longer than the default of kafka.dial-timeout
+	out, err := command(append([]string{"lookup", "orders"}, k.flags(keytabFlag, keytab, "--timeout", "30s")...)...).CombinedOutput()
+	require.NoError(t, err, "a slow KDC: %s", out)
 }
 
 // serveWithShortTickets starts a service whose tickets are short and renewable.

@@ -40,6 +40,10 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 	if err != nil {
 		return nil, named(err, loaded)
 	}
+	if isCommand := seen == nil; isCommand && settings.Kafka.SASL.Mechanism == pool.MechanismGSSAPI {
+		// A command has one attempt, and a login takes several requests to the KDC. The rest is for the question.
+		sasl.Timeout = settings.Lookup.DefaultTimeout * 3 / 4
+	}
 	login := newLogin(secure, sasl)
 	cluster, err := pool.NewCluster(pool.Config{
 		Bootstrap:               settings.Kafka.Brokers,

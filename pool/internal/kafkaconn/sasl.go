@@ -29,6 +29,8 @@ type SASL struct {
 	// Kerberos replaces Credential for GSSAPI. It begins an authentication at a broker, whose host name is part of its
 	// principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
+	// Timeout limits each call of these three functions, if it is longer than DialTimeout.
+	Timeout time.Duration
 }
 
 // Validate returns an error if a connection could not authenticate in this way.
@@ -68,7 +70,7 @@ const (
 func (c *Conn) Authenticate(ctx context.Context) error {
 	sasl := c.cfg.SASL
 	m := mechanismOf(sasl.Mechanism)
-	soon, cancel := context.WithTimeout(ctx, c.cfg.DialTimeout)
+	soon, cancel := context.WithTimeout(ctx, max(c.cfg.DialTimeout, sasl.Timeout))
 	defer cancel()
 	conv, secret, err := m.begin(soon, c)
 	if err != nil {
