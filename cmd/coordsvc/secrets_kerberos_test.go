@@ -80,3 +80,19 @@ func logInWith(t *testing.T, environ []string) error {
 	_, err = sasl.Kerberos(t.Context(), "kafka.test")
 	return err
 }
+
+func TestWrongFilesOfKerberosAreWrongSettings(t *testing.T) {
+	t.Parallel()
+	conf := filepath.Join(t.TempDir(), "krb5.conf")
+	require.NoError(t, os.WriteFile(conf, nil, 0o600))
+	for flag, want := range map[string]string{
+		"ticket-cache-file=KCM:":      "run kinit -c FILE",
+		"keytab-file=" + conf:         "is not a keytab",
+		"config-file=" + conf + ".no": "kafka.sasl.kerberos.config-file",
+	} {
+		got := coordsvc(t, "lookup", "orders", "--kafka-brokers=127.0.0.1:1", "--kafka-sasl-mechanism=GSSAPI",
+			"--kafka-sasl-kerberos-config-file="+conf, "--kafka-sasl-kerberos-"+flag)
+		require.Equal(t, exitUsage, got.code, got)
+		require.Contains(t, got.err, want)
+	}
+}

@@ -36,8 +36,10 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 	}
 	c.conf.Store(conf)
 	if settings.KeytabFile == "" {
-		_, err := cachePath(settings.TicketCacheFile, conf)
-		return c, err
+		if _, err := cachePath(settings.TicketCacheFile, conf); err != nil {
+			return nil, &config.Error{Setting: cacheSetting, Reason: err.Error()}
+		}
+		return c, nil
 	}
 	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
 	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {

@@ -3,13 +3,14 @@ package kerberos
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/config"
 )
 
 const (
@@ -22,12 +23,12 @@ type conf struct{ profile }
 
 // readConf reads the file of the setting, those of KRB5_CONFIG, or the default one. Without the last, DNS must name the KDCs.
 func readConf(path string) (*conf, error) {
-	source, paths := confSetting, []string{path}
+	source, paths := "", []string{path}
 	if path == "" {
-		source, paths = "krb5.conf", existing(defaultConf)
+		paths = existing(defaultConf)
 	}
 	if list := filepath.SplitList(os.Getenv("KRB5_CONFIG")); path == "" && len(list) > 0 {
-		source, paths = "KRB5_CONFIG", existing(list...)
+		source, paths = "KRB5_CONFIG: ", existing(list...)
 		if paths == nil {
 			paths = list[:1] // for its error
 		}
@@ -35,7 +36,7 @@ func readConf(path string) (*conf, error) {
 	c := &conf{profile{values: map[string][]string{}}}
 	for _, path := range paths {
 		if err := c.read(path); err != nil {
-			return nil, fmt.Errorf("%s: %w", source, err)
+			return nil, &config.Error{Setting: confSetting, Reason: source + err.Error()}
 		}
 	}
 	return c, nil

@@ -156,6 +156,13 @@ func (k *KDC) Pause() {
 	require.NoError(k.t, awaitPaused(k.process.process.Pid))
 }
 
+// Resume ends a pause.
+func (k *KDC) Resume() {
+	if err := k.process.signal(signalContinue); err != nil {
+		k.t.Error(err)
+	}
+}
+
 // Secure returns the options with GSSAPI on all SASL listeners. These listeners advertise the host
 // localhost. A broker never contacts the KDC.
 func (k *KDC) Secure(o Options) Options {
