@@ -181,6 +181,12 @@ func kerberosErrors(t *testing.T, k kerberized) {
 	fails("unknown client", k.flags(keytabFlag, unknownKeytab), "unknown@"+kafkatest.Realm)
 	fails("wrong service name", k.flags(wrongService...), "broker/localhost", "kafka.sasl.kerberos.service-name")
 	fails("IP address", k.flagsAt(k.Broker(1).AddrOf("SASL_PLAINTEXT"), wrongService...), "broker/127.0.0.1", "IP address")
+
+	k.kdc.Pause()
+	time.AfterFunc(6*time.Second, k.kdc.Resume) // longer than the default of kafka.dial-timeout
+	out, err := command(append([]string{"lookup", "orders"}, k.flags(keytabFlag, keytab, "--timeout", "30s")...)...).CombinedOutput()
+	require.NoError(t, err, "a slow KDC: %s", out)
+
 	k.kdc.ChangeKey("kafka/localhost")
 	fails("old key of the broker", k.flags(keytabFlag, keytab), "keytab")
 	<-expired
@@ -189,10 +195,6 @@ func kerberosErrors(t *testing.T, k kerberized) {
 	start := time.Now()
 	fails("silent KDC", k.flags(keytabFlag, keytab, "--timeout", "3s"), "KDC", "does not respond")
 	require.Less(t, time.Since(start), 4*time.Second, "the command must end at its timeout")
-
-	time.AfterFunc(6*time.Second, k.kdc.Resume) // longer than the default of kafka.dial-timeout
-	out, err := command(append([]string{"lookup", "orders"}, k.flags(keytabFlag, keytab, "--timeout", "30s")...)...).CombinedOutput()
-	require.NoError(t, err, "a slow KDC: %s", out)
 }
 
 // serveWithShortTickets starts a service whose tickets are short and renewable.

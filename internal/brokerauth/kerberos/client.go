@@ -3,6 +3,7 @@ package kerberos
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"log/slog"
 	"net"
@@ -25,11 +26,22 @@ type Client struct {
 	keytab   *reload.Value[keys]  // nil without one
 	conf     atomic.Pointer[conf] // the last one that could be read
 	tickets  tickets
+	refusal  atomic.Pointer[refusal] // the last one
 }
+
+// A refusal says that the KDC does not take the keys. Each further attempt may count towards a lock of the account.
+type refusal struct {
+	keys *keys
+	err  error
+	at   time.Time
+}
+
+// refusalPause is the time before coordsvc offers refused keys again. A new keytab ends it.
+const refusalPause = 30 * time.Second
 
 // New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
-	c := &Client{settings: settings, logger: logger, tickets: tickets{slots: map[slotID]*slot{}}}
+	c := &Client{settings: settings, logger: logger, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
 	conf, err := readConf(settings.ConfigFile)
 	if err != nil {
 		return nil, err
@@ -125,27 +137,42 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	tgt := current.tgt
 	if tgt == nil {
 		var err error
-		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys) })
+		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return c.logIn(conf, current.keys) })
 		if err != nil {
-			return nil, explainLogin(err, current.keys)
+			return nil, err
 		}
 	}
-	var first principal
+	var unknown error // for the first name
 	for name := range namesOf(host) {
 		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
-			first = cmp.Or(first, server)
 			t, err := conf.ticketInRealm(server, tgt)
-			if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
+			switch {
+			case hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN):
+				unknown = cmp.Or(unknown, unknownServer(server))
 				continue
-			}
-			if err != nil && !hasCode(err, noResponse) { // the KDC may have a new key
+			case errors.Is(err, errNoTrust):
+				unknown = cmp.Or(unknown, noTrust(tgt.owner.realm, realm))
+				continue
+			case err != nil && !hasCode(err, noResponse): // the KDC may have a new key
 				c.tickets.forget(slotID{owner: current.owner}, tgt)
 			}
 			return t, err
 		}
 	}
-	return nil, unknownServer(first)
+	return nil, unknown
+}
+
+func (c *Client) logIn(conf *conf, k *keys) (*ticket, error) {
+	if last := c.refusal.Load(); last != nil && last.keys == k && time.Since(last.at) < refusalPause {
+		return nil, last.err
+	}
+	tgt, err := conf.logIn(k)
+	explained := explainLogin(err, k)
+	if refusesKey(err) {
+		c.refusal.Store(&refusal{keys: k, err: explained, at: time.Now()})
+	}
+	return tgt, explained
 }
 
 func (c *Client) currentConf() *conf {
@@ -158,13 +185,15 @@ func (c *Client) currentConf() *conf {
 	return conf
 }
 
+var errNoTrust = errors.New("the realms have no trust")
+
 // ticketInRealm first crosses to the realm of the server, if that is another one.
 func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
 	if own := tgt.owner.realm; server.realm != own {
 		var err error
 		tgt, err = c.ticketFor(principal{"krbtgt/" + server.realm, own}, tgt)
 		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
-			return nil, noTrust(own, server.realm)
+			return nil, errNoTrust
 		}
 		if err != nil {
 			return nil, err

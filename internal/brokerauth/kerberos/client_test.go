@@ -27,7 +27,7 @@ import (
 
 func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := tickets{slots: map[slotID]*slot{}}
+		all := tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
 		var fetches atomic.Int32
 		var down atomic.Bool
 		get := func(timeout time.Duration) (*ticket, error) {
@@ -109,6 +109,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 		"only RC4":                {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
 		"silent":                  {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
 		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
+		"the first one is sick":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"no KDC":                  {nil, false, "coordsvc knows no KDC of the realm A.TEST; name one "},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -133,6 +134,27 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			require.ErrorContains(t, err, c.want)
 		})
 	}
+}
+
+func TestRefusedKeysAreNotOfferedAgain(t *testing.T) {
+	refused := &keys{owner: principal{"app", "A.TEST"}}
+	c := new(Client)
+	c.refusal.Store(&refusal{keys: refused, err: errors.New("old key"), at: time.Now()})
+	noKDC := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_lookup_kdc"): {"false"}}}}
+	_, err := c.logIn(noKDC, refused)
+	require.EqualError(t, err, "old key")
+	_, err = c.logIn(noKDC, &keys{owner: refused.owner})
+	require.ErrorContains(t, err, "knows no KDC", "a new keytab is tried immediately")
+}
+
+func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {
+	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
+	require.NoError(t, err)
+	name := types.PrincipalName{NameString: []string{"app"}}
+	_, _, err = k.table.GetEncryptionKey(name, "A.TEST", 7, 17)
+	key, _, err := k.withVersion(wantedVersion(err)).table.GetEncryptionKey(name, "A.TEST", 7, 17)
+	require.NoError(t, err)
+	require.Equal(t, someKey, string(key.KeyValue))
 }
 
 func TestTheBrokerMustKnowTheKey(t *testing.T) {

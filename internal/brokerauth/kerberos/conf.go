@@ -16,6 +16,7 @@ import (
 const (
 	confSetting = "kafka.sasl.kerberos.config-file"
 	defaultConf = "/etc/krb5.conf"
+	maxKDCs     = 32 // of one realm
 )
 
 // A conf is a krb5.conf with the files that it includes.
@@ -78,7 +79,7 @@ func (c *conf) kdcs(realm string) (addrs []string) {
 			if _, _, err := net.SplitHostPort(addr); err != nil {
 				addr = net.JoinHostPort(strings.Trim(addr, "[]"), "88")
 			}
-			if !strings.Contains(addr, "/") && !slices.Contains(addrs, addr) {
+			if len(addrs) < maxKDCs && !strings.Contains(addr, "/") && !slices.Contains(addrs, addr) {
 				addrs = append(addrs, addr)
 			}
 		}
@@ -86,8 +87,8 @@ func (c *conf) kdcs(realm string) (addrs []string) {
 	return addrs
 }
 
-// realmsOf returns the realms that may have the principal of a host. Without a mapping, Java takes the default
-// realm, and MIT Kerberos that of the client.
+// realmsOf returns the realms that may have the principal of a host. Without a mapping, MIT Kerberos takes that of the
+// client, and Java the default one.
 func (c *conf) realmsOf(host, ofClient string) []string {
 	for domain := strings.ToLower(host); domain != ""; {
 		if realm := word(c.first("domain_realm", domain)); realm != "" {
@@ -99,7 +100,7 @@ func (c *conf) realmsOf(host, ofClient string) []string {
 			domain = strings.TrimLeftFunc(domain, func(r rune) bool { return r != '.' })
 		}
 	}
-	return slices.Compact([]string{cmp.Or(c.defaultRealm(), ofClient), ofClient})
+	return slices.Compact([]string{ofClient, cmp.Or(c.defaultRealm(), ofClient)})
 }
 
 // realms returns the realms that have a KDC.

@@ -52,11 +52,23 @@ func codeOf(err error) int32 {
 	}
 }
 
+var missingVersion = regexp.MustCompile(`matching key not found.* kvno: (\d{1,9}) `)
+
+// wantedVersion returns the key version that a KDC has named and the keytab lacks, or 0.
+func wantedVersion(err error) uint32 {
+	found := missingVersion.FindStringSubmatch(fmt.Sprint(err))
+	if found == nil {
+		return 0
+	}
+	version, _ := strconv.ParseUint(found[1], 10, 32)
+	return uint32(version)
+}
+
 // A kdcError says why the KDCs of a realm gave no ticket.
 type kdcError struct {
 	code  int32
 	realm string
-	addrs []string // if none has responded
+	addrs []string
 }
 
 func hasCode(err error, code int32) bool {
@@ -70,10 +82,11 @@ func (e *kdcError) Error() string {
 	switch e.code {
 	case noResponse:
 		if e.addrs == nil {
-			return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one in the section [realms] of krb5.conf (%s or KRB5_CONFIG), and check the letter case of the realm", e.realm, confSetting)
+			return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
+				"and check the letter case of the realm", e.realm, confSetting)
 		}
 		const maxNamed = 3
-		return fmt.Sprintf("%s does not respond at %s; check that it runs, and that firewalls allow TCP to it", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
+		return fmt.Sprintf("%s does not respond at %s; check that it runs, and that firewalls let coordsvc reach it", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
 	case errorcode.KRB_AP_ERR_SKEW, errorcode.KRB_AP_ERR_TKT_NYV, errorcode.KDC_ERR_NEVER_VALID:
 		return fmt.Sprintf("the clocks of this machine and of %s differ too much; synchronize them, for example with NTP", kdc)
 	case errorcode.KRB_AP_ERR_TKT_EXPIRED:
@@ -91,12 +104,16 @@ func (e *kdcError) Error() string {
 	}
 }
 
+func refusesKey(err error) bool {
+	return hasCode(err, errorcode.KDC_ERR_PREAUTH_FAILED) || hasCode(err, errorcode.KRB_AP_ERR_BAD_INTEGRITY) || hasCode(err, wrongKey)
+}
+
 // explainLogin adds the causes that concern the keytab.
 func explainLogin(err error, k *keys) error {
 	switch {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):
 		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab of a principal that exists", k.owner, principalSetting)
-	case hasCode(err, errorcode.KDC_ERR_PREAUTH_FAILED), hasCode(err, errorcode.KRB_AP_ERR_BAD_INTEGRITY), hasCode(err, wrongKey):
+	case refusesKey(err):
 		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s", k.owner, k.version, keytabSetting)
 	default:
 		return err

@@ -71,7 +71,7 @@ includedir DIR/absent
 	require.ElementsMatch(t, []string{"EU.TEST", "US.TEST", "ONE.TEST"}, c.realms())
 	require.True(t, c.asksDNS())
 	for host, want := range map[string][]string{
-		"Kafka.a.US.test": {"US.TEST"}, "exact.us.test": {"EXACT.TEST"}, "kafka.bare.test": {"BARE.TEST"}, "us.test": {"EU.TEST", "MINE.TEST"},
+		"Kafka.a.US.test": {"US.TEST"}, "exact.us.test": {"EXACT.TEST"}, "kafka.bare.test": {"BARE.TEST"}, "us.test": {"MINE.TEST", "EU.TEST"},
 	} {
 		require.Equal(t, want, c.realmsOf(host, "MINE.TEST"), host)
 	}

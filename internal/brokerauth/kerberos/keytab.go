@@ -116,6 +116,16 @@ func chooseOwner(owners []principal, wanted principal) (principal, error) {
 	}
 }
 
+// withVersion returns the same keys with another version.
+func (k *keys) withVersion(version uint32) *keys {
+	other := &keys{owner: k.owner, version: version, table: keytab.New()}
+	for _, e := range k.table.Entries {
+		e.KVNO = version
+		other.table.Entries = append(other.table.Entries, e)
+	}
+	return other
+}
+
 // types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.
 // The others remain for the session key.
 func (k *keys) types() []int32 {

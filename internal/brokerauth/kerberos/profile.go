@@ -27,7 +27,8 @@ type profile struct {
 // These limits also end includes that multiply.
 const (
 	maxFiles = 200
-	maxDepth = 8 // of braces
+	maxDepth = 8   // of braces
+	maxName  = 255 // bytes of a section or a block
 )
 
 func pathOf(names ...string) string { return strings.Join(names, "\n") }
@@ -98,6 +99,8 @@ func (p *profile) readLine(at *place, line, dir string) error {
 	case at.open == nil: // Kerberos ignores the text before the first section
 	case line[0] == '}' && len(at.open) > 1:
 		at.open = at.open[:len(at.open)-1]
+	case len(at.open[len(at.open)-1]) > maxName:
+		return fmt.Errorf("is in a section or block whose name has more than %d bytes; correct that name", maxName)
 	case len(at.open) > maxDepth:
 		return errors.New("too many braces are open; close each { with a } in a line of its own")
 	case line[0] == '{' && at.last != "":

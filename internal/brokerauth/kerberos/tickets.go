@@ -2,6 +2,7 @@ package kerberos
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -31,6 +32,8 @@ func newTicket(owner principal, reply *messages.KDCRepFields, asked time.Time) *
 // tickets keeps tickets until they end. It never renews one, because the library cannot recover from a renewal that
 // comes too late.
 type tickets struct {
+	logger *slog.Logger
+
 	mu    sync.Mutex
 	slots map[slotID]*slot
 }
@@ -94,6 +97,9 @@ func (t *tickets) run(id slotID, s *slot, f *fetch, request func() (*ticket, err
 	s.fetch = nil
 	if f.err == nil {
 		s.ticket = f.ticket
+	}
+	if f.err != nil && s.ticket != nil { // no caller sees the error
+		t.logger.Warn("cannot get a new Kerberos ticket, so the old one stays in use until it ends", "error", f.err)
 	}
 	if s.ticket == nil {
 		delete(t.slots, id)
