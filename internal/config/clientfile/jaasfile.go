@@ -2,6 +2,7 @@ package clientfile
 
 import (
 	"errors"
+	"os"
 	"slices"
 	"strings"
 )
@@ -38,6 +39,7 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 	case slices.ContainsFunc(modules[chosen+1:], isKerberos):
 		t.fail(module, "it has more than one Krb5LoginModule; keep one of them")
 	default:
+		expandProperties(modules[chosen])
 		t.addOptions(modules[chosen], module.line)
 		t.kerberosModule(module)
 		t.serviceName()
@@ -48,6 +50,18 @@ func ReadJAAS(content []byte) (*File, []*Error) {
 		message.Key = strings.Replace(message.Key, jaasConfig, clientBlock, 1)
 	}
 	return &t.file, t.mistakes
+}
+
+// expandProperties replaces the properties of Java that people use in the paths of a JAAS file.
+func expandProperties(module *login) {
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return
+	}
+	properties := strings.NewReplacer("${user.home}", home, "${/}", "/", "${file.separator}", "/")
+	for name, value := range module.options {
+		module.options[name] = properties.Replace(value)
+	}
 }
 
 // clientModules reads all blocks, and returns the modules of the block KafkaClient.
