@@ -41,6 +41,13 @@ func good(mechanism string) func(*Config) {
 	switch mechanism {
 	case MechanismOAuthBearer:
 		return authenticatesBy(mechanism, "", testToken)
+	case MechanismGSSAPI:
+		return func(cfg *Config) {
+			cfg.SASL = &SASL{Mechanism: mechanism, Kerberos: func(context.Context, string) (*KerberosLogin, error) {
+				echo := func(offer []byte) ([]byte, error) { return offer, nil }
+				return &KerberosLogin{Principal: testUser, Token: []byte(testToken), Answer: echo, Refused: func() {}}, nil
+			}}
+		}
 	case MechanismAWSMSKIAM:
 		return func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: mechanism, Sign: func(ctx context.Context, host string) (string, error) {

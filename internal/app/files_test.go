@@ -68,6 +68,7 @@ func TestEveryFileHasALimit(t *testing.T) {
 	role := func(s string) string {
 		return sasl("mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a, " + s + "}")
 	}
+	kerberos := func(s string) string { return sasl("mechanism: GSSAPI, kerberos: {" + s + "}") }
 	rows := map[string]string{
 		"kafka.properties-file":                      "kafka: {properties-file: HUGE}",
 		"kafka.tls.ca-file":                          tls("ca-file: HUGE"),
@@ -83,6 +84,9 @@ func TestEveryFileHasALimit(t *testing.T) {
 		"kafka.sasl.oauth.refresh-token-file":        oauth("refresh-token-file: HUGE"),
 		"kafka.sasl.aws.role-secret-access-key-file": role("role-secret-access-key-file: HUGE"),
 		"kafka.sasl.aws.role-session-token-file":     role("role-secret-access-key-file: SMALL, role-session-token-file: HUGE"),
+		"kafka.sasl.jaas-file":                       sasl("jaas-file: HUGE"),
+		"kafka.sasl.kerberos.keytab-file":            kerberos("config-file: KRB5, keytab-file: HUGE"),
+		"kafka.sasl.kerberos.config-file":            kerberos("config-file: HUGE, keytab-file: SMALL"),
 		"tls.cert-file":                              kafka + "tls: {enabled: true, cert-file: HUGE, key-file: SMALL}",
 		"tls.key-file":                               kafka + "tls: {enabled: true, cert-file: SMALL, key-file: HUGE}",
 		"tls.client-ca-file":                         kafka + "tls: {enabled: true, cert-file: CERT, key-file: CERT, client-auth: require, client-ca-file: HUGE}",
@@ -91,9 +95,11 @@ func TestEveryFileHasALimit(t *testing.T) {
 		"auth.oidc.ca-file":                          kafka + "auth: {oidc: {issuer: 'https://127.0.0.1:1', audience: a, ca-file: HUGE}}",
 	}
 	pair := kafkatest.NewAuthority(t, "ca").Issue("a")
-	paths := strings.NewReplacer("HUGE", huge, "SMALL", small, "CERT", writeIn(t, t.TempDir(), "pair.pem", string(pair.CertPEM)+string(pair.KeyPEM)))
+	krb5 := writeIn(t, t.TempDir(), "krb5.conf", "[libdefaults]\ndefault_realm = A.TEST\n")
+	paths := strings.NewReplacer("HUGE", huge, "SMALL", small, "KRB5", krb5, "CERT", writeIn(t, t.TempDir(), "pair.pem", string(pair.CertPEM)+string(pair.KeyPEM)))
 	for s := range config.All() {
-		if !strings.HasSuffix(s.Path, "-file") {
+		readAtLogin := s.Path == "kafka.sasl.kerberos.ticket-cache-file" // the package kerberos tests its limit
+		if !strings.HasSuffix(s.Path, "-file") || readAtLogin {
 			continue
 		}
 		require.Contains(t, rows, s.Path)

@@ -154,8 +154,9 @@ func TestCache(t *testing.T) {
 	require.Equal(t, ends, tgt.ends)
 
 	for content, want := range map[string]string{
-		"":                   "is empty or is not a ticket cache; run kinit",
-		valid[:len(valid)-9]: "is cut or damaged",
+		"":                                 "is empty or is not a ticket cache; run kinit",
+		valid[:len(valid)-9]:               "is cut or damaged",
+		valid + strings.Repeat("x", 1<<20): "larger than 1 MiB",
 		string(kafkatest.TicketCache("alice@A.TEST", someKey, time.Unix(86400, 0))): "has a ticket of alice@A.TEST that expired at 1970-01-02 00:00:00 UTC; run kinit",
 		string(kafkatest.TicketCache("bob@A.TEST", someKey, ends)):                  "belongs to bob@A.TEST",
 	} {

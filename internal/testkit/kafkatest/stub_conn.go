@@ -19,13 +19,14 @@ type Conn struct {
 	// ID counts the connections to the stub from 1.
 	ID int
 
-	stub   *Stub
-	socket net.Conn    // the raw one
-	raw    net.Conn    // what is read and written: the socket, or TLS over it
-	bare   atomic.Bool // the next frames are SASL tokens, not requests
-	queue  chan *Request
-	once   sync.Once
-	done   chan struct{} // closed with the connection
+	stub     *Stub
+	socket   net.Conn    // the raw one
+	raw      net.Conn    // what is read and written: the socket, or TLS over it
+	bare     atomic.Bool // the next frames are SASL tokens, not requests
+	lastBare atomic.Bool // a request follows the next token immediately
+	queue    chan *Request
+	once     sync.Once
+	done     chan struct{} // closed with the connection
 
 	mu      sync.Mutex // held while writing
 	corked  bool
@@ -211,6 +212,9 @@ type Request struct {
 func (c *Conn) parse(frame []byte) (*Request, error) {
 	r := &Request{Conn: c, Frame: frame}
 	if c.bare.Load() {
+		if c.lastBare.Swap(false) {
+			c.bare.Store(false)
+		}
 		r.Key, r.Body, r.Bare = kafkawire.APIKeySaslAuthenticate, frame, true
 		return r, nil
 	}

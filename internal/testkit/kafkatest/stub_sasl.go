@@ -20,7 +20,8 @@ import (
 // ApiVersions, SaslHandshake and SaslAuthenticate, and nothing else.
 type SASL struct {
 	// Users are the passwords of PLAIN and SCRAM by name, for OAUTHBEARER the names
-	// by token, and for AWS_MSK_IAM the secret keys by access key id.
+	// by token, and for AWS_MSK_IAM the secret keys by access key id. GSSAPI has only its steps:
+	// it takes a token of OAUTHBEARER, responds with the name, and expects the name back.
 	Users map[string]string
 	// Region is the AWS region that AWS_MSK_IAM must be signed for; empty takes any.
 	Region string
@@ -83,7 +84,7 @@ func (s *SASL) mechanisms() []string {
 	if s.Mechanisms != nil {
 		return s.Mechanisms
 	}
-	return []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM"}
+	return []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM", "GSSAPI"}
 }
 
 // saslState is where a connection stands.
@@ -94,6 +95,7 @@ type saslState struct {
 	user          string
 	until         time.Time // of the session; zero: for ever
 	round         int
+	offered       string // in the first response of GSSAPI
 	conversation  *scram.ServerConversation
 	authenticated bool
 }
@@ -210,6 +212,12 @@ func (s *SASL) authenticate(r *Request, st *saslState) {
 			answer.SessionLifetimeMillis = says
 		}
 	}
+	if r.Bare && st.mechanism == "GSSAPI" {
+		if done {
+			return // Kafka before 1.0 does not respond to the last token
+		}
+		r.Conn.lastBare.Store(true)
+	}
 	if r.Bare {
 		r.Conn.Write(append([]byte{0, 0, byte(len(reply) >> 8), byte(len(reply))}, reply...))
 		return
@@ -236,6 +244,17 @@ func (s *SASL) step(st *saslState, token, host string) (reply, user string, done
 			return `{"status":"invalid_token"}`, "", false, nil
 		}
 		return "", user, true, nil
+	case "GSSAPI":
+		if st.round == 1 {
+			st.offered = s.password(token)
+		}
+		if st.offered == "" || st.round > 1 && token != st.offered {
+			return "", "", false, refused
+		}
+		if st.round == 1 {
+			return st.offered, "", false, nil
+		}
+		return "", st.offered, true, nil
 	case "AWS_MSK_IAM":
 		user, region, err := verifyAWS(token, host, s.password)
 		if err != nil || s.Region != "" && region != s.Region {
