@@ -18,7 +18,7 @@ import (
 
 // ruleMeanings has a row of docs/findings.md for each rule of the package verdict.
 var ruleMeanings = map[string]string{
-	"NO_BROKER_REMAINS":    "No broker would remain. Only `GET /v1/partitions` returns it, because `ok-to-stop` refuses the question.",
+	"NO_BROKER_REMAINS":    "No broker would remain. `ok-to-stop` refuses such a question instead.",
 	"RECORDS_LOST":         "A topic would lose acknowledged records in an unclean election.",
 	"TOPICS_OFFLINE":       "A partition of a topic would have no leader.",
 	"WRITES_FAIL":          "A topic would have too few in-sync replicas for writes with `acks=all`.",
@@ -153,7 +153,11 @@ func ruleRows(t *testing.T) string {
 			name, verdict := stringOf(t, fields[0]), verdicts[fmt.Sprint(fields[1])]
 			require.NotEmpty(t, verdict, name)
 			names = append(names, name)
-			rows[verdict] += fmt.Sprintf("| `%s` | `%s` | %s | %s |\n", name, verdict, commands[spec.Names[0].Name], ruleMeanings[name])
+			onlyIn := commands[spec.Names[0].Name]
+			if name == "NO_BROKER_REMAINS" {
+				onlyIn = "`GET /v1/partitions`"
+			}
+			rows[verdict] += fmt.Sprintf("| `%s` | `%s` | %s | %s |\n", name, verdict, onlyIn, ruleMeanings[name])
 		}
 	}
 	require.Equal(t, slices.Compact(slices.Sorted(slices.Values(names))), slices.Sorted(maps.Keys(ruleMeanings)), "ruleMeanings needs one entry for each rule")

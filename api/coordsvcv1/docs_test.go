@@ -9,7 +9,7 @@ import (
 )
 
 func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
-	page, err := os.ReadFile("../../docs/rest.md")
+	page, err := os.ReadFile("../../docs/grpc.md")
 	require.NoError(t, err)
 	require.JSONEq(t, regexp.MustCompile(`\{"methodConfig".*`).FindString(string(page)), serviceConfig)
 }

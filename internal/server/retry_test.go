@@ -138,7 +138,7 @@ func failingTwice() (svc *fakeService, calls *atomic.Int32) {
 
 // retryPolicy returns the service config that the documentation recommends.
 func retryPolicy(t *testing.T) string {
-	page, err := os.ReadFile("../../docs/rest.md")
+	page, err := os.ReadFile("../../docs/grpc.md")
 	require.NoError(t, err)
 	policy := regexp.MustCompile(`\{"methodConfig".*`).FindString(string(page))
 	require.NotEmpty(t, policy)
