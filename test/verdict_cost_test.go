@@ -37,7 +37,7 @@ func TestCostOfAVerdict(t *testing.T) {
 	t.Cleanup(cluster.Close)
 
 	for _, calls := range []int{1, 10} {
-		service := serve(t, cluster.Addrs())
+		service := serve(t, cluster.Addrs(), "--admin-key-partitions-interval=0s") // that read also requests all topics
 		service.ready(t)
 		client := service.client(t)
 		idle, began := service.peakRSS(t), time.Now()
