@@ -44,7 +44,7 @@ func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(conte
 	}
 	running.Go(try)
 	var hedge <-chan time.Time
-	if cluster.Known() > 1 && len(brokers.sources) != 1 {
+	if cluster.Known() > 1 && len(sourcesOf(ctx)) != 1 {
 		hedge = time.After(hedgeAfter)
 	}
 	var r result
