@@ -59,6 +59,7 @@ func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
 				require.Nil(t, end())
 			}
 			time.Sleep(2 * linger) // the reader ends
+			synctest.Wait()
 			require.Zero(t, m.used)
 		})
 	}
@@ -100,6 +101,7 @@ func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
 			end()
 		}
 		time.Sleep(2 * linger) // the readers end
+		synctest.Wait()
 		require.Zero(t, m.used)
 		require.False(t, lists.heldByLists(0))
 	})
