@@ -121,7 +121,8 @@ func TestSlowPageHoldsOnePermit(t *testing.T) {
 	answer()
 	page, err := io.ReadAll(slow.Body)
 	require.NoError(t, err)
-	reply{html: string(page)}.says(t, http.StatusOK, "Waiting for staging, up to 20 seconds", "Broker 2 coordinates billing-daily")
+	require.Contains(t, string(page), "Waiting for staging, up to 20 seconds")
+	reply{html: string(page)}.says(t, http.StatusOK, "Broker 2 coordinates billing-daily")
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }
 

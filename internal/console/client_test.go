@@ -74,11 +74,13 @@ func (c client) post(path string, form url.Values) reply {
 var (
 	inlineTag = regexp.MustCompile(`</?(span|bdi|b|a)\b[^>]*>`)
 	anyTag    = regexp.MustCompile(`<[^>]*>`)
+	waiting   = regexp.MustCompile(`<p class="waiting".*?</p>`) // only a slow answer has it
 )
 
 // text returns the words of the page, with one blank between them.
 func (r reply) text() string {
-	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(inlineTag.ReplaceAllString(r.html, ""), " "))), " ")
+	page := waiting.ReplaceAllString(r.html, "")
+	return strings.Join(strings.Fields(html.UnescapeString(anyTag.ReplaceAllString(inlineTag.ReplaceAllString(page, ""), " "))), " ")
 }
 
 // all returns the first group of each match in the HTML.

@@ -349,7 +349,8 @@ func TestConcurrentCallsShareLists(t *testing.T) {
 	const calls = 20
 	results := make(chan []Keys, calls)
 	for range calls {
-		go func() { results <- i.Keys(t.Context(), view, &view.Topics[0], []int32{1}) }()
+		own := view.clone() // a call writes what the leaders say into its view
+		go func() { results <- i.Keys(t.Context(), own, &own.Topics[0], []int32{1}) }()
 	}
 	s.stubs[0].Await(kafkawire.APIKeyListGroups, 1)
 	hold.Open()
