@@ -54,7 +54,7 @@ func sockets() setting {
 }
 
 // unforeseen is what a busy machine may add to a caller's timeout.
-const unforeseen = 5 * time.Second
+const unforeseen = slowdown * 5 * time.Second
 
 // oddRig is the whole service over an odd broker and some good ones.
 type oddRig struct {
