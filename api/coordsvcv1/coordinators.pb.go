@@ -823,7 +823,9 @@ type Explanation struct {
 	// did not describe the key.
 	Description *KeyDescription `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
 	// Facts that coordsvc could not see. `message` names those that could change the finding.
-	Gaps          []*Gap `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	Gaps []*Gap `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// What to do if the brokers that could lead the partition will not return. Only for `NO_LEADER`.
+	LastResort    *LastResort `protobuf:"bytes,9,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,6 +912,13 @@ func (x *Explanation) GetDescription() *KeyDescription {
 func (x *Explanation) GetGaps() []*Gap {
 	if x != nil {
 		return x.Gaps
+	}
+	return nil
+}
+
+func (x *Explanation) GetLastResort() *LastResort {
+	if x != nil {
+		return x.LastResort
 	}
 	return nil
 }
@@ -2839,8 +2848,10 @@ type OkToStopResponse struct {
 	// The node id of the active controller, which should restart last. Absent if it is not known.
 	// Example: `1`.
 	ActiveController *int32 `protobuf:"varint,20,opt,name=active_controller,json=activeController,proto3,oneof" json:"active_controller,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The verdict for people: the cause, the effects, and one action.
+	Summary       *Summary `protobuf:"bytes,21,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OkToStopResponse) Reset() {
@@ -3013,6 +3024,161 @@ func (x *OkToStopResponse) GetActiveController() int32 {
 	return 0
 }
 
+func (x *OkToStopResponse) GetSummary() *Summary {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
+// Summary has an answer in the order in which an operator needs it.
+type Summary struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The answer and its cause, in one short sentence.
+	// Example: `The cluster prod is not whole, because broker 1 is down.`
+	Headline string `protobuf:"bytes,1,opt,name=headline,proto3" json:"headline,omitempty"`
+	// The cause in `headline`, in lower case and without a period. Empty if there is none.
+	// Example: `broker 1 is down`.
+	Cause string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	// One sentence for each effect, worst first. Then the facts that coordsvc did not check.
+	Effects []string `protobuf:"bytes,3,rep,name=effects,proto3" json:"effects,omitempty"`
+	// The next thing to do. Empty if the answer is good.
+	Action string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"`
+	// What to do if a broker will not return. Absent if no broker is down.
+	LastResort    *LastResort `protobuf:"bytes,5,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Summary) Reset() {
+	*x = Summary{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Summary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Summary) ProtoMessage() {}
+
+func (x *Summary) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Summary.ProtoReflect.Descriptor instead.
+func (*Summary) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Summary) GetHeadline() string {
+	if x != nil {
+		return x.Headline
+	}
+	return ""
+}
+
+func (x *Summary) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Summary) GetEffects() []string {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+func (x *Summary) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *Summary) GetLastResort() *LastResort {
+	if x != nil {
+		return x.LastResort
+	}
+	return nil
+}
+
+// LastResort says what to do if a broker is gone for good.
+type LastResort struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When it applies. Example: `If broker 2 will not return`.
+	Condition string `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"`
+	// What to do, and what this can lose, in whole sentences.
+	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
+	// The shell command that does it, if there is one.
+	Command       string `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LastResort) Reset() {
+	*x = LastResort{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastResort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastResort) ProtoMessage() {}
+
+func (x *LastResort) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastResort.ProtoReflect.Descriptor instead.
+func (*LastResort) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *LastResort) GetCondition() string {
+	if x != nil {
+		return x.Condition
+	}
+	return ""
+}
+
+func (x *LastResort) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *LastResort) GetCommand() string {
+	if x != nil {
+		return x.Command
+	}
+	return ""
+}
+
 // UserTopics says what a stop does to the topics that are not internal. Its numbers leave out
 // ignored topics, and topics that ACLs hide.
 type UserTopics struct {
@@ -3034,7 +3200,7 @@ type UserTopics struct {
 
 func (x *UserTopics) Reset() {
 	*x = UserTopics{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3212,7 @@ func (x *UserTopics) String() string {
 func (*UserTopics) ProtoMessage() {}
 
 func (x *UserTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3225,7 @@ func (x *UserTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTopics.ProtoReflect.Descriptor instead.
 func (*UserTopics) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *UserTopics) GetCheckedTopics() uint32 {
@@ -3112,7 +3278,7 @@ type EffectTotal struct {
 
 func (x *EffectTotal) Reset() {
 	*x = EffectTotal{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3290,7 @@ func (x *EffectTotal) String() string {
 func (*EffectTotal) ProtoMessage() {}
 
 func (x *EffectTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3303,7 @@ func (x *EffectTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectTotal.ProtoReflect.Descriptor instead.
 func (*EffectTotal) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EffectTotal) GetEffect() Effect {
@@ -3187,7 +3353,7 @@ type AffectedTopic struct {
 
 func (x *AffectedTopic) Reset() {
 	*x = AffectedTopic{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3199,7 +3365,7 @@ func (x *AffectedTopic) String() string {
 func (*AffectedTopic) ProtoMessage() {}
 
 func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3212,7 +3378,7 @@ func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AffectedTopic.ProtoReflect.Descriptor instead.
 func (*AffectedTopic) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AffectedTopic) GetTopic() string {
@@ -3284,7 +3450,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3462,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3475,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Quorum) GetVoters() []int32 {
@@ -3347,7 +3513,7 @@ type Ignored struct {
 
 func (x *Ignored) Reset() {
 	*x = Ignored{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3525,7 @@ func (x *Ignored) String() string {
 func (*Ignored) ProtoMessage() {}
 
 func (x *Ignored) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3538,7 @@ func (x *Ignored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ignored.ProtoReflect.Descriptor instead.
 func (*Ignored) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Ignored) GetTopics() []string {
@@ -3446,7 +3612,7 @@ type IsWholeRequest struct {
 
 func (x *IsWholeRequest) Reset() {
 	*x = IsWholeRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3624,7 @@ func (x *IsWholeRequest) String() string {
 func (*IsWholeRequest) ProtoMessage() {}
 
 func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3637,7 @@ func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeRequest.ProtoReflect.Descriptor instead.
 func (*IsWholeRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *IsWholeRequest) GetNodeIds() []int32 {
@@ -3559,14 +3725,16 @@ type IsWholeResponse struct {
 	// What the exceptions of the request left out.
 	Ignored *Ignored `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
 	// Sentences for the operator that do not change the answer.
-	Warnings      []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The answer for people: the cause, the effects, and one action.
+	Summary       *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *IsWholeResponse) Reset() {
 	*x = IsWholeResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3578,7 +3746,7 @@ func (x *IsWholeResponse) String() string {
 func (*IsWholeResponse) ProtoMessage() {}
 
 func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3591,7 +3759,7 @@ func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeResponse.ProtoReflect.Descriptor instead.
 func (*IsWholeResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *IsWholeResponse) GetWhole() bool {
@@ -3664,6 +3832,13 @@ func (x *IsWholeResponse) GetWarnings() []string {
 	return nil
 }
 
+func (x *IsWholeResponse) GetSummary() *Summary {
+	if x != nil {
+		return x.Summary
+	}
+	return nil
+}
+
 // StopReason is one objection to stopping brokers.
 type StopReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3686,7 +3861,7 @@ type StopReason struct {
 
 func (x *StopReason) Reset() {
 	*x = StopReason{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3873,7 @@ func (x *StopReason) String() string {
 func (*StopReason) ProtoMessage() {}
 
 func (x *StopReason) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3886,7 @@ func (x *StopReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReason.ProtoReflect.Descriptor instead.
 func (*StopReason) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StopReason) GetName() string {
@@ -3781,7 +3956,7 @@ type StopOutcome struct {
 
 func (x *StopOutcome) Reset() {
 	*x = StopOutcome{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +3968,7 @@ func (x *StopOutcome) String() string {
 func (*StopOutcome) ProtoMessage() {}
 
 func (x *StopOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +3981,7 @@ func (x *StopOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutcome.ProtoReflect.Descriptor instead.
 func (*StopOutcome) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StopOutcome) GetFate() Fate {
@@ -3897,7 +4072,7 @@ type Gap struct {
 
 func (x *Gap) Reset() {
 	*x = Gap{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4084,7 @@ func (x *Gap) String() string {
 func (*Gap) ProtoMessage() {}
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4097,7 @@ func (x *Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gap.ProtoReflect.Descriptor instead.
 func (*Gap) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{37}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Gap) GetKind() string {
@@ -3989,7 +4164,7 @@ type Acl struct {
 
 func (x *Acl) Reset() {
 	*x = Acl{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4001,7 +4176,7 @@ func (x *Acl) String() string {
 func (*Acl) ProtoMessage() {}
 
 func (x *Acl) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4014,7 +4189,7 @@ func (x *Acl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acl.ProtoReflect.Descriptor instead.
 func (*Acl) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{38}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Acl) GetOperation() string {
@@ -4095,14 +4270,17 @@ type KeyPartition struct {
 	// What to do about `problem`.
 	Advice string `protobuf:"bytes,17,opt,name=advice,proto3" json:"advice,omitempty"`
 	// The replicas in `offline` whose broker runs. Their log directory has failed.
-	OnFailedDisk  []int32 `protobuf:"varint,18,rep,packed,name=on_failed_disk,json=onFailedDisk,proto3" json:"on_failed_disk,omitempty"`
+	OnFailedDisk []int32 `protobuf:"varint,18,rep,packed,name=on_failed_disk,json=onFailedDisk,proto3" json:"on_failed_disk,omitempty"`
+	// A risk that has done no harm yet, with its repair: the partition has one replica, although the
+	// cluster has several brokers. It does not name the partition. Empty if there is none.
+	Warning       string `protobuf:"bytes,19,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4292,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4305,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{39}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -4256,6 +4434,13 @@ func (x *KeyPartition) GetOnFailedDisk() []int32 {
 	return nil
 }
 
+func (x *KeyPartition) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
 var File_coordsvc_v1_coordinators_proto protoreflect.FileDescriptor
 
 const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
@@ -4295,7 +4480,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vanswered_by\x18\x05 \x01(\tR\n" +
 	"answeredBy\x12:\n" +
 	"\vexplanation\x18\x06 \x01(\v2\x18.coordsvc.v1.ExplanationR\vexplanationB\t\n" +
-	"\aoutcome\"\xa7\x02\n" +
+	"\aoutcome\"\xe1\x02\n" +
 	"\vExplanation\x12\x18\n" +
 	"\afinding\x18\x01 \x01(\tR\afinding\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4304,7 +4489,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\tpartition\x18\x05 \x01(\v2\x19.coordsvc.v1.KeyPartitionR\tpartition\x12\x14\n" +
 	"\x05cause\x18\x06 \x01(\tR\x05cause\x12=\n" +
 	"\vdescription\x18\a \x01(\v2\x1b.coordsvc.v1.KeyDescriptionR\vdescription\x12$\n" +
-	"\x04gaps\x18\b \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\"\xd0\x02\n" +
+	"\x04gaps\x18\b \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x128\n" +
+	"\vlast_resort\x18\t \x01(\v2\x17.coordsvc.v1.LastResortR\n" +
+	"lastResort\"\xd0\x02\n" +
 	"\x0eKeyDescription\x12\x16\n" +
 	"\x06exists\x18\x01 \x01(\bR\x06exists\x12\x1f\n" +
 	"\vsimilar_key\x18\x02 \x01(\tR\n" +
@@ -4469,7 +4656,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x05racks\x18\t \x03(\tR\x05racks\x124\n" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\x93\a\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xc3\a\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4495,14 +4682,27 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\acluster\x18\x12 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x13 \x01(\tR\tclusterId\x120\n" +
-	"\x11active_controller\x18\x14 \x01(\x05H\x00R\x10activeController\x88\x01\x01\"Q\n" +
+	"\x11active_controller\x18\x14 \x01(\x05H\x00R\x10activeController\x88\x01\x01\x12.\n" +
+	"\asummary\x18\x15 \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\"Q\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SAFE\x10\x01\x12\b\n" +
 	"\x04WAIT\x10\x02\x12\f\n" +
 	"\bNOT_SAFE\x10\x03\x12\v\n" +
 	"\aUNKNOWN\x10\x04B\x14\n" +
-	"\x12_active_controller\"\xef\x01\n" +
+	"\x12_active_controller\"\xa7\x01\n" +
+	"\aSummary\x12\x1a\n" +
+	"\bheadline\x18\x01 \x01(\tR\bheadline\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x18\n" +
+	"\aeffects\x18\x03 \x03(\tR\aeffects\x12\x16\n" +
+	"\x06action\x18\x04 \x01(\tR\x06action\x128\n" +
+	"\vlast_resort\x18\x05 \x01(\v2\x17.coordsvc.v1.LastResortR\n" +
+	"lastResort\"\\\n" +
+	"\n" +
+	"LastResort\x12\x1c\n" +
+	"\tcondition\x18\x01 \x01(\tR\tcondition\x12\x16\n" +
+	"\x06advice\x18\x02 \x01(\tR\x06advice\x12\x18\n" +
+	"\acommand\x18\x03 \x01(\tR\acommand\"\xef\x01\n" +
 	"\n" +
 	"UserTopics\x12%\n" +
 	"\x0echecked_topics\x18\x01 \x01(\rR\rcheckedTopics\x12-\n" +
@@ -4549,7 +4749,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xf1\x02\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xa1\x03\n" +
 	"\x0fIsWholeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4562,7 +4762,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"notChecked\x12.\n" +
 	"\aignored\x18\t \x01(\v2\x14.coordsvc.v1.IgnoredR\aignored\x12\x1a\n" +
 	"\bwarnings\x18\n" +
-	" \x03(\tR\bwarnings\"\xd2\x01\n" +
+	" \x03(\tR\bwarnings\x12.\n" +
+	"\asummary\x18\v \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\"\xd2\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
@@ -4596,7 +4797,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x03Acl\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12#\n" +
 	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x12#\n" +
-	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\x97\x05\n" +
+	"\rresource_name\x18\x03 \x01(\tR\fresourceName\"\xb1\x05\n" +
 	"\fKeyPartition\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
@@ -4617,7 +4818,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x06health\x18\x0f \x01(\tR\x06health\x12\x18\n" +
 	"\aproblem\x18\x10 \x01(\tR\aproblem\x12\x16\n" +
 	"\x06advice\x18\x11 \x01(\tR\x06advice\x12$\n" +
-	"\x0eon_failed_disk\x18\x12 \x03(\x05R\fonFailedDiskB\t\n" +
+	"\x0eon_failed_disk\x18\x12 \x03(\x05R\fonFailedDisk\x12\x18\n" +
+	"\awarning\x18\x13 \x01(\tR\awarningB\t\n" +
 	"\a_leaderB\x0e\n" +
 	"\f_min_in_syncB\x0e\n" +
 	"\f_next_leaderB\x13\n" +
@@ -4669,7 +4871,7 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 }
 
 var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
@@ -4704,113 +4906,119 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*CoordinatedKey)(nil),           // 30: coordsvc.v1.CoordinatedKey
 	(*OkToStopRequest)(nil),          // 31: coordsvc.v1.OkToStopRequest
 	(*OkToStopResponse)(nil),         // 32: coordsvc.v1.OkToStopResponse
-	(*UserTopics)(nil),               // 33: coordsvc.v1.UserTopics
-	(*EffectTotal)(nil),              // 34: coordsvc.v1.EffectTotal
-	(*AffectedTopic)(nil),            // 35: coordsvc.v1.AffectedTopic
-	(*Quorum)(nil),                   // 36: coordsvc.v1.Quorum
-	(*Ignored)(nil),                  // 37: coordsvc.v1.Ignored
-	(*IsWholeRequest)(nil),           // 38: coordsvc.v1.IsWholeRequest
-	(*IsWholeResponse)(nil),          // 39: coordsvc.v1.IsWholeResponse
-	(*StopReason)(nil),               // 40: coordsvc.v1.StopReason
-	(*StopOutcome)(nil),              // 41: coordsvc.v1.StopOutcome
-	(*Gap)(nil),                      // 42: coordsvc.v1.Gap
-	(*Acl)(nil),                      // 43: coordsvc.v1.Acl
-	(*KeyPartition)(nil),             // 44: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 45: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 46: google.protobuf.Timestamp
+	(*Summary)(nil),                  // 33: coordsvc.v1.Summary
+	(*LastResort)(nil),               // 34: coordsvc.v1.LastResort
+	(*UserTopics)(nil),               // 35: coordsvc.v1.UserTopics
+	(*EffectTotal)(nil),              // 36: coordsvc.v1.EffectTotal
+	(*AffectedTopic)(nil),            // 37: coordsvc.v1.AffectedTopic
+	(*Quorum)(nil),                   // 38: coordsvc.v1.Quorum
+	(*Ignored)(nil),                  // 39: coordsvc.v1.Ignored
+	(*IsWholeRequest)(nil),           // 40: coordsvc.v1.IsWholeRequest
+	(*IsWholeResponse)(nil),          // 41: coordsvc.v1.IsWholeResponse
+	(*StopReason)(nil),               // 42: coordsvc.v1.StopReason
+	(*StopOutcome)(nil),              // 43: coordsvc.v1.StopOutcome
+	(*Gap)(nil),                      // 44: coordsvc.v1.Gap
+	(*Acl)(nil),                      // 45: coordsvc.v1.Acl
+	(*KeyPartition)(nil),             // 46: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 47: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 48: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	45, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	47, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	45, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	47, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
 	13, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
 	14, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
 	10, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	44, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	46, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
 	11, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
-	42, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
-	12, // 12: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
-	46, // 13: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
-	18, // 14: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
-	18, // 15: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
-	17, // 16: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
-	42, // 17: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
-	23, // 18: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
-	24, // 19: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
-	1,  // 20: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
-	22, // 21: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
-	22, // 22: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	45, // 23: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	46, // 24: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
-	21, // 25: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	46, // 26: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
-	23, // 27: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	17, // 28: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
-	46, // 29: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
-	0,  // 30: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	45, // 31: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	44, // 32: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	27, // 33: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	42, // 34: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
-	4,  // 35: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 36: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 37: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	40, // 38: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
-	42, // 39: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
-	0,  // 40: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	45, // 41: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	30, // 42: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	42, // 43: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
-	45, // 44: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 45: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	44, // 46: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	42, // 47: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
-	40, // 48: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
-	41, // 49: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
-	33, // 50: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
-	36, // 51: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
-	42, // 52: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
-	37, // 53: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
-	34, // 54: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
-	35, // 55: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
-	2,  // 56: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
-	2,  // 57: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
-	45, // 58: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
-	40, // 59: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
-	42, // 60: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
-	42, // 61: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
-	37, // 62: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
-	4,  // 63: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 64: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
-	0,  // 65: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 66: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
-	43, // 67: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
-	0,  // 68: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	3,  // 69: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	5,  // 70: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	7,  // 71: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	15, // 72: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	25, // 73: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	31, // 74: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	38, // 75: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
-	28, // 76: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	19, // 77: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	6,  // 78: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	8,  // 79: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	16, // 80: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	26, // 81: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	32, // 82: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	39, // 83: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
-	29, // 84: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	20, // 85: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	78, // [78:86] is the sub-list for method output_type
-	70, // [70:78] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	44, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
+	34, // 12: coordsvc.v1.Explanation.last_resort:type_name -> coordsvc.v1.LastResort
+	12, // 13: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
+	48, // 14: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
+	18, // 15: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
+	18, // 16: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
+	17, // 17: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
+	44, // 18: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
+	23, // 19: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
+	24, // 20: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
+	1,  // 21: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
+	22, // 22: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
+	22, // 23: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
+	47, // 24: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	48, // 25: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	21, // 26: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
+	48, // 27: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	23, // 28: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
+	17, // 29: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
+	48, // 30: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	0,  // 31: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
+	47, // 32: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	46, // 33: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	27, // 34: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	44, // 35: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	4,  // 36: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 37: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 38: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	42, // 39: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	44, // 40: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
+	0,  // 41: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	47, // 42: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	30, // 43: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	44, // 44: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	47, // 45: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 46: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	46, // 47: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	44, // 48: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	42, // 49: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	43, // 50: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	35, // 51: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
+	38, // 52: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
+	44, // 53: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
+	39, // 54: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
+	33, // 55: coordsvc.v1.OkToStopResponse.summary:type_name -> coordsvc.v1.Summary
+	34, // 56: coordsvc.v1.Summary.last_resort:type_name -> coordsvc.v1.LastResort
+	36, // 57: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
+	37, // 58: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
+	2,  // 59: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
+	2,  // 60: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
+	47, // 61: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
+	42, // 62: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
+	44, // 63: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
+	44, // 64: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
+	39, // 65: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
+	33, // 66: coordsvc.v1.IsWholeResponse.summary:type_name -> coordsvc.v1.Summary
+	4,  // 67: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 68: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 69: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 70: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	45, // 71: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 72: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	3,  // 73: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	5,  // 74: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	7,  // 75: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	15, // 76: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	25, // 77: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	31, // 78: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	40, // 79: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
+	28, // 80: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	19, // 81: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	6,  // 82: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	8,  // 83: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	16, // 84: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	26, // 85: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	32, // 86: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	41, // 87: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
+	29, // 88: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	20, // 89: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	82, // [82:90] is the sub-list for method output_type
+	74, // [74:82] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -4826,16 +5034,16 @@ func file_coordsvc_v1_coordinators_proto_init() {
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[27].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[30].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[36].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[39].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[32].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[38].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[41].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

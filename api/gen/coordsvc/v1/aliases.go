@@ -216,6 +216,14 @@ type (
 )
 
 type (
+	Summary = client.Summary
+)
+
+type (
+	LastResort = client.LastResort
+)
+
+type (
 	UserTopics = client.UserTopics
 )
 
