@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -26,6 +27,14 @@ func healthWords(t *inspect.Topic, p *partitions.Partition, health partitions.He
 	return strings.TrimSpace(problem), strings.TrimSpace(advice)
 }
 
+// replicaWarning returns "" once the outage has begun. The problem of the partition then names the only replica.
+func replicaWarning(t *inspect.Topic, p *partitions.Partition) string {
+	if !t.LacksReplicas(p) || p.Leader == kafkawire.NoNode {
+		return ""
+	}
+	return "The partition has only one replica, so its keys have no coordinator while that broker is down. " + partitions.OneReplicaAdvice
+}
+
 // stateWords leaves failed disks to healthWords.
 func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Health) (problem, advice string) {
 	leader := english.Brokers([]int32{p.Leader})
@@ -38,7 +47,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 		if start == nil {
 			return "", ""
 		}
-		return whyNoLeader(start, p.InSync), noLeaderAdvice(start, p.InSync)
+		return whyNoLeader(start, p), noLeaderAdvice(start, p.InSync)
 	case partitions.LeaderSilent:
 		return "The leader, " + leader + ", does not respond.", silentAdvice(t.Evidence)
 	case partitions.Loading:
@@ -115,14 +124,16 @@ func noLeaderAdvice(start, inSync []int32) string {
 }
 
 // whyNoLeader says what the partition waits for.
-func whyNoLeader(start, inSync []int32) string {
+func whyNoLeader(start []int32, p *partitions.Partition) string {
 	who := english.Capitalized(english.Brokers(start))
 	switch {
-	case len(start) > 1 && len(inSync) > 0:
+	case len(p.Replicas) == 1:
+		return who + " has its only replica and is down."
+	case len(start) > 1 && len(p.InSync) > 0:
 		return who + " have the only in-sync replicas and are down."
 	case len(start) > 1:
 		return who + " are down, and no other replica is complete."
-	case len(inSync) > 0:
+	case len(p.InSync) > 0:
 		return who + " has the only in-sync replica and is down."
 	default:
 		return who + " is down, and no other replica is complete."

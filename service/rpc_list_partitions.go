@@ -95,7 +95,7 @@ func partitionToProto(t *inspect.Topic, p *partitions.Partition, next int32, fat
 	m := &coordsvcv1.KeyPartition{
 		KeyType: keyTypeToProto(t.KeyType), Topic: t.Name, Partition: p.Index, PartitionCount: t.Size(),
 		Replicas: p.Replicas, InSync: p.InSync, Offline: p.Offline, Fate: coordsvcv1.Fate(fate),
-		Health: string(t.Health(p)), OnFailedDisk: p.OnFailedDisk,
+		Health: string(t.Health(p)), OnFailedDisk: p.OnFailedDisk, Warning: replicaWarning(t, p),
 	}
 	m.Problem, m.Advice = healthWords(t, p, t.Health(p))
 	if p.Leader != kafkawire.NoNode {

@@ -50,6 +50,8 @@ type Topic struct {
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
 	MinInSync int32
+	// SeveralBrokers reports that the cluster has brokers for more than one replica.
+	SeveralBrokers bool
 	// Responses and Evidence are for Health.
 	Responses Responses
 	Evidence  *partitions.Evidence
@@ -60,6 +62,11 @@ type Topic struct {
 
 // Size returns the number of partitions.
 func (t *Topic) Size() int32 { return int32(len(t.Partitions)) }
+
+// LacksReplicas reports whether a partition has one replica, although it could have more.
+func (t *Topic) LacksReplicas(p *partitions.Partition) bool {
+	return len(p.Replicas) == 1 && t.SeveralBrokers
+}
 
 // Of returns the partition of a key, or nil.
 func (t *Topic) Of(key string) *partitions.Partition {
@@ -189,6 +196,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
 		var code kafkawire.ErrorCode
 		topic.Partitions, code = partitions.Read(&m.MetadataResponse, m.release, topic.Name)
+		topic.SeveralBrokers = partitions.SeveralBrokers(view.Brokers, topic.Partitions)
 		switch {
 		case len(topic.Partitions) > 0:
 			topic.State = Present
