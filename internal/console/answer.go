@@ -26,6 +26,8 @@ type answer struct {
 	Verdict  string // the colored words before the headline
 	Headline headline
 	Cause    string
+	Effects  []string  // one line each, below the cause
+	Alarm    bool      // tint the head, although it has no verdict
 	Checked  time.Time // zero if the page did not ask Kafka
 	Millis   int
 	Copies   *copies
@@ -33,9 +35,9 @@ type answer struct {
 	Fix     *fix
 	SignIn  bool // show the token field
 	Notices []notice
-	Health  *health // below the form of the start page
 
 	// At most one kind of evidence is set.
+	Overview  *overview
 	Found     *foundKeys
 	Explained *explainedKey
 	Brokers   *brokerTable

@@ -50,9 +50,22 @@ type load struct {
 
 type piece struct{ X, Width float64 }
 
+// An evenShare is the number of keys that each running broker would have. Keys is 0 if that is not
+// known, or too small to compare with.
 type evenShare struct {
 	Keys int
 	X    float64
+}
+
+// Kafka places keys by a hash, so small numbers differ by chance.
+const (
+	minEvenShare = 10
+	// minExcess is the number of groups above an even share from which a broker can stand out.
+	minExcess = 20
+)
+
+func exactShare(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) float64 {
+	return float64(partitions(resp.GetPartitions()).of(kind).keys()) / float64(max(1, len(resp.GetBrokers())))
 }
 
 var (
@@ -193,8 +206,8 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		highest = max(highest, all.ledBy(row.Node).keys())
 	}
 	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
-	if allCounted(resp, kind) {
-		share.Keys = int(math.Round(float64(all.keys()) / float64(max(1, len(resp.GetBrokers())))))
+	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) {
+		share.Keys = int(math.Round(exact))
 		share.X = percent(share.Keys)
 	}
 	for _, row := range t.Rows {
@@ -247,8 +260,9 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 	}
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys
-	if share > 0 && keys >= 2*share {
-		return fmt.Sprintf("Broker %d coordinates %s, %.1f times an even share.", top.Node, groups.count(keys), float64(keys)/float64(share))
+	exact := exactShare(resp, groups)
+	if times := float64(keys) / exact; times >= 2 && float64(keys)-exact >= minExcess {
+		return fmt.Sprintf("Broker %d coordinates %s, %.1f times an even share.", top.Node, groups.count(keys), times)
 	}
 	text := fmt.Sprintf("Broker %d coordinates %s of %s.", top.Node, english.Number(keys), groups.count(total))
 	if share == 0 || share == total {

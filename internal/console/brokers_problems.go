@@ -59,7 +59,24 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 	if behind != nil {
 		list = append(list, notice{Tone: warn, Lead: brokersAre(behind.collect(catchingUp), "out of sync"), Text: "This affects " + behind.names() + "."})
 	}
+	list = append(list, partitionWarnings(all)...)
 	slices.SortStableFunc(list, func(a, b notice) int { return severity[b.Tone] - severity[a.Tone] })
+	return list
+}
+
+// partitionWarnings returns one line for all partitions with the same warning.
+func partitionWarnings(all partitions) (list []notice) {
+	var warnings []string
+	for _, p := range all {
+		if p.GetWarning() != "" {
+			warnings = appendNew(warnings, p.GetWarning())
+		}
+	}
+	for _, warning := range warnings {
+		same := all.where(func(p *partition) bool { return p.GetWarning() == warning })
+		lead := "The keys in " + english.Count(len(same), "partition") + " are at risk."
+		list = append(list, notice{Tone: warn, Lead: lead, Text: same.names() + ": " + warning})
+	}
 	return list
 }
 

@@ -35,16 +35,11 @@ type foundRow struct {
 	Node, Address, Partition string // empty if not known
 }
 
-func (s *findScreen) read(p *page) error { return s.readKeys(p, "keys", min(maxRows, p.MaxKeys)) }
+func (s *findScreen) read(p *page) error { return s.readKeys(p, "keys", p.maxFoundKeys()) }
+
+func (p *page) maxFoundKeys() int { return min(maxRows, p.MaxKeys) }
 
 func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
-	if len(s.Keys) == 0 {
-		a, err := p.invite("Which broker coordinates a key?", "Enter group ids, transactional ids or share partitions. If a key has no coordinator, the answer says why.")
-		if err == nil {
-			a.Health = p.health(ctx)
-		}
-		return a, err
-	}
 	return s.lookUp(ctx, p, func(results []*result) *answer {
 		found := &foundKeys{Kind: s.Kind, Chart: newChart(p, results)}
 		anchored := map[string]bool{}

@@ -38,7 +38,7 @@ type page struct {
 	params   url.Values
 	timeout  time.Duration
 	clusters []*coordsvcv1.Cluster
-	brokers  *coordsvcv1.ListBrokersResponse // as the page began
+	brokers  *coordsvcv1.ListBrokersResponse // as the page began; nil on the start page
 
 	staleSession bool // the header has signed the caller in
 }
@@ -92,6 +92,10 @@ func (p *page) open() (screen, error) {
 	entry, ok := screens[p.Screen]
 	if !ok {
 		return nil, status.Error(codes.NotFound, "the console has the pages lookup, explain, brokers, ok-to-stop and keys")
+	}
+	if p.IsStart() {
+		s := new(startScreen)
+		return s, s.read(p)
 	}
 	if p.brokers, err = p.listBrokers(); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -89,6 +90,39 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, c.want...)
 		require.NotContains(t, page.Body.String(), "User:coordsvc")
 	}
+}
+
+// A runningAPI lists all its brokers as running.
+type runningAPI struct{ scriptedAPI }
+
+func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	resp := new(coordsvcv1.ListPartitionsResponse)
+	return resp, r.fill(resp)
+}
+
+// brokersPage shows three brokers with these partitions.
+func brokersPage(partitions ...string) reply {
+	json := `{"brokers":[{"nodeId":1},{"nodeId":2},{"nodeId":3}],"partitions":[{` + strings.Join(partitions, "},{") + `}]}`
+	return record(console.New(runningAPI{scriptedAPI{json: json}}, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/brokers")
+}
+
+func TestEvenShare(t *testing.T) {
+	for keys, want := range map[[2]int]string{
+		{4, 0}:   "Broker 1 coordinates 4 of 4 groups. Checked",
+		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share is 11.",
+		{31, 0}:  "Broker 1 coordinates 31 groups, 3.0 times an even share.",
+		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share is 33.",
+	} {
+		const format = `"keyType":"GROUP","leader":%d,"keys":%d`
+		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).says(t, http.StatusOK, want)
+	}
+}
+
+func TestWarningOfPartitionsAppearsOnce(t *testing.T) {
+	const fields = `"topic":"t","leader":1,"warning":"It has one replica."`
+	page := brokersPage(fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
+	page.says(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
+	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
 }
 
 // A stopAPI reads every query as the same request.

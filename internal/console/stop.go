@@ -31,24 +31,7 @@ func (s *stopScreen) IgnoresQuorum() bool { return s.req.GetIgnoreQuorum() }
 func (s *stopScreen) IgnoresPartitionCount() bool { return s.req.GetIgnorePartitionCount() }
 
 // HasExceptions reports whether the form must show them.
-func (s *stopScreen) HasExceptions() bool { return s.exceptionFlags() != nil }
-
-// exceptionFlags returns the exceptions as the terminal takes them.
-func (s *stopScreen) exceptionFlags() (flags []string) {
-	if topics := s.IgnoredTopics(); topics != "" {
-		flags = append(flags, shell.Flag("--ignore-topic", topics)...)
-	}
-	if brokers := s.IgnoredBrokers(); brokers != "" {
-		flags = append(flags, "--ignore-broker", brokers)
-	}
-	if s.req.GetIgnoreQuorum() {
-		flags = append(flags, "--ignore-quorum")
-	}
-	if s.req.GetIgnorePartitionCount() {
-		flags = append(flags, "--ignore-partition-count")
-	}
-	return flags
-}
+func (s *stopScreen) HasExceptions() bool { return exceptionFlags(&s.req) != nil }
 
 // IgnoredTopics, IgnoredBrokers and Hosts return the texts of fields.
 func (s *stopScreen) IgnoredTopics() string { return strings.Join(s.req.GetIgnoreTopics(), ",") }
@@ -133,7 +116,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(names)+len(s.req.GetRacks()) == 0 {
 		return p.invite("May these brokers stop?", "Choose the brokers that will stop at the same time.")
 	}
-	flags := append([]string{"--strict"}, s.exceptionFlags()...)
+	flags := verdictFlags(&s.req)
 	for _, rack := range s.req.GetRacks() {
 		flags = append(flags, shell.Flag("--rack", strings.ReplaceAll(rack, ",", `\,`))...) // the flag splits its value at commas
 	}
@@ -168,14 +151,8 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 
 // query returns the question as REST takes it.
 func (s *stopScreen) query(p *page) url.Values {
-	params := p.query("nodeIds", s.req.GetNodeIds(), "ignoreBrokers", s.req.GetIgnoreBrokers(), "strict", true)
-	params["hosts"], params["racks"], params["ignoreTopics"] = s.req.GetHosts(), s.req.GetRacks(), s.req.GetIgnoreTopics()
-	if s.req.GetIgnoreQuorum() {
-		params.Set("ignoreQuorum", "true")
-	}
-	if s.req.GetIgnorePartitionCount() {
-		params.Set("ignorePartitionCount", "true")
-	}
+	params := p.verdictQuery(&s.req)
+	params["racks"] = s.req.GetRacks()
 	return params
 }
 
@@ -186,9 +163,10 @@ func nameNodes(resp *coordsvcv1.OkToStopResponse) string {
 	return nameBrokers(resp.GetNodeIds())
 }
 
-// showVerdict adds the verdict with its reasons and its advice. wait is the command that waits for SAFE.
+// showVerdict adds the verdict with its summary. wait is the command that waits for SAFE.
 func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
-	a.Cause, a.Fix = sentence(resp.GetCause()), adviceBox(resp.GetAdvice())
+	a.Cause = sentence(resp.GetSummary().GetCause())
+	a.addSummary(resp)
 	switch resp.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		them := english.Form(len(resp.GetNodeIds()), "it", "them")
@@ -204,20 +182,8 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	default:
 		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameNodes(resp)+" may stop")
 	}
-	if resp.GetWaitingHelps() {
-		a.Fix.Command = wait
-		a.Fix.Text += " This command waits up to 10 minutes. It exits with 0 when it is safe to stop " + nameNodes(resp) + ":"
-	}
-	for _, reason := range resp.GetReasons() {
-		if reason.GetVerdict() != resp.GetVerdict() { // the cause has the others
-			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Also:", Text: reason.GetMessage() + "."})
-		}
-	}
-	if ignored := resp.GetIgnored().GetSummary(); ignored != "" && len(resp.GetReasons()) > 0 { // the cause of SAFE names them
-		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
-	}
-	for _, warning := range resp.GetWarnings() {
-		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Note:", Text: warning})
+	if a.Fix != nil && resp.GetWaitingHelps() {
+		a.Fix.offerToWait(wait, "it is safe to stop "+nameNodes(resp))
 	}
 }
 

@@ -16,7 +16,8 @@ var errUnreachable = status.Error(codes.Unavailable, "no broker has responded re
 
 // unreachable reports whether the cluster was known to fail when the page began.
 func (p *page) unreachable() bool {
-	return allDown(p.brokers) || !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil
+	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil
+	return hasFailed || p.brokers != nil && allDown(p.brokers)
 }
 
 func allDown(list *coordsvcv1.ListBrokersResponse) bool {

@@ -103,6 +103,28 @@ func TestSlowAnswer(t *testing.T) {
 	b.await(`document.title === "Broker 2 coordinates billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
 }
 
+func TestStartPageStaysStillOnAPhone(t *testing.T) {
+	b := signedIn(t, "/console")
+	b.do(chromedp.EmulateViewport(390, 800))
+	b.site.Hung.Lock()
+	answer := sync.OnceFunc(b.site.Hung.Unlock)
+	defer answer()
+	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/lookup?cluster=staging"})
+	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
+	const place = `document.querySelector("#keys").getBoundingClientRect().top`
+	eval[bool](b, `document.querySelector(".change").open = true`)
+	eval[string](b, `document.querySelector("#keys").value = "orders"`)
+	before := eval[float64](b, place)
+	answer()
+	b.await(`document.querySelector(".tiles")?.checkVisibility()`)
+	require.InDelta(t, before, eval[float64](b, place), 0)
+
+	b.do(click(".change summary"))
+	require.Less(t, eval[float64](b, `document.querySelector("h1").getBoundingClientRect().top`), 200.0, "the answer comes first")
+	b.do(click(".change summary"))
+	b.follow("#question button", "orders does not exist")
+}
+
 // await waits for a condition, also while a page is loading.
 func (b *tab) await(condition string) {
 	b.t.Helper()

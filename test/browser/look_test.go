@@ -18,7 +18,10 @@ import (
 	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
-var pictures = flag.String("pictures", "", "directory for a picture of every screen")
+var (
+	pictures = flag.String("pictures", "", "directory for a picture of every screen")
+	only     = flag.String("views", "", "look only at the views whose name begins with this text")
+)
 
 // faults lists what a person could not read or use on a page.
 const faults = `(() => {
@@ -59,8 +62,13 @@ func (b *tab) look(name string) {
 }
 
 var views = map[string]string{
-	"start":        "lookup",
-	"start-outage": "lookup?cluster=outage",
+	"start":         "lookup",
+	"start-outage":  "lookup?cluster=outage",
+	"start-whole":   "lookup?cluster=staging",
+	"start-30":      "lookup?cluster=prod-us",
+	"start-lagging": "lookup?cluster=healing",
+	"start-crash":   "lookup?cluster=crashed",
+	"start-hidden":  "lookup?cluster=hidden",
 	"find": "lookup?cluster=outage&keys=" + strings.ReplaceAll("orders payments billing-daily billing-invoices billing-export billing-ledger "+
 		"checkout fraud-mailer invoices-archive audit-trail shipping-labels returns-export orders-projector", " ", "&keys="),
 	"find-empty":     "lookup?cluster=empty&keys=a&keys=b",
@@ -97,8 +105,10 @@ func TestEveryScreenCanBeRead(t *testing.T) {
 	b.look("denied")
 	b.signIn(consoletest.OnCall)
 	for name, path := range views {
-		b.open("/console/" + path)
-		b.look(name)
+		if strings.HasPrefix(name, *only) {
+			b.open("/console/" + path)
+			b.look(name)
+		}
 	}
 	b.find500(slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"))...)
 	require.Equal(t, 500, eval[int](b, `document.querySelectorAll(".key").length`))

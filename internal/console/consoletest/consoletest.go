@@ -41,6 +41,8 @@ type Site struct {
 	URL string
 	// Slow makes the lookups in the cluster "staging" wait while it is locked.
 	Slow sync.Mutex
+	// Hung does the same to all requests.
+	Hung sync.RWMutex
 }
 
 type scene struct {
@@ -54,12 +56,25 @@ func (s *Site) scenes() (scenes []scene) {
 		if name == "staging" {
 			layout.Groups, layout.Alter = append(layout.Groups, Hostile...), s.delay
 		}
+		if name == "healing" {
+			layout.OddGroups = rebalancing()
+		}
 		scenes = append(scenes, scene{name, layout})
 	}
 	return scenes
 }
 
+func rebalancing() []kafkawire.ListedGroup {
+	groups := []kafkawire.ListedGroup{{ID: "billing-sync-2", ProtocolType: "consumer", Type: "consumer", State: "Reconciling"}}
+	for n := 1; n < 10; n++ {
+		groups = append(groups, kafkawire.ListedGroup{ID: fmt.Sprint("carts-", n), ProtocolType: "consumer", Type: "classic", State: "PreparingRebalance"})
+	}
+	return groups
+}
+
 func (s *Site) delay(_ int32, resp kafkawire.Response) {
+	s.Hung.RLock()
+	defer s.Hung.RUnlock()
 	if _, ok := resp.(*kafkawire.FindCoordinatorResponse); ok {
 		s.Slow.Lock()
 		defer s.Slow.Unlock()

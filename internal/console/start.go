@@ -1,0 +1,81 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// startScreen is Find without keys. It shows whether the cluster is whole, next to the empty form.
+type startScreen struct {
+	req coordsvcv1.IsWholeRequest
+}
+
+// outages are the reasons that color the answer red.
+var outages = []string{"BROKER_DOWN", "DISK_FAILED", "NOT_SERVED", "ALREADY_FAILING"}
+
+// IsStart reports whether this is the start page.
+func (p *page) IsStart() bool {
+	return p.Screen == "lookup" && !p.params.Has("keys") && !p.params.Has("key")
+}
+
+func (s *startScreen) read(p *page) error {
+	keyType := strings.ToUpper(p.params.Get("keyType") + p.params.Get("key_type"))
+	kind := kindOf(coordsvcv1.KeyType(coordsvcv1.KeyType_value[keyType]))
+	p.Form = &keyForm{Limit: p.maxFoundKeys(), Kind: kind, Kinds: allKinds}
+	return p.fill(&s.req, "keyType", "key_type")
+}
+
+func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) {
+	resp, err := shown.api.IsWhole(ctx, &s.req)
+	p := shown.withBrokers()
+	switch status.Code(err) {
+	case codes.OK:
+	case codes.ResourceExhausted, codes.PermissionDenied:
+		a := p.failure(err)
+		a.Tone, a.Headline, a.status = warn, say("coordsvc could not check the cluster"), nil // the form may still work
+		return a, nil
+	default:
+		return p.failure(err), nil
+	}
+	a := &answer{Tone: wholeTone(resp), Headline: say(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))}
+	a.Alarm = a.Tone != fine
+	a.addSummary(resp)
+	a.Notices = append(a.Notices, p.notSeen(resp.GetGaps())...)
+
+	names := slices.Concat(decimals(s.req.GetNodeIds()), s.req.GetHosts())
+	flags := verdictFlags(&s.req)
+	a.Copies = &copies{"is-whole", p.command("is-whole", names, flags...), p.curl("/v1/cluster:isWhole", p.verdictQuery(&s.req)), resp}
+	if a.Fix != nil && resp.GetWaitingHelps() {
+		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster is whole")
+	}
+	a.Overview = p.overview(ctx, resp)
+	return a, nil
+}
+
+// withBrokers returns a copy of the start page that knows the brokers. ListBrokers can wait for a sick
+// Kafka, so the page does not call it before it has sent the form.
+func (p *page) withBrokers() *page {
+	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
+	defer cancel()
+	copied := *p
+	copied.brokers, _ = p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}) // the verdict does not need them
+	return &copied
+}
+
+func wholeTone(resp *coordsvcv1.IsWholeResponse) tone {
+	isOutage := func(r *coordsvcv1.StopReason) bool { return slices.Contains(outages, r.GetName()) }
+	switch {
+	case slices.ContainsFunc(resp.GetReasons(), isOutage):
+		return bad
+	case !resp.GetWhole(), len(resp.GetNotChecked()) > 0:
+		return warn
+	default:
+		return fine
+	}
+}

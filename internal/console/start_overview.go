@@ -1,0 +1,136 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// An overview has the brokers and the groups of a cluster, for the start page.
+type overview struct {
+	Brokers []brokerTile
+	// Rebalancing is a heading, and Groups are the first of these groups.
+	Rebalancing string
+	Groups      []keyRow
+	NotSeen     []notice
+	Links       []link
+}
+
+type brokerTile struct {
+	Node   int32
+	State  mark
+	Groups link // no text if the number is not known
+}
+
+// Nobody has asked for the overview, so it must be cheap.
+const (
+	overviewTimeout = 2 * time.Second
+	// maxListedTwice is the number of groups up to which the brokers list them again, for their states.
+	maxListedTwice   = 20_000
+	shownRebalancing = 8
+)
+
+var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
+
+// overview sends nothing to Kafka if the verdict has used up the time of the page.
+func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
+	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
+	defer cancel()
+	o := &overview{Links: []link{{"Which brokers may stop?", p.Link("brokers")}, {"All groups", p.Link("keys")}}}
+	counts, gaps := p.countGroups(ctx)
+	o.Brokers = p.brokerTiles(counts, whole)
+
+	var rebalancing *coordsvcv1.ListKeysResponse
+	if counts != nil && ctx.Err() == nil && partitions(counts.GetPartitions()).keys() <= maxListedTwice {
+		req := &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), States: rebalancingStates, PageSize: shownRebalancing}
+		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page has the link instead
+	}
+	if rebalancing != nil {
+		o.addRebalancing(p, rebalancing)
+		gaps = append(gaps, rebalancing.GetGaps()...)
+	}
+	if rebalancing == nil || rebalancing.GetNextPageToken() != "" {
+		params := p.query()
+		params["states"] = rebalancingStates
+		o.Links = slices.Insert(o.Links, 0, link{"All groups that are rebalancing", p.link("keys", params)})
+	}
+	o.NotSeen = p.notSeen(slices.DeleteFunc(gaps, func(gap *coordsvcv1.Gap) bool { return hasFact(whole.GetGaps(), gap.GetFact()) }))
+	return o
+}
+
+func hasFact(gaps []*coordsvcv1.Gap, fact string) bool {
+	return slices.ContainsFunc(gaps, func(gap *coordsvcv1.Gap) bool { return gap.GetFact() == fact })
+}
+
+// countGroups returns nil and a gap if it fails. With a key type, the service computes no verdicts.
+func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
+	const fact = "the groups of each broker"
+	if ctx.Err() != nil {
+		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: "Kafka was too slow, so no time was left"}}
+	}
+	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName(), KeyType: groups.Type})
+	if err != nil {
+		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: status.Convert(err).Message()}}
+	}
+	return resp, resp.GetGaps()
+}
+
+// brokerTiles takes nil for counts.
+func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
+	all := partitions(counts.GetPartitions())
+	down := slices.Concat(all.collect(stopped), brokersOf(whole, "BROKER_DOWN"))
+	silent := brokersOf(whole, "BROKER_SILENT")
+	for _, node := range p.nodes(down...) {
+		tile := brokerTile{Node: node, State: stateUp}
+		switch b := p.broker(node); {
+		case slices.Contains(down, node), b.GetHost() == "":
+			tile.State = stateDown
+		case b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
+			tile.State = stateUnreachable
+		case slices.Contains(silent, node):
+			tile.State = stateUnresponsive
+		}
+		led := all.ledBy(node)
+		if n := led.keys(); n > 0 {
+			tile.Groups = link{atLeast(n, led.notCounted()) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
+		} else if all != nil && !led.notCounted() && tile.State == stateUp {
+			tile.Groups.Text = "No groups"
+		}
+		tiles = append(tiles, tile)
+	}
+	return tiles
+}
+
+// brokersOf returns the brokers of the reason with this name.
+func brokersOf(whole *coordsvcv1.IsWholeResponse, name string) []int32 {
+	for _, reason := range whole.GetReasons() {
+		if reason.GetName() == name {
+			return reason.GetBrokers()
+		}
+	}
+	return nil
+}
+
+func (o *overview) addRebalancing(p *page, list *coordsvcv1.ListKeysResponse) {
+	n := int(list.GetTotalSize())
+	complete := len(list.GetGaps()) == 0 && !list.GetIncomplete()
+	counted := groups.count(n) + english.Form(n, " is", " are") + " rebalancing"
+	switch {
+	case n == 0 && complete:
+		o.Rebalancing = "No group is rebalancing"
+	case n == 0:
+		o.Rebalancing = "No visible group is rebalancing"
+	case complete:
+		o.Rebalancing = counted
+	default:
+		o.Rebalancing = "At least " + counted
+	}
+	for _, key := range list.GetKeys() {
+		o.Groups = append(o.Groups, newKeyRow(p, groups, key))
+	}
+}

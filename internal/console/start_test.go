@@ -1,0 +1,163 @@
+package console_test
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/console"
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+)
+
+// A watchedAPI calls before with the name of each RPC that asks Kafka. An error fails the call.
+type watchedAPI struct {
+	scriptedAPI
+
+	before func(ctx context.Context, rpc string) error
+}
+
+func (w watchedAPI) IsWhole(ctx context.Context, _ *coordsvcv1.IsWholeRequest) (*coordsvcv1.IsWholeResponse, error) {
+	if err := w.before(ctx, "IsWhole"); err != nil {
+		return nil, err
+	}
+	resp := new(coordsvcv1.IsWholeResponse)
+	return resp, w.fill(resp)
+}
+
+func (w watchedAPI) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+	if err := w.before(ctx, "ListBrokers"); err != nil {
+		return nil, err
+	}
+	return w.scriptedAPI.ListBrokers(ctx, req)
+}
+
+func (w watchedAPI) ListPartitions(ctx context.Context, req *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	if err := w.before(ctx, "ListPartitions "+req.GetKeyType().String()); err != nil {
+		return nil, err
+	}
+	return w.scriptedAPI.ListPartitions(ctx, req)
+}
+
+func (w watchedAPI) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysRequest) (*coordsvcv1.ListKeysResponse, error) {
+	if err := w.before(ctx, fmt.Sprint("ListKeys ", req.GetPageSize())); err != nil {
+		return nil, err
+	}
+	return w.scriptedAPI.ListKeys(ctx, req)
+}
+
+// startPage serves a whole cluster with one broker.
+func startPage(groups int, timeout time.Duration, before func(context.Context, string) error) http.Handler {
+	json := fmt.Sprintf(`{"whole":true,"summary":{"headline":"The cluster is whole."},"brokers":[{"nodeId":1,"host":"a"}],`+
+		`"partitions":[{"keyType":"GROUP","leader":1,"keys":%d}]}`, groups)
+	return console.New(watchedAPI{scriptedAPI{json: json}, before}, console.Config{DefaultTimeout: timeout, Logger: slog.Default()})
+}
+
+func record(pages http.Handler, path string) reply {
+	page := httptest.NewRecorder()
+	pages.ServeHTTP(page, httptest.NewRequest(http.MethodGet, path, nil))
+	return reply{status: page.Code, html: page.Body.String()}
+}
+
+func TestFormArrivesWhileKafkaHangs(t *testing.T) {
+	responds := make(chan struct{})
+	site := httptest.NewServer(startPage(5, time.Hour, func(context.Context, string) error {
+		<-responds
+		return nil
+	}))
+	defer site.Close()
+	respond := sync.OnceFunc(func() { close(responds) })
+	defer respond()
+	browser := &http.Client{Timeout: 30 * time.Second}
+	resp, err := browser.Get(site.URL + "/console")
+	require.NoError(t, err)
+	defer resp.Body.Close()
+
+	page := bufio.NewReader(resp.Body)
+	var top string
+	for !strings.Contains(top, `class="waiting"`) {
+		line, err := page.ReadString('\n')
+		require.NoError(t, err)
+		top += line
+	}
+	reply{html: top}.says(t, http.StatusOK, "Keys, one per line", "Find")
+	respond()
+	rest, err := io.ReadAll(page)
+	require.NoError(t, err)
+	reply{html: top + string(rest)}.says(t, http.StatusOK, "Keys, one per line", "The cluster is whole", "Broker 1 5 groups")
+}
+
+func TestStartPageStaysCheap(t *testing.T) {
+	var calls []string
+	note := func(_ context.Context, rpc string) error {
+		calls = append(calls, rpc)
+		return nil
+	}
+	record(startPage(20_000, time.Hour, note), "/console").says(t, http.StatusOK, "Broker 1 20,000 groups", "No group is rebalancing")
+	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8"}, calls)
+
+	calls = nil
+	page := record(startPage(200_000, time.Hour, note), "/console")
+	page.says(t, http.StatusOK, "Broker 1 200,000 groups All groups that are rebalancing")
+	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP"}, calls)
+
+	calls = nil
+	slow := func(ctx context.Context, rpc string) error {
+		if rpc == "IsWhole" {
+			<-ctx.Done()
+		}
+		return note(ctx, rpc)
+	}
+	record(startPage(5, time.Millisecond, slow), "/console").says(t, http.StatusOK, "The cluster is whole", "Broker 1 Up Not seen: the groups of each broker")
+	require.Equal(t, []string{"IsWhole", "ListBrokers"}, calls)
+}
+
+func TestStartPageSurvivesARefusal(t *testing.T) {
+	for _, code := range []codes.Code{codes.PermissionDenied, codes.ResourceExhausted} {
+		for refused, want := range map[string]string{
+			"IsWhole":              "coordsvc could not check the cluster Not now.",
+			"ListBrokers":          "The cluster is whole",
+			"ListPartitions GROUP": "Broker 1 Up Not seen: the groups of each broker. Not now.",
+			"ListKeys 8":           "Broker 1 5 groups All groups that are rebalancing",
+		} {
+			pages := startPage(5, time.Hour, func(_ context.Context, rpc string) error {
+				if rpc == refused {
+					return status.Error(code, "not now")
+				}
+				return nil
+			})
+			record(pages, "/console").says(t, http.StatusOK, "Keys, one per line", want)
+		}
+	}
+}
+
+func TestStartPageObeysThePolicy(t *testing.T) {
+	c := onCall(t)
+	const path = "lookup?cluster=healing"
+	page := c.get(path)
+	page.says(t, http.StatusOK, "topic logs", "10 groups are rebalancing", "billing-sync", "carts-1", "PreparingRebalance")
+	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
+
+	page = c.as(consoletest.Billing).get(path)
+	page.says(t, http.StatusOK, "is not whole", "Broker 1", "At least 1 group is rebalancing", "billing-sync", "The policy of coordsvc")
+	require.NotRegexp(t, `carts-|logs`, page.html)
+}
+
+func TestOnlyTroubleHasAColor(t *testing.T) {
+	c := onCall(t)
+	for cluster, want := range map[string][]string{"staging": nil, "healing": {"warn"}, "outage": {"bad"}} {
+		require.Equal(t, want, c.get("lookup?cluster="+cluster).all(`class="head[^"]*tint-(\w+)`), cluster)
+	}
+}

@@ -1,0 +1,94 @@
+package console
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
+)
+
+// This file has the parts that the answers of OkToStop and IsWhole share.
+
+type verdictRequest interface {
+	GetNodeIds() []int32
+	GetHosts() []string
+	GetStrict() bool
+	GetIgnoreTopics() []string
+	GetIgnoreBrokers() []int32
+	GetIgnoreQuorum() bool
+	GetIgnorePartitionCount() bool
+}
+
+type verdictResponse interface {
+	GetSummary() *coordsvcv1.Summary
+	GetReasons() []*coordsvcv1.StopReason
+	GetIgnored() *coordsvcv1.Ignored
+	GetWarnings() []string
+}
+
+// exceptionFlags returns the exceptions as the terminal takes them.
+func exceptionFlags(req verdictRequest) (flags []string) {
+	if topics := req.GetIgnoreTopics(); len(topics) > 0 {
+		flags = append(flags, shell.Flag("--ignore-topic", strings.Join(topics, ","))...)
+	}
+	if brokers := req.GetIgnoreBrokers(); len(brokers) > 0 {
+		flags = append(flags, "--ignore-broker", strings.Join(decimals(brokers), ","))
+	}
+	if req.GetIgnoreQuorum() {
+		flags = append(flags, "--ignore-quorum")
+	}
+	if req.GetIgnorePartitionCount() {
+		flags = append(flags, "--ignore-partition-count")
+	}
+	return flags
+}
+
+// verdictFlags returns the options of a request as the terminal takes them.
+func verdictFlags(req verdictRequest) []string {
+	if req.GetStrict() {
+		return append([]string{"--strict"}, exceptionFlags(req)...)
+	}
+	return exceptionFlags(req)
+}
+
+// verdictQuery returns a request as REST takes it.
+func (p *page) verdictQuery(req verdictRequest) url.Values {
+	params := p.query("nodeIds", req.GetNodeIds(), "ignoreBrokers", req.GetIgnoreBrokers())
+	params["hosts"] = req.GetHosts()
+	params["ignoreTopics"] = req.GetIgnoreTopics()
+	if req.GetStrict() {
+		params.Set("strict", "true")
+	}
+	if req.GetIgnoreQuorum() {
+		params.Set("ignoreQuorum", "true")
+	}
+	if req.GetIgnorePartitionCount() {
+		params.Set("ignorePartitionCount", "true")
+	}
+	return params
+}
+
+// addSummary adds everything that follows the cause: the effects, the action, the exceptions and the warnings.
+func (a *answer) addSummary(resp verdictResponse) {
+	summary := resp.GetSummary()
+	a.Effects = summary.GetEffects()
+	if len(resp.GetReasons()) > 0 {
+		a.Fix = &fix{Title: summary.GetAction()}
+		if last := summary.GetLastResort(); last != nil {
+			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice(), Command: last.GetCommand()}
+		}
+		if ignored := resp.GetIgnored().GetSummary(); ignored != "" { // the cause of a good answer names them
+			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
+		}
+	}
+	for _, warning := range resp.GetWarnings() {
+		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Note:", Text: warning})
+	}
+}
+
+// offerToWait adds a command that waits until the condition holds.
+func (f *fix) offerToWait(command, condition string) {
+	f.Text = "This command waits up to 10 minutes. It exits with 0 when " + condition + ":"
+	f.Command = command
+}
