@@ -124,7 +124,7 @@ func (o *overview) addRebalancing(p *page, list *coordsvcv1.ListKeysResponse) {
 	case n == 0 && complete:
 		o.Rebalancing = "No group is rebalancing"
 	case n == 0:
-		o.Rebalancing = "No visible group is rebalancing"
+		o.Rebalancing = "coordsvc sees no group that is rebalancing"
 	case complete:
 		o.Rebalancing = counted
 	default:

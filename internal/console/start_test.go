@@ -147,11 +147,11 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 	c := onCall(t)
 	const path = "lookup?cluster=healing"
 	page := c.get(path)
-	page.says(t, http.StatusOK, "topic logs", "10 groups are rebalancing", "billing-sync", "carts-1", "PreparingRebalance")
+	page.says(t, http.StatusOK, "topic logs", "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
 	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)
-	page.says(t, http.StatusOK, "is not whole", "Broker 1", "At least 1 group is rebalancing", "billing-sync", "The policy of coordsvc")
+	page.says(t, http.StatusOK, "is not whole", "Broker 1", "At least 1 group is rebalancing", "billing-reminders-eu", "The policy of coordsvc")
 	require.NotRegexp(t, `carts-|logs`, page.html)
 }
 

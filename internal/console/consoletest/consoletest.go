@@ -65,7 +65,7 @@ func (s *Site) scenes() (scenes []scene) {
 }
 
 func rebalancing() []kafkawire.ListedGroup {
-	groups := []kafkawire.ListedGroup{{ID: "billing-sync-2", ProtocolType: "consumer", Type: "consumer", State: "Reconciling"}}
+	groups := []kafkawire.ListedGroup{{ID: "billing-reminders-eu", ProtocolType: "consumer", Type: "consumer", State: "Reconciling"}}
 	for n := 1; n < 10; n++ {
 		groups = append(groups, kafkawire.ListedGroup{ID: fmt.Sprint("carts-", n), ProtocolType: "consumer", Type: "classic", State: "PreparingRebalance"})
 	}
