@@ -41,7 +41,7 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 	r := judge.Whole(nodes, absent)
 	resp := &coordsvcv1.IsWholeResponse{
 		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,
-		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
+		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings, Summary: summaryToProto(r.Summary()),
 	}
 	adviser := s.adviser()
 	resp.Gaps, resp.NotSeen = adviser.gapsToProto(r.Gaps)

@@ -115,7 +115,7 @@ func (a *adviser) reportToProto(r *verdict.Report, facts *inspect.Facts) *coords
 	resp := &coordsvcv1.OkToStopResponse{
 		NodeIds: r.Nodes, Controllers: r.Controllers, Cluster: r.Cluster, ClusterId: facts.ClusterID,
 		Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), Message: r.Message, Cause: r.Cause, Advice: r.Advice, WaitingHelps: r.WaitingHelps,
-		Topics: topicsToProto(&r.Topics), Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings,
+		Topics: topicsToProto(&r.Topics), Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings, Summary: summaryToProto(r.Summary()),
 	}
 	resp.Gaps, resp.NotSeen = a.gapsToProto(r.Gaps)
 	resp.NotChecked, _ = a.gapsToProto(r.NotChecked)

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/verdict"
 )
 
@@ -89,6 +90,14 @@ func reasonsToProto(reasons []verdict.Reason) (list []*coordsvcv1.StopReason) {
 		})
 	}
 	return list
+}
+
+func summaryToProto(s verdict.Summary) *coordsvcv1.Summary {
+	m := &coordsvcv1.Summary{Headline: s.Headline, Cause: s.Cause, Effects: s.Effects, Action: s.Action}
+	if s.GoneWithData != nil {
+		m.LastResort = &coordsvcv1.LastResort{Condition: partitions.GoneCondition(s.GoneWithData), Advice: partitions.GoneAdvice(s.GoneWithData, true)}
+	}
+	return m
 }
 
 func ignoredToProto(i verdict.Ignored) *coordsvcv1.Ignored {

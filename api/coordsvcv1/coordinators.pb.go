@@ -3044,7 +3044,7 @@ type Summary struct {
 	Effects []string `protobuf:"bytes,3,rep,name=effects,proto3" json:"effects,omitempty"`
 	// The next thing to do. Empty if the answer is good.
 	Action string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"`
-	// What to do if a broker will not return. Absent if no broker is down.
+	// What to do if a broker is gone for good. Absent unless a partition has no leader without it.
 	LastResort    *LastResort `protobuf:"bytes,5,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3118,7 +3118,7 @@ func (x *Summary) GetLastResort() *LastResort {
 // LastResort says what to do if a broker is gone for good.
 type LastResort struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// When it applies. Example: `If broker 2 will not return`.
+	// When it applies. Example: `If broker 2 is gone for good`.
 	Condition string `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"`
 	// What to do, and what this can lose, in whole sentences.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`

@@ -61,6 +61,7 @@ type gateAnswer interface {
 	proto.Message
 	GetMessage() string
 	GetAdvice() string
+	GetSummary() *coordsvcv1.Summary
 	GetReasons() []*coordsvcv1.StopReason
 	GetWaitingHelps() bool
 	GetIgnored() *coordsvcv1.Ignored
@@ -94,7 +95,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 	lastHope := asked
 	for last := ""; ; asked = time.Now() {
 		answer, err := ask()
-		state := answer.GetMessage()
+		state := summaryOf(answer).GetHeadline()
 		hopeless := err == nil && !isGood(answer) && !answer.GetWaitingHelps()
 		if !hopeless {
 			lastHope = time.Now()
@@ -164,29 +165,6 @@ func finishGate(inv *invocation, format string, answer gateAnswer, tables func(i
 	default:
 		return nil
 	}
-}
-
-func sentencesOf(a gateAnswer) string {
-	lines := []string{a.GetMessage()}
-	if a.GetAdvice() != "" {
-		lines = append(lines, a.GetAdvice())
-	}
-	for _, reason := range a.GetReasons() {
-		if reason.GetVerdict() != a.GetReasons()[0].GetVerdict() { // the message has the others
-			lines = append(lines, "Also: "+reason.GetMessage()+".")
-		}
-	}
-	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !isGood(a) { // a good message names them
-		lines = append(lines, "Ignored: "+ignored+".")
-	}
-	for _, warning := range a.GetWarnings() {
-		lines = append(lines, "Warning: "+warning)
-	}
-	var text strings.Builder
-	for _, line := range lines {
-		printf(&text, "%s\n", line)
-	}
-	return text.String()
 }
 
 // splitNodes reads arguments such as 2, 1,2 and kafka-2.example.

@@ -18,7 +18,7 @@ import (
 type partitionsCmd struct {
 	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
-	Problems bool    `help:"List only partitions that have a problem, or a replica that is not in sync."`
+	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
 	lookupSettings
@@ -116,7 +116,7 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		return p.GetLeader() == node
 	}
 	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
-	healthy := complete && p.GetProblem() == "" // an older service sends no problem
+	healthy := complete && p.GetProblem() == "" && p.GetWarning() == "" // an older service sends no problem
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
@@ -139,7 +139,7 @@ func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
 	var texts []string
 	names := map[string][]string{}
 	for _, p := range list {
-		text := strings.TrimSpace(p.GetProblem() + " " + p.GetAdvice())
+		text := strings.TrimSpace(strings.TrimSpace(p.GetProblem()+" "+p.GetAdvice()) + " " + p.GetWarning())
 		if text != "" && names[text] == nil {
 			texts = append(texts, text)
 		}

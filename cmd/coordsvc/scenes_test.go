@@ -252,9 +252,8 @@ func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopRes
 	var list coordsvcv1.ListPartitionsResponse
 	require.Empty(t, s.call(t, "/v1/partitions?"+query, &list))
 	i := slices.IndexFunc(list.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return b.GetNodeId() == stop.GetNodeIds()[0] })
-	want, wantReasons := decideStop(stop)
-	got, gotReasons := decideStop(&coordsvcv1.OkToStopResponse{Verdict: list.GetBrokers()[i].GetVerdict(), Reasons: list.GetBrokers()[i].GetReasons()})
-	require.Equal(t, append(wantReasons, want), append(gotReasons, got), "ListPartitions")
+	require.Equal(t, stop.GetVerdict(), list.GetBrokers()[i].GetVerdict(), "ListPartitions")
+	require.EqualExportedValues(t, stop.GetReasons(), list.GetBrokers()[i].GetReasons(), "ListPartitions")
 
 	short := map[string]string{"SAFE": "Safe", "WAIT": "Wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
 	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
@@ -313,12 +312,17 @@ func (q question) query(args []string) url.Values {
 	return query
 }
 
-func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, reasons []string) {
+func decideStop(resp *coordsvcv1.OkToStopResponse) (decision string, _ []string) {
 	decision = resp.GetVerdict().String()
 	for _, reason := range resp.GetReasons() {
-		decision, reasons = decision+" "+reason.GetName(), append(reasons, reason.GetMessage())
+		decision += " " + reason.GetName()
 	}
-	return decision, reasons
+	return decision, partsOf(resp.GetSummary())
+}
+
+// partsOf returns the texts of a summary that terminal and console both show.
+func partsOf(s *coordsvcv1.Summary) []string {
+	return append([]string{s.GetCause(), s.GetAction(), s.GetLastResort().GetAdvice()}, s.GetEffects()...)
 }
 
 func decideKeys(resp *coordsvcv1.FindCoordinatorsResponse) (decision string, _ []string) {

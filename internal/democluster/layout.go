@@ -25,6 +25,8 @@ type Layout struct {
 	Unused bool
 	// OldPartitions is the number of partitions that the brokers read at their start. Default: the current 50.
 	OldPartitions int32
+	// OneReplica gives each partition of the internal topics one replica.
+	OneReplica bool
 	// Down are the brokers and controllers that do not run.
 	Down []int32
 	// Crashed are the brokers that refuse connections, although the others still list them.
@@ -89,6 +91,9 @@ func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataParti
 	var replicas []int32
 	for i := range min(replicaCount, l.Brokers) {
 		replicas = append(replicas, (index+i)%l.Brokers+1)
+	}
+	if l.OneReplica {
+		replicas = replicas[:1]
 	}
 	if index/l.Brokers%2 == 1 { // so that several brokers take over from one
 		slices.Reverse(replicas[1:])

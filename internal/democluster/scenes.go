@@ -22,31 +22,35 @@ func Scene(name string) Layout {
 	}
 	retired := []Topic{{Name: "logs", Replicas: []int32{2, 3, 4}, MinInSync: 1}}
 	layout, ok := map[string]Layout{
-		"staging":        {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}},
-		"catching-up":    {Brokers: 3, Groups: Names(20), Topics: catchingUp},
-		"scratch":        {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}},
-		"retired":        {Brokers: 4, Down: []int32{4}, Unused: true, Topics: retired},
-		"controllers":    {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{9}},
-		"resized":        {Brokers: 3, Groups: Names(20), TransactionalIDs: Names(20), OldPartitions: 7},
-		"no-quorum":      {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{8, 9}},
-		"hidden-topic":   {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "salaries", Replicas: []int32{2}, Hidden: true}}},
-		"hidden-quorum":  {Brokers: 3, Groups: Names(20), Alter: denyQuorum},
-		"prod-eu":        {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging, Topics: catchingUp[:1]},
-		"prod-us":        {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
-		"outage":         {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
-		"healing":        {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}, Topics: []Topic{{Name: "logs", Replicas: []int32{1, 2, 3}, Lagging: []int32{2}, MinInSync: 1}}},
-		"empty":          {Brokers: 3, Unused: true},
-		"vendor":         {Brokers: 3, Groups: Names(20), Alter: failInternalTopics(kafkawire.ErrUnknownTopicOrPartition)},
-		"hidden":         {Brokers: 3, Groups: groups, Alter: failInternalTopics(kafkawire.ErrTopicAuthorizationFailed)},
-		"crashed":        {Brokers: 3, Groups: groups, Crashed: []int32{2}},
-		"gone":           {Brokers: 3, Down: []int32{1, 2, 3}},
-		"no-controller":  {Brokers: 3, Groups: Names(20), Alter: dropController},
-		"loading":        {Brokers: 3, Groups: Names(20), Alter: loadOnBrokerOne},
-		"hidden-minimum": {Brokers: 3, Groups: Names(20), Alter: denySettings},
-		"redpanda":       {Brokers: 3, Groups: Names(20), Alter: playRedpanda},
-		"old-single":     {Brokers: 1, Groups: Names(20), Alter: playKafka27},
-		"no-address":     {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
-		"poisoned":       {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
+		"staging":          {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}},
+		"catching-up":      {Brokers: 3, Groups: Names(20), Topics: catchingUp},
+		"scratch":          {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}},
+		"retired":          {Brokers: 4, Down: []int32{4}, Unused: true, Topics: retired},
+		"controllers":      {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{9}},
+		"resized":          {Brokers: 3, Groups: Names(20), TransactionalIDs: Names(20), OldPartitions: 7},
+		"no-quorum":        {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{8, 9}},
+		"hidden-topic":     {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "salaries", Replicas: []int32{2}, Hidden: true}}},
+		"hidden-quorum":    {Brokers: 3, Groups: Names(20), Alter: denyQuorum},
+		"prod-eu":          {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging, Topics: catchingUp[:1]},
+		"prod-us":          {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
+		"outage":           {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
+		"healing":          {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}, Topics: []Topic{{Name: "logs", Replicas: []int32{1, 2, 3}, Lagging: []int32{2}, MinInSync: 1}}},
+		"empty":            {Brokers: 3, Unused: true},
+		"vendor":           {Brokers: 3, Groups: Names(20), Alter: failInternalTopics(kafkawire.ErrUnknownTopicOrPartition)},
+		"hidden":           {Brokers: 3, Groups: groups, Alter: failInternalTopics(kafkawire.ErrTopicAuthorizationFailed)},
+		"crashed":          {Brokers: 3, Groups: groups, Crashed: []int32{2}},
+		"gone":             {Brokers: 3, Down: []int32{1, 2, 3}},
+		"no-controller":    {Brokers: 3, Groups: Names(20), Alter: dropController},
+		"loading":          {Brokers: 3, Groups: Names(20), Alter: loadOnBrokerOne},
+		"hidden-minimum":   {Brokers: 3, Groups: Names(20), Alter: denySettings},
+		"redpanda":         {Brokers: 3, Groups: Names(20), Alter: playRedpanda},
+		"old-single":       {Brokers: 1, Groups: Names(20), Alter: playKafka27},
+		"no-address":       {Brokers: 3, Groups: Names(20), Alter: dropAddresses},
+		"one-down":         {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}, Down: []int32{1}},
+		"one-replica":      {Brokers: 3, Groups: Names(20), OneReplica: true},
+		"one-replica-down": {Brokers: 3, Groups: Names(20), OneReplica: true, Down: []int32{2}},
+		"no-quorum-api":    {Brokers: 3, Groups: Names(20), Alter: dropQuorumAPI},
+		"poisoned":         {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
 	if !ok {
 		layout, ok = sickScenes()[name]
@@ -147,5 +151,12 @@ func playKafka27(_ int32, resp kafkawire.Response) {
 		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool {
 			return api.Key == kafkawire.APIKeyDescribeCluster || api.Key == kafkawire.APIKeyDescribeQuorum
 		})
+	}
+}
+
+// dropQuorumAPI plays a server that has no ZooKeeper, and does not describe its quorum either.
+func dropQuorumAPI(_ int32, resp kafkawire.Response) {
+	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyDescribeQuorum })
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.
-type choice struct{ remedy, flags string }
+type choice struct{ cause, remedy, flags string }
 
 var (
 	stopFewerBrokers = choice{remedy: "Stop fewer brokers at the same time"}
@@ -25,7 +25,11 @@ func (c choice) String() string {
 
 // reason returns a reason that has the choice as its advice.
 func (c choice) reason(message string) *Reason {
-	return &Reason{Message: message, Advice: c.String(), choice: c}
+	r := &Reason{Message: message, Advice: c.String(), choice: c, cause: c.cause}
+	if r.stopsTooMany() {
+		r.action = "Stop them one at a time, and ask before each stop."
+	}
+	return r
 }
 
 // stopsTooMany reports whether the reason goes away if fewer nodes stop.
@@ -43,7 +47,7 @@ func (r *Reason) adviceAmong(reasons []Reason) string {
 		return choice{remedy: r.choice.remedy}.String()
 	}
 	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
-	return choice{r.choice.remedy, join(alike, " ", func(other Reason) string { return other.choice.flags })}.String()
+	return choice{remedy: r.choice.remedy, flags: join(alike, " ", func(other Reason) string { return other.choice.flags })}.String()
 }
 
 // failure returns the reason for failing partitions of internal topics, or nil if there are none.
@@ -74,6 +78,7 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 		return t.choice().reason(message)
 	case leaders != nil:
 		return &Reason{Message: message, Brokers: leaders,
+			cause:  english.Brokers(leaders) + english.Form(len(leaders), " lacks", " lack") + " the listener that coordsvc uses",
 			Advice: "Add the listener that coordsvc uses to " + english.Brokers(leaders) + ", or connect coordsvc to a listener that every broker has."}
 	case t.failedDisk:
 		return s.repairDisks(message)
@@ -88,17 +93,25 @@ func (t *tally) choice() choice {
 		return stopFewerBrokers
 	}
 	topics := t.lasting.String()
-	remedy := map[obstacle]string{
-		oneReplica:         "Give " + topics + " more replicas",
-		tooFewReplicas:     "Give " + topics + " more replicas than its min.insync.replicas",
-		needsIgnoredBroker: "Move the replicas of " + topics + " away from the ignored brokers",
+	have := topics + " has"
+	if t.lasting.Count > 1 {
+		have = english.Count(t.lasting.Count, "topic") + " have"
+	}
+	c := map[obstacle]choice{
+		oneReplica:         {cause: have + " only one replica", remedy: "Give " + topics + " more replicas"},
+		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Give " + topics + " more replicas than " + english.Form(t.lasting.Count, "its", "their") + " min.insync.replicas"},
+		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
+	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle
+		c.cause = have + " too few replicas"
+	}
 	patterns := "PATTERN"
 	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count
 	if allNamed && !slices.ContainsFunc(t.lasting.Names, isOddName) {
 		patterns = commas(t.lasting.Names)
 	}
-	return choice{remedy, shell.Line(shell.Flag("--ignore-topic", patterns)...)}
+	c.flags = shell.Line(shell.Flag("--ignore-topic", patterns)...)
+	return c
 }
 
 // isOddName reports whether --ignore-topic would refuse the name of a topic, or match other topics too.
@@ -109,11 +122,33 @@ func isOddName(topic string) bool {
 
 // waitForReplicas returns a reason that ends when all replicas run and are in sync.
 func (s *Stop) waitForReplicas(message string) *Reason {
-	advice := "Wait until every partition has a leader, and reassignments have finished."
+	r := &Reason{Message: message, Brokers: distinct(slices.Concat(s.lagging, s.down)), WaitingHelps: true}
+	r.cause = "an election or a reassignment has not finished"
+	r.action = "Wait until every partition has a leader, and reassignments have finished."
 	if s.lagging != nil {
-		advice = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
+		r.cause = "replicas on " + english.Brokers(s.lagging) + " are not in sync"
+		r.action = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
 	}
-	return &Reason{Message: message, Advice: s.startAdvice() + advice, Brokers: distinct(slices.Concat(s.lagging, s.down)), WaitingHelps: true}
+	r.Advice = s.startAdvice() + r.action
+	if cutOff := brokerCutOff(s); cutOff != nil {
+		r.cause, r.action = cutOff.cause, cutOff.Advice
+	}
+	r.blameDown(s.down)
+	return r
+}
+
+// blameDown makes brokers that are down the cause of the reason, if there are any.
+func (r *Reason) blameDown(nodes []int32) {
+	if nodes == nil {
+		return
+	}
+	r.toStart = nodes
+	r.cause = downClause(nodes)
+	r.action = "Start " + english.Brokers(nodes) + "."
+}
+
+func downClause(nodes []int32) string {
+	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " down"
 }
 
 // startAdvice returns "" if no broker is down. Otherwise it ends with a blank.

@@ -109,10 +109,15 @@ func topicsNotSeen(s *Stop) *Reason {
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}
 	}
+	r.action = advice[0]
 	if !r.WaitingHelps {
-		advice = append(advice, "To accept the risk, name the topics with --ignore-topic, or omit --strict.")
+		const accept = "To accept the risk, name the topics with --ignore-topic, or omit --strict."
+		advice = append(advice, accept)
+		r.action += " " + accept
 	}
 	r.Message, r.Advice = "it cannot see "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
+	r.cause = "it cannot see all facts about the topics"
+	r.effects = []string{"coordsvc cannot see " + english.And(slices.Compact(facts))}
 	return r
 }
 

@@ -19,6 +19,7 @@ func metadataOutdated(s *Stop) *Reason {
 		Message:      s.facts.Gaps[n].Cause.Text,
 		Advice:       "Ask again in some seconds. If this persists, check the network between the brokers and the controllers.",
 		WaitingHelps: true,
+		cause:        "no broker that responds is up to date",
 	}
 }
 
@@ -26,11 +27,16 @@ func diskFailed(s *Stop) *Reason {
 	if s.failedDisks == nil {
 		return nil
 	}
-	return s.repairDisks(partitions.DiskProblem(s.failedDisks))
+	r := s.repairDisks(partitions.DiskProblem(s.failedDisks))
+	r.effects = []string{r.cause}
+	return r
 }
 
 func (s *Stop) repairDisks(message string) *Reason {
-	return &Reason{Message: message, Advice: partitions.DiskAdvice(s.failedDisks), Brokers: s.failedDisks}
+	return &Reason{
+		Message: message, Advice: partitions.DiskAdvice(s.failedDisks), Brokers: s.failedDisks,
+		cause: english.Form(len(s.failedDisks), "a disk of ", "disks of ") + english.Brokers(s.failedDisks) + english.Form(len(s.failedDisks), " has", " have") + " failed",
+	}
 }
 
 // failedDisksOf returns the replicas that cannot return before a repair. A stop of their own broker is a part of
@@ -48,11 +54,17 @@ func notServed(s *Stop) *Reason {
 		names = append(names, p.Topic.Names([]int32{p.Index}))
 	}
 	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
-	advice := partitions.NotServedAdvice(leaders)
-	if !s.whole {
-		advice += " If this is the only reason, the stop breaks nothing else."
+	some := english.Some(names, maxNamed, len(names))
+	r := &Reason{
+		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders), Brokers: leaders,
+		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
+		effects: []string{"the keys in " + some + " have no working coordinator"},
+		action:  partitions.NotServedAdvice(leaders),
 	}
-	return &Reason{Message: partitions.NotServedProblem(leaders, english.Some(names, maxNamed, len(names))), Advice: advice, Brokers: leaders}
+	if !s.whole {
+		r.Advice += " If this is the only reason, the stop breaks nothing else."
+	}
+	return r
 }
 
 func brokerCutOff(s *Stop) *Reason {
@@ -67,5 +79,7 @@ func brokerCutOff(s *Stop) *Reason {
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " out of touch with the controllers",
 		Advice:  "If this persists, check the network between " + english.Brokers(nodes) + " and the controllers or ZooKeeper.",
 		Brokers: nodes, WaitingHelps: true,
+		cause:   english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers",
+		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " still responds, but does", " still respond, but do") + " not learn of new leaders"},
 	}
 }

@@ -43,9 +43,9 @@ func noMajority(s *Stop) *Reason {
 	case len(usable) > majority:
 		return stopFewerVoters.reason(message)
 	case len(voters) == majority && len(left) < majority:
-		return choice{"Give the quorum three voters", "--ignore-quorum"}.reason(message)
+		return choice{"the quorum needs all of its voters", "Give the quorum three voters", "--ignore-quorum"}.reason(message)
 	default:
-		return choice{"Replace the ignored voters", "--ignore-quorum"}.reason(message)
+		return choice{"the quorum needs an ignored voter", "Replace the ignored voters", "--ignore-quorum"}.reason(message)
 	}
 }
 
@@ -59,11 +59,21 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
-		return &Reason{Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + english.Nodes(replaced, replaced) +
-			", whose disk is new. With kafka-metadata-quorum.sh, run remove-controller for the old directory id, and then add-controller."}
+		const repair = "With kafka-metadata-quorum.sh, run remove-controller for the old directory id, and then add-controller."
+		names := english.Nodes(replaced, replaced)
+		return &Reason{
+			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
+			cause: names + english.Form(len(replaced), " has a new disk and no vote", " have new disks and no vote"), action: repair,
+		}
 	}
-	advice := "Wait until " + english.Nodes(nodes, nodes) + english.Form(len(nodes), " runs and has", " run and have") + " caught up."
-	return &Reason{Message: message, Advice: advice, Brokers: nodes, WaitingHelps: true}
+	names := english.Nodes(nodes, nodes)
+	r := &Reason{
+		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " runs and has", " run and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
+		cause:  names + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
+		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
+	}
+	r.blameDown(filter(nodes, func(node int32) bool { return slices.Contains(s.down, node) }))
+	return r
 }
 
 func votersLagging(s *Stop) *Reason {
@@ -71,7 +81,13 @@ func votersLagging(s *Stop) *Reason {
 	if s.IgnoreQuorum || nodes == nil {
 		return nil
 	}
-	return s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum")
+	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum")
+	voters := len(s.facts.Quorum.Voters)
+	r.effects = []string{fmt.Sprintf("the quorum has %d of its %s", voters-len(s.LaggingVoters()), english.Count(voters, "voter"))}
+	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
+		r.effects[0] += ", without " + english.Nodes(others, others)
+	}
+	return r
 }
 
 // rackMayHaveVoter objects while a voter is missing and the quorum cannot lose another one. Kafka does not show the
@@ -88,10 +104,11 @@ func rackMayHaveVoter(s *Stop) *Reason {
 	const byName = "name the controllers of the rack too. If it has none, name its brokers instead of the rack."
 	message := "the quorum cannot lose another voter, and the rack may have " + english.Form(len(unnamed), "", "one of ") + english.Nodes(unnamed, unnamed)
 	if s.awaitedVoters() == nil {
-		return &Reason{Message: message, Advice: english.Capitalized(byName)}
+		return &Reason{Message: message, Advice: english.Capitalized(byName), cause: "the rack may have a voter"}
 	}
 	r := s.waitForVoters(message)
 	r.Advice += " Or " + byName
+	r.action += " Or " + byName
 	return r
 }
 
@@ -103,17 +120,25 @@ func quorumSilent(s *Stop) *Reason {
 		Message:      "the quorum of the controllers does not respond, so perhaps no leader can move",
 		Advice:       "Check that a majority of the controllers runs, and wait until they have elected a leader.",
 		WaitingHelps: true,
+		cause:        "the quorum of the controllers does not respond",
+		effects:      []string{"without a quorum, no leader can move, and no replica can leave or join the in-sync replicas"},
+		action:       "Check that a majority of the controllers runs.",
 	}
 }
 
 func quorumNotSeen(s *Stop) *Reason {
-	if s.IgnoreQuorum || !s.Strict || s.facts.Quorum.NotSeen.MissingACL == (inspect.ACL{}) {
+	why := s.facts.Quorum.NotSeen
+	if s.IgnoreQuorum || !s.Strict || why == (inspect.Cause{}) || why.Failed {
 		return nil
 	}
-	return &Reason{
-		Message: "the quorum of the controllers is not visible",
-		Advice:  english.Capitalized(s.facts.Quorum.NotSeen.For(s.IAM).Text) + ", or accept the risk with --ignore-quorum.",
+	r := &Reason{Message: "the quorum of the controllers is not visible"}
+	if why.MissingACL == (inspect.ACL{}) {
+		r.Advice = "Check the controllers in another way, and then add --ignore-quorum."
+		r.effects = []string{why.Text}
+		return r
 	}
+	r.Advice = english.Capitalized(why.For(s.IAM).Text) + ", or accept the risk with --ignore-quorum."
+	return r
 }
 
 func (s *Stop) quorumDoubts() []doubt {
@@ -124,11 +149,10 @@ func (s *Stop) quorumDoubts() []doubt {
 	case s.IgnoreQuorum:
 		return nil
 	case q.NotSeen != inspect.Cause{}:
-		deniedButWanted := s.Strict && q.NotSeen.MissingACL != inspect.ACL{}
-		return []doubt{{gap, q.NotSeen.Failed || deniedButWanted}}
+		return []doubt{{gap, q.NotSeen.Failed || s.Strict}}
 	case q.ByOffsets && unproven != nil:
 		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " runs", " run")
-		gap.Cause.Text, gap.Brokers = "Kafka before 3.3 does not show it", unproven
+		gap.Cause.Text, gap.Brokers = "the brokers do not return when a voter last caught up", unproven
 		return []doubt{{gap, false}}
 	default:
 		return nil

@@ -28,7 +28,13 @@ func partitionsChanged(s *Stop) *Reason {
 		return nil
 	}
 	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "When you are ready to restart, or behind such a proxy, add --ignore-partition-count.")
-	return &Reason{Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " ")}
+	return &Reason{
+		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
+		cause:   "an internal topic seems to have new partitions",
+		effects: clauses,
+		action: `Restart no broker before you have followed "Partitions were added to an internal topic" in docs/troubleshooting.md. ` +
+			"After that, or behind a proxy that adds a prefix to keys, add --ignore-partition-count.",
+	}
 }
 
 // resizeGaps returns the topics whose number of partitions coordsvc could not check.

@@ -12,6 +12,12 @@ import (
 // NoBrokerRemains names the reason against stopping all brokers.
 const NoBrokerRemains = "NO_BROKER_REMAINS"
 
+const (
+	partitionsChangedName = "PARTITIONS_CHANGED"
+	brokerDownName        = "BROKER_DOWN"
+	votersLaggingName     = "VOTERS_LAGGING"
+)
+
 type rule struct {
 	name    string
 	verdict Verdict
@@ -19,7 +25,8 @@ type rule struct {
 }
 
 // stopRules has every objection to a stop. To add one, write a function that returns nil unless it
-// objects, and give it a row. Programs depend on the names, so a name never changes its meaning.
+// objects, and give it a row. If its message is long, give the reason a short cause. Programs depend on the names,
+// so a name never changes its meaning.
 //
 // If the rule needs a new fact from Kafka, add the fact to inspect.Facts. Give the rule a row in
 // TestRules, and a scene in cmd/coordsvc/scenes_test.go. For docs/findings.md, add it to
@@ -33,16 +40,16 @@ var stopRules = slices.Concat([]rule{
 	{"NO_COORDINATOR", NotSafe, noCoordinator},
 	{"COMMITS_FAIL", NotSafe, commitsFail},
 	{"NO_MAJORITY", NotSafe, noMajority},
-	{"PARTITIONS_CHANGED", NotSafe, partitionsChanged},
+	{partitionsChangedName, NotSafe, partitionsChanged},
 	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotSeen},
 	{"RACK_MAY_HAVE_VOTER", Wait, rackMayHaveVoter},
 }, commonRules)
 
 // wholeRules has everything that keeps a cluster from being whole.
 var wholeRules = slices.Concat([]rule{
-	{"BROKER_DOWN", Wait, brokerDown},
-	{"VOTERS_LAGGING", Wait, votersLagging},
-	{"PARTITIONS_CHANGED", Wait, partitionsChanged},
+	{brokerDownName, Wait, brokerDown},
+	{votersLaggingName, Wait, votersLagging},
+	{partitionsChangedName, Wait, partitionsChanged},
 }, commonRules)
 
 // mixedRules replace all others if the facts may be those of another cluster.
@@ -84,7 +91,12 @@ func topicsOffline(s *Stop) *Reason {
 }
 
 func writesFail(s *Stop) *Reason {
-	return s.topicFailure(&s.Topics.tallies[WritesFail], "would have too few in-sync replicas for writes")
+	t := &s.Topics.tallies[WritesFail]
+	r := s.topicFailure(t, "would have too few in-sync replicas for writes")
+	if r != nil {
+		r.effects = []string{"writes to " + t.String() + " would fail"}
+	}
+	return r
 }
 
 func noLeader(s *Stop) *Reason {
@@ -108,6 +120,8 @@ func redpanda(s *Stop) *Reason {
 	return &Reason{
 		Message: "this cluster is Redpanda, which assigns keys to partitions by rules of its own",
 		Advice:  "Check the cluster with the tools of Redpanda.",
+		cause:   "this cluster is Redpanda",
+		effects: []string{"Redpanda assigns keys to partitions by rules of its own"},
 	}
 }
 
@@ -119,18 +133,21 @@ func noController(s *Stop) *Reason {
 		Message:      "the cluster has no controller now, so no leader can move",
 		Advice:       "Wait until the cluster has elected a controller.",
 		WaitingHelps: true,
+		cause:        "the cluster has no controller",
+		effects:      []string{"no leader can move"},
 	}
 }
 
 func zooKeeperSilent(s *Stop) *Reason {
-	switch cause := s.facts.ZooKeeper; {
-	case !cause.Failed:
+	cause := s.facts.ZooKeeper
+	if !cause.Failed {
 		return nil
-	case cause.Final:
-		return &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back. Then run this command again."}
-	default:
-		return &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: true}
 	}
+	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, cause: "ZooKeeper seems to be down"}
+	if cause.Final {
+		r.Advice += " Then run this command again."
+	}
+	return r
 }
 
 func partitionsNotSeen(s *Stop) *Reason {
@@ -141,6 +158,7 @@ func partitionsNotSeen(s *Stop) *Reason {
 	return &Reason{
 		Message: "the partitions of " + english.And(topics) + " are not visible",
 		Advice:  advice,
+		cause:   "it cannot see the internal topics",
 	}
 }
 
@@ -152,6 +170,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 	return &Reason{
 		Message: "min.insync.replicas of " + english.And(topics) + " is not visible",
 		Advice:  advice,
+		cause:   "it cannot see min.insync.replicas",
 	}
 }
 
@@ -167,7 +186,7 @@ func factNotSeen(s *Stop) *Reason {
 }
 
 func mixedClusters(s *Stop) *Reason {
-	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice}
+	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice, cause: "its addresses lead to several clusters"}
 }
 
 // problemOf returns the problem with the address of a broker, or nil.
@@ -186,7 +205,7 @@ func wrongAddress(s *Stop) *Reason {
 		return nil
 	}
 	first := s.problemOf(nodes[0])
-	return &Reason{Message: first.Message, Advice: first.Advice, Brokers: nodes}
+	return &Reason{Message: first.Message, Advice: first.Advice, Brokers: nodes, cause: "it cannot use the address of " + english.Brokers(nodes)}
 }
 
 func brokerSilent(s *Stop) *Reason {
@@ -194,11 +213,18 @@ func brokerSilent(s *Stop) *Reason {
 	if nodes == nil {
 		return nil
 	}
-	return &Reason{
+	r := &Reason{
 		Message: "there is no response from " + english.Brokers(nodes) + ", which Kafka lists as running",
 		Advice:  "Ask again in some seconds. If this persists, check that coordsvc can reach " + english.Brokers(nodes) + ".",
 		Brokers: nodes, WaitingHelps: true,
+		cause:  english.Brokers(nodes) + english.Form(len(nodes), " does", " do") + " not respond",
+		action: "Check that " + english.Brokers(nodes) + english.Form(len(nodes), " runs, and that coordsvc can reach it.", " run, and that coordsvc can reach them."),
 	}
+	r.effects = []string{r.Message}
+	if n := len(s.Partitions.withHealth(partitions.CannotCommit)); n > 0 {
+		r.effects = append(r.effects, "commits fail in "+english.Count(n, "partition")+" of the internal topics")
+	}
+	return r
 }
 
 func brokerDown(s *Stop) *Reason {
@@ -216,7 +242,13 @@ func brokerDown(s *Stop) *Reason {
 	if clauses == nil {
 		return nil
 	}
-	return &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker runs.", Brokers: nodes, WaitingHelps: true}
+	r := &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker runs.", Brokers: nodes, WaitingHelps: true}
+	r.action = "Start the broker, or correct the host."
+	r.blameDown(nodes)
+	if nodes != nil {
+		r.effects = append([]string{r.cause}, clauses[1:]...)
+	}
+	return r
 }
 
 func alreadyFailing(s *Stop) *Reason {
@@ -225,7 +257,11 @@ func alreadyFailing(s *Stop) *Reason {
 	if t.noListener != nil {
 		leader += " on this listener,"
 	}
-	return s.topicFailure(t, english.Form(t.partitions, "already has ", "already have ")+leader+" or too few in-sync replicas")
+	r := s.topicFailure(t, english.Form(t.partitions, "already has ", "already have ")+leader+" or too few in-sync replicas")
+	if r != nil {
+		r.effects = s.damageClauses()
+	}
+	return r
 }
 
 func replicasLagging(s *Stop) *Reason {
@@ -233,7 +269,9 @@ func replicasLagging(s *Stop) *Reason {
 	if t.partitions == 0 {
 		return nil
 	}
-	return s.reasonFor(t, "replicas on "+english.Brokers(distinct(t.awaited))+" are not in sync in "+t.String(), nil)
+	r := s.reasonFor(t, "replicas on "+english.Brokers(distinct(t.awaited))+" are not in sync in "+t.String(), nil)
+	r.effects = s.damageClauses()
+	return r
 }
 
 func loading(s *Stop) *Reason {
@@ -245,5 +283,6 @@ func loading(s *Stop) *Reason {
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading keys",
 		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has loaded its keys.", " have loaded their keys."),
 		Brokers: nodes, WaitingHelps: true,
+		effects: []string{"the clients of the keys that " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading cannot commit yet"},
 	}
 }

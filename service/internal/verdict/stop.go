@@ -28,6 +28,7 @@ type Stop struct {
 
 	failing    Partitions     // internal ones that the stop would break
 	unsettled  [effects]tally // of all topics; only Lagging and AlreadyFailing
+	damage     damage         // the same partitions
 	noSettings []unseenSettings
 	unserved   Partitions
 	copying    bool // a reassignment adds a replica that is not in sync yet
@@ -130,6 +131,7 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 	s.failedDisks = union(s.failedDisks, s.failedDisksOf(p))
 	if effect <= AlreadyFailing {
 		s.count(&s.unsettled[effect], topic, p, effect)
+		s.noteDamage(topic, p)
 	}
 	switch effect {
 	case Lagging:

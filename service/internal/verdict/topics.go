@@ -58,12 +58,17 @@ func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }
 
-// count adds a partition to a tally, and reports whether waiting helps it.
-func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
+// addTo adds a partition only to the numbers of a tally.
+func (s *Stop) addTo(t *tally, topic string) {
 	t.partitions++
 	if topic != t.topics.last {
 		t.topics.add(topic, s.maySee(topic))
 	}
+}
+
+// count adds a partition to a tally, and reports whether waiting helps it.
+func (s *Stop) count(t *tally, topic string, p *placement, effect Effect) (waitingHelps bool) {
+	s.addTo(t, topic)
 	t.awaited = union(t.awaited, s.awaited(p))
 	failedDisk := s.failedDisksOf(p) != nil
 	t.failedDisk = t.failedDisk || failedDisk

@@ -3,6 +3,8 @@
 //
 //	rules.go       the rules; add a new one here
 //	verdict.go     how the reasons of the rules become one verdict and one sentence
+//	summary.go     how they become a cause, its effects and one action
+//	damage.go      the partitions that are not in order now
 //	stop.go        the facts that rules read
 //	effect.go      what a stop does to one partition of any topic
 //	topics.go      the same, added up over topics
@@ -56,6 +58,24 @@ type Reason struct {
 	WaitingHelps bool
 
 	choice choice // the parts of Advice, if it offers a choice
+
+	// These are for the Summary. cause is a short clause, and effects are clauses. action has one step.
+	// If a rule leaves one of them empty, Message or Advice takes its place.
+	cause, action string
+	effects       []string
+	toStart       []int32 // the brokers that action says to start
+}
+
+// complete fills the fields that a rule has left empty.
+func (r *Reason) complete(from rule) {
+	r.Name, r.Verdict = from.name, from.verdict
+	r.action = cmp.Or(r.action, r.Advice)
+	if !r.stopsTooMany() { // then the question itself is the cause
+		r.cause = cmp.Or(r.cause, r.Message)
+	}
+	if r.effects == nil {
+		r.effects = []string{r.Message}
+	}
 }
 
 // A Report is the decision on a stop.
@@ -76,38 +96,14 @@ type Report struct {
 	Warnings         []string
 }
 
-// headlines has the formats of Report.Message, for the subject and the cause.
-var (
-	stopHeadlines = map[Verdict]string{
-		Safe:    "It is safe to stop %s: %s.",
-		Wait:    "Wait before you stop %s: %s.",
-		Unknown: "coordsvc cannot tell whether it is safe to stop %s, because %s.",
-		NotSafe: "Not safe to stop %s: %s.",
-	}
-	wholeHeadlines = map[Verdict]string{
-		Safe:    "The %s: %s.",
-		Wait:    "The %s is not whole: %s.",
-		Unknown: "coordsvc cannot tell whether the %s is whole, because %s.",
-	}
-)
-
 // Stop says whether the nodes may stop together.
 func (j *Judge) Stop(nodes []int32) *Report {
 	if j.facts.Mixed != nil {
 		r := j.newStop(nil, false).report(mixedRules)
-		r.Nodes, r.Message = distinct(nodes), fmt.Sprintf(stopHeadlines[r.Verdict], "any broker", r.Cause)
+		r.Nodes = distinct(nodes)
 		return r
 	}
-	r := j.newStop(nodes, false).report(stopRules)
-	subject := english.Nodes(r.Nodes, r.Controllers)
-	if name := j.clusterName(); name != "" {
-		subject += " in cluster " + name
-	}
-	if r.Verdict == Safe {
-		subject, r.Cause = subject+r.proviso(), r.safeCause()
-	}
-	r.Message = fmt.Sprintf(stopHeadlines[r.Verdict], subject, r.Cause)
-	return r
+	return j.newStop(nodes, false).report(stopRules)
 }
 
 // Whole says whether the cluster has recovered. Its verdict is never NotSafe. The nodes must run, and
@@ -115,40 +111,43 @@ func (j *Judge) Stop(nodes []int32) *Report {
 func (j *Judge) Whole(nodes []int32, absentHosts []string) *Report {
 	s := j.newStop(nil, true)
 	s.expected, s.absentHosts = distinct(nodes), absentHosts
-	rules := wholeRules
 	if j.facts.Mixed != nil {
-		rules = mixedRules
+		return s.report(mixedRules)
 	}
-	r := s.report(rules)
-	subject := strings.TrimSpace("cluster " + j.clusterName())
-	if r.Verdict == Safe {
-		subject += " is whole" + r.proviso()
-		r.Cause = cmp.Or(r.limits(), r.wholeCause())
-	}
-	r.Message = fmt.Sprintf(wholeHeadlines[r.Verdict], subject, r.Cause)
-	return r
+	return s.report(wholeRules)
 }
 
 func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterID) }
 
 // report applies the rules. The worst reason decides.
 func (s *Stop) report(rules []rule) *Report {
-	r := &Report{Stop: s, Verdict: Safe, Outcomes: s.outcomes(), Gaps: s.gaps(), NotChecked: s.notChecked(), Warnings: s.warnings()}
+	r := &Report{Stop: s, Verdict: Safe, Outcomes: s.outcomes(), Gaps: s.gaps(), NotChecked: s.notChecked()}
 	for _, rule := range rules {
 		if reason := rule.check(s); reason != nil {
-			reason.Name, reason.Verdict = rule.name, rule.verdict
+			reason.complete(rule)
 			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
 	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
-	if r.Reasons != nil {
-		r.summarize()
+	switch {
+	case r.Reasons != nil:
+		r.decide()
+	case s.whole:
+		r.Cause = cmp.Or(r.limits(), r.wholeCause())
+	default:
+		r.Cause = r.safeCause()
 	}
+	r.Warnings = s.warnings(r.Verdict)
+	separator := ": "
+	if r.Verdict == Unknown {
+		separator = ", because "
+	}
+	r.Message = r.answer(s.clusterName()) + separator + r.Cause + "."
 	return r
 }
 
-// summarize derives the verdict and its words from the reasons.
-func (r *Report) summarize() {
+// decide derives the verdict and its words from the reasons.
+func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
 	r.Cause = join(deciding, ", and ", func(reason Reason) string { return reason.Message })

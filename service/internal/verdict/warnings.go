@@ -10,8 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-func (s *Stop) warnings() (list []string) {
-	if active, known := s.facts.ActiveController(); known && s.stops(active) {
+func (s *Stop) warnings(verdict Verdict) (list []string) {
+	active, known := s.facts.ActiveController()
+	if known && s.stops(active) && verdict == Safe { // after another verdict, this advice would hide the action
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that this role moves only once.")
 	}
@@ -24,10 +25,28 @@ func (s *Stop) warnings() (list []string) {
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
 	}
+	if s.whole {
+		list = append(list, s.oneReplicaWarnings()...)
+	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
 		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
 	}
 	return list
+}
+
+// oneReplicaWarnings returns one warning for all internal topics, or none.
+func (s *Stop) oneReplicaWarnings() []string {
+	var t tally
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; p.Topic.LacksReplicas(&p.Partition) && !s.ignored[p.Topic.Name] {
+			s.addTo(&t, p.Topic.Name)
+		}
+	}
+	if t.partitions == 0 {
+		return nil
+	}
+	return []string{t.String() + english.Form(t.partitions, " has", " have") + " only one replica, so keys lose their coordinator when one broker stops. " +
+		partitions.OneReplicaAdvice}
 }
 
 func (s *Stop) unusedPatterns() (list []string) {

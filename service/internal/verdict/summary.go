@@ -1,0 +1,165 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// A Summary has a report in the order in which an operator needs it. The API describes its fields.
+type Summary struct {
+	Headline, Cause string
+	Effects         []string
+	Action          string
+	// GoneWithData are the brokers that are down, if a partition has no leader without them.
+	GoneWithData []int32
+}
+
+// maxHeadline is the length of a line that an operator reads at a glance.
+const maxHeadline = 120
+
+// Summary returns the cause, the effects and one action.
+func (r *Report) Summary() Summary {
+	if r.Verdict == Safe {
+		return r.headline(": ", r.Cause)
+	}
+	lead := r.lead()
+	s := r.headline(", because ", lead.cause)
+	// A lost voter has done no harm yet, so it follows the partitions.
+	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
+	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
+	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
+		s.addEffects(reason.effects, lead.cause)
+	}
+	if r.down != nil && lead.toStart == nil && !r.whole { // else BROKER_DOWN has said it
+		s.addEffects([]string{downClause(r.down)}, "")
+	}
+	if r.NotChecked != nil {
+		s.addEffects([]string{notCheckedClause(r.NotChecked)}, "")
+	}
+	s.Action = r.action(lead)
+	if r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless() {
+		s.GoneWithData = r.down
+	}
+	return s
+}
+
+// headline returns a summary that has only the answer and its cause. If both do not fit into one line, the cause
+// becomes the first effect.
+func (r *Report) headline(separator, cause string) Summary {
+	answer := r.answer(r.clusterName())
+	if cause == "" {
+		return Summary{Headline: answer + "."}
+	}
+	answers := []string{answer}
+	if r.Verdict != Safe && r.Cluster == "" { // nobody acts on this answer, so the cause matters more than the id
+		answers = append(answers, r.answer(""))
+	}
+	for _, answer := range answers {
+		if line := answer + separator + cause + "."; len(line) <= maxHeadline {
+			return Summary{Headline: line, Cause: cause}
+		}
+	}
+	return Summary{Headline: answer + ".", Effects: []string{sentence(cause)}}
+}
+
+// answer returns the headline without its cause and its period.
+func (r *Report) answer(cluster string) string {
+	if r.whole {
+		subject := strings.TrimSpace("cluster " + cluster)
+		return map[Verdict]string{
+			Safe:    "The " + subject + " is whole" + r.proviso(),
+			Wait:    "The " + subject + " is not whole",
+			Unknown: "coordsvc cannot tell whether the " + subject + " is whole",
+		}[r.Verdict]
+	}
+	subject := english.Nodes(r.Nodes, r.Controllers)
+	if slices.ContainsFunc(r.Reasons, Reason.stopsTooMany) {
+		subject += " together"
+	}
+	if cluster != "" {
+		subject += " in cluster " + cluster
+	}
+	switch {
+	case r.facts.Mixed != nil:
+		return "coordsvc cannot tell whether it is safe to stop any broker"
+	case r.Verdict == Safe:
+		return "It is safe to stop " + subject + r.proviso()
+	case r.Verdict == Wait && r.WaitingHelps:
+		return "Wait before you stop " + subject
+	case r.Verdict == Wait:
+		return "Do not stop " + subject + " yet"
+	case r.Verdict == Unknown:
+		return "coordsvc cannot tell whether it is safe to stop " + subject
+	default:
+		return "Not safe to stop " + subject
+	}
+}
+
+// addEffects adds the clauses that the summary does not have yet.
+func (s *Summary) addEffects(clauses []string, cause string) {
+	for _, clause := range clauses {
+		if line := sentence(clause); clause != cause && !slices.Contains(s.Effects, line) {
+			s.Effects = append(s.Effects, line)
+		}
+	}
+}
+
+// lead returns the reason that gives the cause. It is one of those that decide the verdict.
+func (r *Report) lead() Reason {
+	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
+	return slices.MinFunc(deciding, func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
+}
+
+// urgency returns a lower number for a reason that the operator must deal with earlier.
+func (r Reason) urgency() int {
+	switch {
+	case r.Name == partitionsChangedName: // any other action may restart a broker
+		return 0
+	case r.stopsTooMany(), r.Name == brokerDownName:
+		return 1
+	case !r.WaitingHelps:
+		return 2
+	default:
+		return 3
+	}
+}
+
+// action returns the next step. It never advises only to wait if that cannot help.
+func (r *Report) action(lead Reason) string {
+	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
+	switch {
+	case lead.toStart != nil && r.Verdict == Wait:
+		return lead.action + fmt.Sprintf(" If %s will not return, add --ignore-broker %s.", english.Form(len(lead.toStart), "it", "they"), commas(lead.toStart))
+	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
+		return lead.action
+	case lead.WaitingHelps:
+		lead = lasting[0]
+	}
+	if lead.choice.flags != "" {
+		lead.action = lead.adviceAmong(lasting)
+	}
+	return lead.action + " Waiting does not help."
+}
+
+// sentence returns a clause as a sentence. Names keep their lower case.
+func sentence(clause string) string {
+	if strings.HasPrefix(clause, "coordsvc") || strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") {
+		return clause + "."
+	}
+	return english.Capitalized(clause) + "."
+}
+
+// hasLeaderless reports whether a partition has no leader at all.
+func (list Partitions) hasLeaderless() bool {
+	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
+}
+
+// withHealth returns the partitions that have this health now.
+func (list Partitions) withHealth(health partitions.Health) Partitions {
+	return filter(list, func(p Partition) bool { return p.Topic.Health(&p.Partition) == health })
+}
