@@ -20,7 +20,16 @@ func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", 
 func TestScreens(t *testing.T) {
 	c := onCall(t)
 	for path, want := range map[string][]string{
-		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "All 3 brokers are up", "52 groups cannot commit."},
+		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not whole, because replicas on brokers 1 and 3 are not in sync",
+			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m", "Broker 1 809 groups Broker 2 823 groups Broker 3 754 groups No group is rebalancing"},
+		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The quorum has 2 of its 3 voters.",
+			"Start broker 2.", "If broker 2 is gone for good Rescue its disk", "Broker 2 Down Broker 3", "sees no group that is rebalancing Not seen: groups in 1 partition"},
+		"lookup?cluster=crashed":                           {"cannot tell", "Not seen: whether broker 2 works.", "Broker 2 Unreachable Broker 3", "is rebalancing Which brokers may stop?"},
+		"lookup?cluster=hidden":                            {"cannot tell", "--topic __consumer_offsets", "Broker 1 Up Broker 2 Up"},
+		"lookup?cluster=empty":                             {"is whole", "Broker 3"},
+		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not whole", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
+		"lookup?cluster=retired&ignoreBrokers=4&ignoreTopics=x&strict=true": {
+			"ignored broker 4", "--strict --ignore-topic x --ignore-broker 4", "Note: The pattern x matches no topic", "Broker 4 Ignored"},
 		"keys?cluster=staging&contains=a+b&states=Empty,Dead": {"with a b in the name in the state Empty or Dead", "'--contains=a b' --state=Empty --state=Dead", "contains=a+b&keyType=GROUP&pageSize=10000&states=Empty&states=Dead"},
 		"lookup?cluster=outage" + keys("orders checkout returns-export audit-trail billing-daily fraud-mailer orders"): {
 			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
@@ -58,16 +67,18 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
-			"NOT SAFE to stop broker 2 12 partitions of topic orders would have too few in-sync replicas for writes, and 52 groups in 1 partition would have no coordinator, and 99 groups in 2 partitions could not commit.", "coordsvc ok-to-stop 2 --cluster prod-eu --strict --wait 10m",
+			"NOT SAFE to stop broker 2 Replicas on brokers 1 and 3 are not in sync. Writes to 12 partitions of topic orders would fail. " +
+				"52 groups in 1 partition would have no coordinator. 99 groups in 2 partitions could not commit. Checked", "Wait until replicas on brokers 1 and 3 are back in sync. This command",
+			"coordsvc ok-to-stop 2 --cluster prod-eu --strict --wait 10m",
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
-		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Start broker 2 Wait until replicas", "Also: 1 partition of topic __consumer_offsets already has no leader", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is gone for good", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
-		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"Stop fewer brokers at the same time", "Waiting does not help"},
+		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
-		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop",
+		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",
 			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 
 		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
@@ -89,6 +100,8 @@ func TestNoAnswer(t *testing.T) {
 		"ok-to-stop?nodeIds=2":                    "Which cluster do you mean?",
 		"brokers?cluster=prod":                    "There is no cluster prod Continue in prod-eu",
 		"brokers?cluster=staging&sort=x":          "There is no such column",
+		"lookup?cluster=staging&nodeId=2":         "did you mean nodeIds?",
+		"lookup?nodeIds=2":                        "Which cluster do you mean?",
 		"ok-to-stop?cluster=staging&nodeId=2":     "did you mean nodeIds?",
 		"ok-to-stop?cluster=staging&nodeIds=x":    "must be a number",
 		"ok-to-stop?cluster=outage&nodeIds=2":     "Broker 2 is already down",
@@ -181,7 +194,7 @@ func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
 	}
 	c := onCall(t)
 	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
-	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2"} {
+	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2", "lookup?nodeIds=7&ignoreQuorum=true"} {
 		page := c.get(path + "&cluster=staging")
 		require.NotContains(t, page.html, consoletest.OnCall)
 		texts := page.all(`</summary><pre[^>]*>([^<]*)`)

@@ -59,12 +59,11 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 		params["states"] = rebalancingStates
 		o.Links = slices.Insert(o.Links, 0, link{"All groups that are rebalancing", p.link("keys", params)})
 	}
-	o.NotSeen = p.notSeen(slices.DeleteFunc(gaps, func(gap *coordsvcv1.Gap) bool { return hasFact(whole.GetGaps(), gap.GetFact()) }))
+	inVerdict := func(gap *coordsvcv1.Gap) bool {
+		return slices.ContainsFunc(whole.GetGaps(), func(other *coordsvcv1.Gap) bool { return other.GetCause() == gap.GetCause() })
+	}
+	o.NotSeen = p.notSeen(slices.DeleteFunc(gaps, inVerdict))
 	return o
-}
-
-func hasFact(gaps []*coordsvcv1.Gap, fact string) bool {
-	return slices.ContainsFunc(gaps, func(gap *coordsvcv1.Gap) bool { return gap.GetFact() == fact })
 }
 
 // countGroups returns nil and a gap if it fails. With a key type, the service computes no verdicts.
@@ -83,18 +82,14 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 // brokerTiles takes nil for counts.
 func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
 	all := partitions(counts.GetPartitions())
-	down := slices.Concat(all.collect(stopped), brokersOf(whole, "BROKER_DOWN"))
-	silent := brokersOf(whole, "BROKER_SILENT")
-	for _, node := range p.nodes(down...) {
-		tile := brokerTile{Node: node, State: stateUp}
-		switch b := p.broker(node); {
-		case slices.Contains(down, node), b.GetHost() == "":
-			tile.State = stateDown
-		case b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
-			tile.State = stateUnreachable
-		case slices.Contains(silent, node):
-			tile.State = stateUnresponsive
+	down := all.collect(stopped)
+	for _, reason := range whole.GetReasons() {
+		if reasonStates[reason.GetName()] == stateDown {
+			down = append(down, reason.GetBrokers()...)
 		}
+	}
+	for _, node := range p.nodes(down...) {
+		tile := brokerTile{Node: node, State: p.tileState(node, down, whole)}
 		led := all.ledBy(node)
 		if n := led.keys(); n > 0 {
 			tile.Groups = link{atLeast(n, led.notCounted()) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
@@ -106,14 +101,32 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 	return tiles
 }
 
-// brokersOf returns the brokers of the reason with this name.
-func brokersOf(whole *coordsvcv1.IsWholeResponse, name string) []int32 {
+// reasonStates has the state of the brokers that a reason names.
+var reasonStates = map[string]mark{
+	"BROKER_DOWN":    stateDown,
+	"BROKER_SILENT":  stateUnresponsive,
+	"BROKER_CUT_OFF": {warn, "Cut off"},
+	"DISK_FAILED":    {bad, "Disk failed"},
+	"NOT_SERVED":     {bad, "Not serving"},
+	"LOADING":        {warn, "Loading"},
+}
+
+func (p *page) tileState(node int32, down []int32, whole *coordsvcv1.IsWholeResponse) mark {
+	b := p.broker(node)
+	switch {
+	case slices.Contains(whole.GetIgnored().GetBrokers(), node):
+		return mark{up, "Ignored"}
+	case slices.Contains(down, node), b.GetHost() == "":
+		return stateDown
+	case b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
+		return stateUnreachable
+	}
 	for _, reason := range whole.GetReasons() {
-		if reason.GetName() == name {
-			return reason.GetBrokers()
+		if state, ok := reasonStates[reason.GetName()]; ok && slices.Contains(reason.GetBrokers(), node) {
+			return state
 		}
 	}
-	return nil
+	return stateUp
 }
 
 func (o *overview) addRebalancing(p *page, list *coordsvcv1.ListKeysResponse) {

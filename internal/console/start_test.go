@@ -147,12 +147,20 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 	c := onCall(t)
 	const path = "lookup?cluster=healing"
 	page := c.get(path)
-	page.says(t, http.StatusOK, "topic logs", "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
+	page.says(t, http.StatusOK, "__consumer_offsets and logs", "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
 	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)
 	page.says(t, http.StatusOK, "is not whole", "Broker 1", "At least 1 group is rebalancing", "billing-reminders-eu", "The policy of coordsvc")
 	require.NotRegexp(t, `carts-|logs`, page.html)
+}
+
+func TestStartPageMarksTheBrokersOfAReason(t *testing.T) {
+	const json = `{"reasons":[{"name":"DISK_FAILED","brokers":[2]},{"name":"BROKER_SILENT","brokers":[3]}],` +
+		`"brokers":[{"nodeId":1,"host":"a"},{"nodeId":2,"host":"b"},{"nodeId":3,"host":"c"}]}`
+	api := watchedAPI{scriptedAPI{json: json}, func(context.Context, string) error { return nil }}
+	pages := console.New(api, console.Config{DefaultTimeout: time.Hour, Logger: slog.Default()})
+	record(pages, "/console").says(t, http.StatusOK, "Broker 1 Up Broker 2 Disk failed Broker 3 Unresponsive")
 }
 
 func TestOnlyTroubleHasAColor(t *testing.T) {

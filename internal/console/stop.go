@@ -181,6 +181,9 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 		a.Tone, a.Verdict = bad, "NOT SAFE"
 	default:
 		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameNodes(resp)+" may stop")
+		if cause := resp.GetSummary().GetCause(); cause != "" { // in this cause, "it" can mean coordsvc
+			a.Cause = "coordsvc cannot tell, because " + cause + "."
+		}
 	}
 	if a.Fix != nil && resp.GetWaitingHelps() {
 		a.Fix.offerToWait(wait, "it is safe to stop "+nameNodes(resp))
