@@ -31,7 +31,7 @@ var scenes = map[string][]sceneRow{
 	"staging": {
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups in 51 partitions", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
-		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop fewer brokers at the same time. Waiting does not help.\n", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and ask before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
@@ -62,7 +62,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "coordsvc ignored broker 4", "coordsvc ignored broker 4"},
 	},
 	"controllers": {
-		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Wait until controller 9", "NOT SAFE to stop broker 1"},
+		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Start controller 9 if it is down", "NOT SAFE to stop broker 1"},
 		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the quorum", "ignored the quorum"},
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the quorum of controllers 1, 8 and 9"},
 		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop controller 8", "NOT SAFE to stop controller 8"},
@@ -70,7 +70,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
 	},
 	"resized": {
-		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "save the offsets of all groups", "no longer fences old producers"},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "Restart no broker before", "no longer fences old producers"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
 		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "A proxy that adds a prefix"},
 	},
@@ -88,10 +88,38 @@ var scenes = map[string][]sceneRow{
 	},
 	"outage": {
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "1 partition of topic __consumer_offsets has no leader.", "gone for good"},
 		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "broker 2 is already down", "Broker 2 is already down"},
 		{"explain billing-daily", "NO_LEADER", exitFailed, "Start broker 2.", "billing-daily has no coordinator"},
 		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail", "--group audit-trail"},
 		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "GROUP_AUTHORIZATION_FAILED", "not allowed to see 1 group"},
+	},
+	"one-down": {
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `The cluster coordsvc-demo is not whole, because broker 1 is down.
+  - 162 partitions of 4 topics lack a replica on broker 1.
+  - The quorum has 2 of its 3 voters.
+Start broker 1. If it will not return, add --ignore-broker 1.
+`, "is not whole"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `Not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
+  - Writes to 12 partitions of topic orders would fail.
+  - 20 groups in 150 partitions could not commit.
+  - The quorum of the controllers would have 1 of its 3 voters and needs 2.
+Start broker 1.
+`, "NOT SAFE to stop broker 2"},
+	},
+	"one-replica": {
+		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so keys lose their coordinator when one broker stops. See "Add replicas`, "Add replicas to an internal topic"},
+		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "Add replicas to an internal topic"},
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
+	},
+	"one-replica-down": {
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is gone for good: Rescue its disk", "its only replica on broker 2"},
+		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
+	},
+	"no-quorum-api": {
+		{"is-whole", "whole=true waitingHelps=false", exitOK, "is whole as far as coordsvc can see", ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers do not offer DescribeQuorum", ""},
+		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "add --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
@@ -119,7 +147,7 @@ var scenes = map[string][]sceneRow{
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than its min.insync.replicas", "20 groups cannot commit"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "20 groups cannot commit"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -133,7 +161,7 @@ var scenes = map[string][]sceneRow{
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
 		{"partitions --timeout=2s", "148 HEALTHY 2 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 2 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "does not serve __consumer_offsets-43 and __transaction_state-43", "__consumer_offsets-43"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "keys in __consumer_offsets-43 and __transaction_state-43", "__consumer_offsets-43"},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
@@ -170,7 +198,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "may be a broker without the listener", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
-		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Wait until controller 9 runs", "name the controllers of the rack"},
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "name the controllers of the rack"},
 		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
 		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop", "NOT SAFE to stop"},
 	},
@@ -218,6 +246,10 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 	terminal := s.run(t, words...)
 	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
 	shows(t, "the terminal", terminal.out+terminal.err, append(reasons, row.terminal))
+	if words[0] == "ok-to-stop" || words[0] == "is-whole" {
+		headline, _, _ := strings.Cut(terminal.out, "\n")
+		require.LessOrEqual(t, len(headline), 120, headline)
+	}
 	served := s.ask(t, words...)
 	require.Equal(t, row.exit, served.code, "--server: %v", served)
 	shows(t, "--server", served.out+served.err, append(reasons, row.terminal))
@@ -350,7 +382,7 @@ func decideWhole(resp *coordsvcv1.IsWholeResponse) (decision string, _ []string)
 	for _, reason := range resp.GetReasons() {
 		decision += " " + reason.GetName()
 	}
-	return decision, nil
+	return decision, partsOf(resp.GetSummary())
 }
 
 func decideList(resp *coordsvcv1.ListKeysResponse) (decision string, _ []string) {

@@ -148,6 +148,7 @@ func playKafka27(_ int32, resp kafkawire.Response) {
 	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
 		i := slices.IndexFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool { return api.Key == kafkawire.APIKeyMetadata })
 		offered.APIs[i].Max = 9
+		offered.APIs = append(offered.APIs, kafkawire.APIVersionRange{Key: 4}) // LeaderAndIsr
 		offered.APIs = slices.DeleteFunc(offered.APIs, func(api kafkawire.APIVersionRange) bool {
 			return api.Key == kafkawire.APIKeyDescribeCluster || api.Key == kafkawire.APIKeyDescribeQuorum
 		})

@@ -86,10 +86,10 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	lease.ExpectSlow()
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
-	case pool.KindOf(err) == pool.Unsupported && lease.UsesZooKeeper():
+	case pool.KindOf(err) == pool.Unsupported && showsZooKeeper(lease):
 		return &Quorum{ZooKeeper: true}, checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
-		return &Quorum{NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
+		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
 	case err != nil:
 		return nil, err
 	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
@@ -98,6 +98,13 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		return nil, codeError(resp.ErrorCode)
 	}
 	return NewQuorum(&resp)
+}
+
+// showsZooKeeper is stricter than [pool.Lease.UsesZooKeeper], which assumes ZooKeeper behind every old version of
+// Metadata. Other servers speak these versions too. Kafka with ZooKeeper offers LeaderAndIsr, or it has no ApiVersions.
+func showsZooKeeper(lease *pool.Lease) bool {
+	const leaderAndIsr = 4
+	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)
 }
 
 // checkMigration returns an error if the cluster is on its way to KRaft, and its quorum is down. A broker with ZooKeeper

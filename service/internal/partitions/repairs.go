@@ -15,7 +15,9 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 }
 
 // GoneCondition returns the condition of GoneAdvice.
-func GoneCondition(nodes []int32) string { return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " gone for good" }
+func GoneCondition(nodes []int32) string {
+	return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " gone for good"
+}
 
 // GoneAdvice returns the remedy for brokers that are gone for good. If a partition has no leader, they have its only
 // complete copy, and an empty broker with the same id could become its leader.

@@ -138,6 +138,8 @@ func TestVerdictAgreesWithAModel(t *testing.T) {
 		if got.Verdict != Safe {
 			require.Equal(t, m.healed().stop(stopping) == Safe, got.WaitingHelps, "%+v: %s %s", m, got.Message, got.Advice)
 		}
+		checkSummary(t, got)
+		checkSummary(t, judge.Whole(nil, nil))
 		healed := m.healed()
 		someFail := slices.ContainsFunc(healed.partitions, func(p modelPartition) bool { return !healed.writable(p) })
 		whole := judgeOf(healed.facts(), Options{}).Whole(nil, nil)

@@ -152,24 +152,26 @@ func TestRulesForTheQuorum(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-quorum."
 	const tooFew = notSafe + "the quorum of the controllers would have 1 of its 3 voters and needs 2."
 	checkRulings(t, map[string]ruling{
-		"a voter lags":       {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 runs and has caught up."},
-		"the broker lags":    {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
-		"it has no vote":     {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
-		"already lost":       {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 run and have caught up."},
-		"an ignored voter":   {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
-		"an ignored quorum":  {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
-		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Safe, "", false, asFarAs + "the quorum (no API).", ""},
+		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 runs and has caught up."},
+		"the broker lags":   {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
+		"it has no vote":    {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
+		"already lost":      {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 run and have caught up."},
+		"an ignored voter":  {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
+		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
+		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the quorum (no API).", ""},
+		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
+			unknown + "the quorum of the controllers is not visible.", "Check the controllers in another way, and then add --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
 			notSafe + "the quorum of the controllers would have 1 of its 2 voters and needs 2.", "Give the quorum three voters" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"Not safe to stop controllers 8 and 9: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
+			"Not safe to stop controllers 8 and 9 together: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(timedOut)), Unknown, "QUORUM_SILENT", true,
 			unknown + "the quorum of the controllers does not respond, so perhaps no leader can move.",
 			"Check that a majority of the controllers runs, and wait until they have elected a leader."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
-			asFarAs + "whether controller 9 runs (Kafka before 3.3 does not show it).", ""},
+			asFarAs + "whether controller 9 runs (the brokers do not return when a voter last caught up).", ""},
 	})
 }
 

@@ -106,6 +106,7 @@ func checkRulings(t *testing.T, rulings map[string]ruling) {
 				c.advice += " Waiting does not help."
 			}
 			require.Equal(t, c.advice, c.got.Advice)
+			checkSummary(t, c.got)
 		})
 	}
 }
@@ -139,7 +140,7 @@ func TestRules(t *testing.T) {
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
 		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
-			"Not safe to stop brokers 2 and 3: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time."},
+			"Not safe to stop brokers 2 and 3 together: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time."},
 		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Give topic __consumer_offsets more replicas" + accept},

@@ -1,0 +1,81 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// checkSummary checks what must hold for every summary.
+func checkSummary(t *testing.T, r *Report) {
+	t.Helper()
+	s := r.Summary()
+	require.LessOrEqual(t, len(s.Headline), maxHeadline, s.Headline)
+	require.Contains(t, s.Headline, s.Cause)
+	require.Equal(t, r.Verdict == Safe, s.Action == "", "%+v", s)
+	if r.Verdict != Safe && !r.WaitingHelps {
+		require.False(t, strings.HasPrefix(s.Action, "Wait "), "%+v", s)
+	}
+}
+
+func TestSummaries(t *testing.T) {
+	withID := func(c *cluster) { c.view.ClusterID = "kVd6tyRoQ9qcP7mYHmLJwA" }
+	named := func(c *cluster) { c.options.Cluster = "payments-production-europe-west" }
+	silentQuorum := func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: inspect.Cause{Text: "timeout", Failed: true}} }
+	failedDisk := func(c *cluster) {
+		c.parts[0].ISR = []int32{1, 2}
+		c.parts[0].OfflineReplicas = []int32{3}
+	}
+	withDisk := newJudge(failedDisk, minInSync(1), oneLoads)
+	withDisk.facts.Topics[0].Partitions[0].OnFailedDisk = []int32{3}
+	const (
+		noMoves     = "Without a quorum, no leader can move, and no replica can leave or join the in-sync replicas."
+		checkVoters = "Check that a majority of the controllers runs."
+	)
+
+	for name, c := range map[string]struct {
+		got  *Report
+		want Summary
+	}{
+		"one broker is the cause of all effects": {newJudge(lastReplicaIsDown, inSync(0, 1, 2), inSync(1, 2)).Whole(nil, nil), Summary{
+			Headline: "The cluster is not whole, because broker 3 is down.", Cause: "broker 3 is down",
+			Effects: []string{
+				"1 partition of topic __consumer_offsets has no leader.",
+				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
+				"1 partition of topic __consumer_offsets lacks a replica on broker 3.",
+			},
+			Action: "Start broker 3. If it will not return, add --ignore-broker 3.", GoneWithData: []int32{3},
+		}},
+		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
+			Headline: "Not safe to stop brokers 1 and 2 together.",
+			Effects:  []string{"3,000 groups in 3 partitions could not commit."},
+			Action:   "Stop them one at a time, and ask before each stop.",
+		}},
+		"a repair comes before waiting": {withDisk.Stop(two), Summary{
+			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
+			Effects: []string{
+				"1 partition of topic __consumer_offsets already lacks a replica on broker 3.",
+				"The clients of the keys that broker 1 is still loading cannot commit yet.",
+			},
+			Action: "Repair the disk that the log of broker 3 names, and restart the broker. " +
+				"Do not erase the disk while a partition has no leader. Waiting does not help.",
+		}},
+		"the id makes room for the cause": {judge(two, withID, silentQuorum), Summary{
+			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because the quorum of the controllers does not respond.",
+			Cause:    "the quorum of the controllers does not respond", Effects: []string{noMoves}, Action: checkVoters,
+		}},
+		"a name stays": {judge(two, named, silentQuorum), Summary{
+			Headline: "coordsvc cannot tell whether it is safe to stop broker 2 in cluster payments-production-europe-west.",
+			Effects:  []string{"The quorum of the controllers does not respond.", noMoves}, Action: checkVoters,
+		}},
+		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
+			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can see.",
+			Effects:  []string{"coordsvc did not check the quorum (no API)."},
+		}},
+	} {
+		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })
+	}
+}
