@@ -42,7 +42,7 @@ var ruleMeanings = map[string]string{
 	"QUORUM_SILENT":        "The KRaft quorum does not respond.",
 	"PARTITIONS_NOT_SEEN":  "An ACL or the vendor hides an internal topic.",
 	"TOPICS_NOT_SEEN":      "A request for topics or their settings failed, or, with `--strict`, ACLs hide some.",
-	"QUORUM_NOT_SEEN":      "An ACL hides the quorum. Only with `--strict`.",
+	"QUORUM_NOT_SEEN":      "An ACL hides the quorum, or the brokers do not offer DescribeQuorum. Only with `--strict`.",
 	"FACT_NOT_SEEN":        "Another fact is missing. The message names it.",
 	"WRONG_ADDRESS":        "coordsvc cannot ask a broker, because its [address is wrong](#wrong-addresses).",
 	"BROKER_SILENT":        "Kafka lists a broker as running, but it does not respond.",

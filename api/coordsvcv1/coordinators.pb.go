@@ -2672,7 +2672,7 @@ type OkToStopRequest struct {
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Return UNKNOWN if an ACL hides topics of users or the quorum. By default, the verdict then
+	// Return UNKNOWN if coordsvc cannot see topics of users or the quorum. By default, the verdict then
 	// rests on what coordsvc saw, and `not_checked` has the rest.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
 	// Topics that may fail. In a pattern, `*` stands for any text and `?` for one character. A

@@ -16,7 +16,7 @@ import (
 
 // gateFlags are the flags of ok-to-stop and is-whole.
 type gateFlags struct {
-	Strict       bool           `help:"Fail if an ACL hides topics or the quorum. By default, the answer rests on what coordsvc can see, and says so."`
+	Strict       bool           `help:"Fail if coordsvc cannot see all topics or the quorum. By default, the answer rests on what coordsvc can see, and says so."`
 	Wait         time.Duration  `placeholder:"TIME" help:"Repeat the question until the answer has been good for --stable-for, at most for this time."`
 	StableFor    *time.Duration `placeholder:"TIME" help:"How long the answer must stay good before --wait ends. Default: 30s."`
 	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Accept that these topics fail. * stands for any text. For an internal topic, begin with __."`

@@ -37,6 +37,16 @@ func (list Partitions) WithFate(fates ...partitions.Fate) Partitions {
 	return filter(list, func(p Partition) bool { return slices.Contains(fates, p.Fate) })
 }
 
+// hasLeaderless reports whether a partition has no leader at all.
+func (list Partitions) hasLeaderless() bool {
+	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
+}
+
+// withHealth returns the partitions that have this health now.
+func (list Partitions) withHealth(health partitions.Health) Partitions {
+	return filter(list, func(p Partition) bool { return p.Topic.Health(&p.Partition) == health })
+}
+
 // Keys returns the number of keys of a type.
 func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	for _, p := range list {

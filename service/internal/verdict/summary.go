@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // A Summary has a report in the order in which an operator needs it. The API describes its fields.
@@ -25,7 +25,7 @@ const maxHeadline = 120
 // Summary returns the cause, the effects and one action.
 func (r *Report) Summary() Summary {
 	if r.Verdict == Safe {
-		return r.headline(": ", r.Cause)
+		return r.goodSummary()
 	}
 	lead := r.lead()
 	s := r.headline(", because ", lead.cause)
@@ -38,14 +38,32 @@ func (r *Report) Summary() Summary {
 	if r.down != nil && lead.toStart == nil && !r.whole { // else BROKER_DOWN has said it
 		s.addEffects([]string{downClause(r.down)}, "")
 	}
-	if r.NotChecked != nil {
-		s.addEffects([]string{notCheckedClause(r.NotChecked)}, "")
-	}
+	s.addNotChecked(r.NotChecked)
 	s.Action = r.action(lead)
 	if r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless() {
 		s.GoneWithData = r.down
 	}
 	return s
+}
+
+// goodSummary gives each limit of the answer a line, unless all fit into the headline.
+func (r *Report) goodSummary() Summary {
+	s := r.headline(": ", r.Cause)
+	if s.Cause != "" || r.NotChecked == nil {
+		return s
+	}
+	s.Effects = nil
+	s.addNotChecked(r.NotChecked)
+	if ignored := r.Ignored.String(); ignored != "" {
+		s.addEffects([]string{"coordsvc ignored " + ignored}, "")
+	}
+	return s
+}
+
+func (s *Summary) addNotChecked(gaps []inspect.Gap) {
+	for gap := range slices.Chunk(gaps, 1) {
+		s.addEffects([]string{notCheckedClause(gap)}, "")
+	}
 }
 
 // headline returns a summary that has only the answer and its cause. If both do not fit into one line, the cause
@@ -152,14 +170,4 @@ func sentence(clause string) string {
 		return clause + "."
 	}
 	return english.Capitalized(clause) + "."
-}
-
-// hasLeaderless reports whether a partition has no leader at all.
-func (list Partitions) hasLeaderless() bool {
-	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
-}
-
-// withHealth returns the partitions that have this health now.
-func (list Partitions) withHealth(health partitions.Health) Partitions {
-	return filter(list, func(p Partition) bool { return p.Topic.Health(&p.Partition) == health })
 }
