@@ -143,7 +143,7 @@ func zooKeeperSilent(s *Stop) *Reason {
 	if !cause.Failed {
 		return nil
 	}
-	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, cause: "ZooKeeper seems to be down"}
+	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, cause: "ZooKeeper is probably down"}
 	if cause.Final {
 		r.Advice += " Then run this command again."
 	}
