@@ -31,10 +31,14 @@ var troubles = []struct {
 // problems returns one line for each current problem of a cluster, worst first.
 func (t *brokerTable) problems(all partitions) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
-		list = append(list, notice{
+		n := notice{
 			Tone: bad, Lead: "The keys in " + english.Count(len(lost), "partition") + " have no coordinator.",
 			Text: lost.names() + english.Form(len(lost), " has", " have") + " no leader.",
-		})
+		}
+		if lost[0].GetProblem() != "" {
+			n.Text = lost.causes() + " " + lost[0].GetAdvice()
+		}
+		list = append(list, n)
 	}
 	for _, row := range t.Rows {
 		if row.State != stateUp {

@@ -12,7 +12,7 @@
 //     first two do not wait for it. They show each invisible character as a label (visible.go).
 //
 // To add a screen, implement the interface screen in a file of its own, add its templates to
-// templates/, and add a row to screens.
+// templates/, and add a row to screens. The start page (start.go) is the screen lookup without keys.
 package console
 
 import (

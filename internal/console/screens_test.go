@@ -60,6 +60,7 @@ func TestScreens(t *testing.T) {
 			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 is down, since", "Until it is back, do not stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
+		"brokers?cluster=outage":  {"have no coordinator. __consumer_offsets-43: Broker 2 has the only in-sync replica and is down. Start broker 2."},
 		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 is down", "If you have removed it"},
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "Broker 2 is unreachable, since",
 			"Not seen: groups of broker 2 and transactional ids of broker 2. Broker 2 is not reachable", "Stop broker 1: Check"},
