@@ -147,7 +147,7 @@ Start broker 1.
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "20 groups cannot commit"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "is not whole"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -187,7 +187,7 @@ Start broker 1.
 	},
 	"migration-frozen": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "cannot tell", "may be unable to commit"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "cannot tell", "cannot tell"},
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "Not safe to stop broker 4", "NOT SAFE to stop broker 4"},
@@ -256,9 +256,6 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
 		require.Equal(t, terminal, served)
 	}
-	if words[0] == "is-whole" { // the console shows its causes among the brokers
-		query = ""
-	}
 	shows(t, "the console", s.page(t, q.screen+query), append(reasons, row.console))
 
 	if row.exit <= exitFailed && words[0] != "watch" {
@@ -321,7 +318,7 @@ var questions = map[string]question{
 	"lookup":     newQuestion("/v1/coordinators?", "lookup?", "keys", decideKeys),
 	"watch":      newQuestion("/v1/coordinators?readOnly=true&", "lookup?", "keys", decideKeys),
 	"partitions": newQuestion("/v1/partitions?", "brokers?", "", decidePartitions),
-	"is-whole":   newQuestion("/v1/cluster:isWhole?", "brokers?", "nodeIds", decideWhole),
+	"is-whole":   newQuestion("/v1/cluster:isWhole?", "lookup?", "nodeIds", decideWhole),
 	"keys":       newQuestion("/v1/keys?", "keys?", "", decideList),
 	"brokers":    newQuestion("/v1/brokers?", "brokers?", "", decideBrokers),
 }
