@@ -17,8 +17,9 @@ import "encoding/binary"
 //
 // An answer with UNSUPPORTED_VERSION has the layout of v0 whatever was asked, and
 // holds no API (Kafka up to 2.3), only this one (2.4 and later, KIP-511) or all
-// (Redpanda). v1 and v2 are read without their throttle time too: some brokers
-// leave it out.
+// (Redpanda). If the rest of such an answer is malformed (librdkafka's mock), it is
+// read as holding no API. v1 and v2 are read without their throttle time too: some
+// brokers leave it out.
 //
 // Source: ApiVersionsResponse.json; KIP-35 (v0), KIP-511 (v3), KAFKA-17011 (v4),
 // KIP-1242 (v5).
@@ -79,7 +80,8 @@ func (m *APIVersionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
 func (m *APIVersionsResponse) Decode(src []byte, v Version) error {
 	r := reader{src: src, message: "ApiVersionsResponse", version: v}
 	r.body(APIKeyAPIVersions)
-	if len(src) >= 2 && ErrorCode(binary.BigEndian.Uint16(src)) == ErrUnsupportedVersion {
+	refused := r.err == nil && len(src) >= 2 && ErrorCode(binary.BigEndian.Uint16(src)) == ErrUnsupportedVersion
+	if refused {
 		v, r.flexible = 0, false
 	}
 	var d APIVersionsResponse
@@ -97,7 +99,11 @@ func (m *APIVersionsResponse) Decode(src []byte, v Version) error {
 		d.ThrottleMillis = r.int32("ThrottleTimeMs")
 	}
 	r.tags()
-	return decoded(m, d, r.end())
+	err := r.end()
+	if refused && err != nil { // the code alone tells the client to try v0
+		return decoded(m, APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, nil)
+	}
+	return decoded(m, d, err)
 }
 
 func (a *APIVersionRange) decode(r *reader) {
