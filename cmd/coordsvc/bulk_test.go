@@ -52,7 +52,7 @@ func keysTo(n int) []askedKey {
 func newBulk(f finderFunc, out *bytes.Buffer, maxKeys int) bulkLookup {
 	return bulkLookup{
 		service: f, timeout: time.Second, maxKeys: maxKeys,
-		printer: newPrinter("json", out, style{}), flush: func() error { return nil },
+		printer: newPrinter("json", coordsvcv1.KeyType_GROUP, out, style{}), flush: func() error { return nil },
 		progress: newProgress(out, false, 0),
 	}
 }

@@ -105,13 +105,15 @@ func TestLookupWithAFailedKey(t *testing.T) {
 	got := coordsvc(t, "lookup", brokers, "orders", "secret")
 	require.Equal(t, exitFailed, got.code)
 	require.Contains(t, got.out, "orders  "+kafkatest.Addrs(stub)[0]+" (7)\n")
-	require.Contains(t, got.out, "secret  GROUP_AUTHORIZATION_FAILED: ")
+	require.Contains(t, got.out, "secret  GROUP_AUTHORIZATION_FAILED\n")
+	require.Contains(t, got.out, ": coordsvc explain secret\n")
 	require.Contains(t, got.out, "\n   1  failed\n")
 	require.Empty(t, got.err, "the table has said it")
 
 	got = coordsvc(t, "lookup", brokers, "-o", "json", "orders", "secret")
 	require.Equal(t, exitFailed, got.code)
 	require.Contains(t, got.out, `"failed":1}`)
+	require.Contains(t, got.out, "grant coordsvc's principal DESCRIBE on GROUP")
 }
 
 func TestLookupWithoutACluster(t *testing.T) {

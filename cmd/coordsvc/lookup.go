@@ -83,7 +83,7 @@ func (c *lookupCmd) Run(inv *invocation) error {
 		timeout:  loaded.Lookup.DefaultTimeout,
 		strict:   c.Timeout != nil,
 		maxKeys:  loaded.Lookup.MaxKeys,
-		printer:  newPrinter(c.Output, out, styleFor(inv.out, inv.environ)),
+		printer:  newPrinter(c.Output, c.Type.api, out, styleFor(inv.out, inv.environ)),
 		flush:    out.Flush,
 		progress: newProgress(inv.err, isTerminal(inv.err), len(keys)),
 		complete: c.Output == "json",

@@ -15,6 +15,8 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // printer prints the results of a lookup as they arrive. Its writer is a bufio.Writer, which
@@ -55,13 +57,16 @@ func (p *jsonPrinter) end(failed int) {
 	fmt.Fprintln(p.w, "}")
 }
 
-// tablePrinter writes one line per key, and then the number of keys per broker.
+// tablePrinter writes one line per key, the number of keys per broker, and what to do about failed keys.
 type tablePrinter struct {
-	w     io.Writer
-	style style
+	w       io.Writer
+	style   style
+	keyType coordsvcv1.KeyType
 
 	keyWidth int // of the widest key so far; 0 before the header
+	keys     int
 	perNode  map[broker]int
+	failures []*coordsvcv1.CoordinatorResult // the first one of each reason
 }
 
 type broker struct {
@@ -76,6 +81,7 @@ const maxKeyWidth = 60
 
 func (p *tablePrinter) results(results []*coordsvcv1.CoordinatorResult) {
 	first := p.keyWidth == 0
+	p.keys += len(results)
 	p.keyWidth = max(p.keyWidth, len("KEY"))
 	for _, result := range results {
 		p.keyWidth = max(p.keyWidth, min(utf8.RuneCountInString(displayKey(result.GetKey())), maxKeyWidth))
@@ -94,7 +100,11 @@ func (*tablePrinter) warning(string) {}
 
 func (p *tablePrinter) outcome(result *coordsvcv1.CoordinatorResult) string {
 	if failure := result.GetError(); failure != nil {
-		return p.style.red(displayText(failure.GetReason())) + ": " + displayText(failure.GetMessage())
+		sameReason := func(r *coordsvcv1.CoordinatorResult) bool { return r.GetError().GetReason() == failure.GetReason() }
+		if !slices.ContainsFunc(p.failures, sameReason) {
+			p.failures = append(p.failures, result)
+		}
+		return p.style.red(displayText(failure.GetReason()))
 	}
 	coordinator := result.GetCoordinator()
 	b := broker{coordinator.GetNodeId(), net.JoinHostPort(coordinator.GetHost(), strconv.Itoa(int(coordinator.GetPort())))}
@@ -103,6 +113,43 @@ func (p *tablePrinter) outcome(result *coordsvcv1.CoordinatorResult) string {
 }
 
 func (p *tablePrinter) end(failed int) {
+	if p.keys > 1 {
+		p.printCounts(failed)
+	}
+	for _, result := range p.failures {
+		fmt.Fprintf(p.w, "\n%s: %s\n", p.style.red(displayText(result.GetError().GetReason())), p.advice(result))
+	}
+}
+
+// explained are the errors whose cause or remedy explain finds.
+var explained = []kafkawire.ErrorCode{
+	kafkawire.ErrCoordinatorNotAvailable, kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator,
+	kafkawire.ErrGroupAuthorizationFailed, kafkawire.ErrTransactionalIDAuthorizationFailed,
+}
+
+// advice points to explain if it can help with a failed key. Otherwise it returns the message of the service.
+func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
+	failure := result.GetError()
+	if !slices.ContainsFunc(explained, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
+		return displayText(failure.GetMessage())
+	}
+	key := result.GetKey()
+	words := []string{"coordsvc", "explain"}
+	if p.keyType == coordsvcv1.KeyType_TRANSACTION || p.keyType == coordsvcv1.KeyType_SHARE {
+		words = append(words, "-t", strings.ToLower(p.keyType.String()))
+	}
+	switch {
+	case len(key) > maxKeyWidth, key == "-", strings.ContainsFunc(key, unsafeRune):
+		words = append(words, "KEY")
+	case strings.HasPrefix(key, "-"):
+		words = append(words, "--", key)
+	default:
+		words = append(words, key)
+	}
+	return "for the cause and what to do, run this with the same settings: " + shell.Line(words...)
+}
+
+func (p *tablePrinter) printCounts(failed int) {
 	type row struct{ count, name string }
 	rows := []row{{"KEYS", "BROKER"}}
 	for _, b := range slices.SortedFunc(maps.Keys(p.perNode), func(a, b broker) int {
@@ -131,9 +178,9 @@ func pad(text string, width int) string {
 	return text + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text)))
 }
 
-func newPrinter(format string, w io.Writer, s style) printer {
+func newPrinter(format string, t coordsvcv1.KeyType, w io.Writer, s style) printer {
 	if format == "json" {
 		return &jsonPrinter{w: w}
 	}
-	return &tablePrinter{w: w, style: s}
+	return &tablePrinter{w: w, style: s, keyType: t}
 }

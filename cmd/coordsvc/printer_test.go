@@ -45,7 +45,7 @@ func TestTable(t *testing.T) {
 	for name, s := range map[string]style{"table.txt": {}, "table-colors.txt": {colors: true}} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
-			p := newPrinter("table", &out, s)
+			p := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, s)
 			for _, part := range sampleParts {
 				p.results(part)
 			}
@@ -60,16 +60,29 @@ func TestTable(t *testing.T) {
 
 func TestTableOfOneFailure(t *testing.T) {
 	var out bytes.Buffer
-	p := newPrinter("table", &out, style{})
+	p := newPrinter("table", coordsvcv1.KeyType_GROUP, &out, style{})
 	p.results([]*coordsvcv1.CoordinatorResult{failed("k", "NOT_IN_ANSWER", "the broker's answer left the key out")})
 	p.end(1)
-	require.Equal(t, "KEY  COORDINATOR\nk    NOT_IN_ANSWER: the broker's answer left the key out\n\nKEYS  BROKER\n   1  failed\n", out.String())
+	require.Equal(t, "KEY  COORDINATOR\nk    NOT_IN_ANSWER\n\nNOT_IN_ANSWER: the broker's answer left the key out\n", out.String())
+}
+
+func TestTableAdvisesOncePerReason(t *testing.T) {
+	var out bytes.Buffer
+	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})
+	for _, key := range []string{"-pay 1", "b"} {
+		p.results([]*coordsvcv1.CoordinatorResult{failed(key, "COORDINATOR_NOT_AVAILABLE", "a long text"), failed("c", "TLS_FAILED", "set kafka.tls.ca-file")})
+	}
+	p.end(4)
+	require.Equal(t, 1, strings.Count(out.String(), "coordsvc explain"))
+	require.Contains(t, out.String(), "coordsvc explain -t transaction -- '-pay 1'\n")
+	require.Equal(t, 1, strings.Count(out.String(), "set kafka.tls.ca-file"))
+	require.NotContains(t, out.String(), "a long text")
 }
 
 // What is printed part by part is what REST answers to one call with all keys.
 func TestJSONIsTheAnswerOfREST(t *testing.T) {
 	var out bytes.Buffer
-	p := newPrinter("json", &out, style{})
+	p := newPrinter("json", coordsvcv1.KeyType_GROUP, &out, style{})
 	whole := &coordsvcv1.FindCoordinatorsResponse{Failed: 2}
 	for _, part := range sampleParts {
 		p.results(part)
