@@ -17,7 +17,7 @@ var exitCodes = map[string]map[string]int{
 	"staging": {
 		"lookup orders": 0, "lookup -t share orders": 2,
 		"explain orders": 0, "explain -t share orders": 2,
-		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
+		"watch --until-stable=1ms orders": 0, "watch --stable-for=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
 		"brokers": 0, "brokers --timeout=0s": 2,
 		"clusters": 0, "clusters --cluster=other": 2,
 		"partitions": 0, "partitions -t topic": 2,
