@@ -29,6 +29,7 @@ func TestKeyWarning(t *testing.T) {
 		"Group ID\norders\n":      `line 1 of standard input: "Group ID" looks like a header` + table,
 		"GROUP TOPIC\norders t\n": `line 1 of standard input: "GROUP TOPIC" looks like a header` + table,
 		"orders\ufe0f\n":          `line 1 of standard input: "orders\ufe0f" has an invisible character; coordsvc looks up the keys as they are; remove the character if the key does not have it`,
+		"a\n# EU, old\n#b\nc#\n":  `line 2 of standard input: "# EU, old" looks like a comment (and 1 more)` + table,
 		"group of Ann\norders\n":  "",
 		"group\n":                 "",
 		"orders\ngroup\n":         "",
@@ -44,6 +45,7 @@ func TestKeyWarning(t *testing.T) {
 	}
 	require.Equal(t, `"orders,payments" has several columns`, strings.SplitN(keyWarning([]askedKey{{key: "orders,payments"}}), ";", 2)[0])
 	require.Empty(t, keyWarning([]askedKey{{key: "group"}, {key: "orders"}}), "an argument is never a header")
+	require.Empty(t, keyWarning([]askedKey{{key: "#orders"}}), "an argument is never a comment")
 }
 
 // Strange keys are looked up as they are, with one warning.

@@ -33,6 +33,7 @@ func TestScreens(t *testing.T) {
 
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
 		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only --server " + c.site.URL + " -- -a 'b;c'"},
+		"lookup?cluster=staging&keys=%23old":                          {"1 key looks like a comment"},
 		"lookup?cluster=staging&keys=a,b":                             {"1 key has several columns"},
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 

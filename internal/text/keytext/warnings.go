@@ -23,11 +23,13 @@ const (
 	asIs     = "coordsvc looks up the keys as they are; "
 )
 
-// oddities has the most specific ones first. A key counts only for its first one.
-var oddities = []struct {
+type oddity struct {
 	is              func(key string) bool
 	problem, advice string
-}{
+}
+
+// oddities has the most specific ones first. A key counts only for its first one.
+var oddities = []oddity{
 	{containsAny("\x00"), "has a zero byte, as in UTF-16", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
 	{isRow, "has several columns", onlyKeys},
@@ -36,11 +38,16 @@ var oddities = []struct {
 	{isQuoted, "has quotes", asIs + "remove the quotes if the key does not have them"},
 }
 
+// listOddities are those of lines. A comment comes first, because it may have commas or quotes too.
+var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", onlyKeys}}, oddities)
+
 // Warnings returns one warning for each kind of odd keys, the most specific one first.
-func Warnings(keys []string) []Warning {
-	warnings := make([]Warning, len(oddities))
+func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
+
+func warningsOf(keys []string, kinds []oddity) []Warning {
+	warnings := make([]Warning, len(kinds))
 	for i, key := range slices.Backward(keys) {
-		for n, odd := range oddities {
+		for n, odd := range kinds {
 			if odd.is(key) {
 				warnings[n] = Warning{First: i, Count: warnings[n].Count + 1, Problem: odd.problem, Advice: odd.advice}
 				break
@@ -50,9 +57,9 @@ func Warnings(keys []string) []Warning {
 	return slices.DeleteFunc(warnings, func(w Warning) bool { return w.Count == 0 })
 }
 
-// ListWarnings is Warnings for the lines of a list, which may begin with a header.
+// ListWarnings is Warnings for the lines of a list, which may have comments, or begin with a header.
 func ListWarnings(lines []string) []Warning {
-	warnings := Warnings(lines)
+	warnings := warningsOf(lines, listOddities)
 	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
 		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: "looks like a header", Advice: onlyKeys})
 	}
@@ -62,6 +69,8 @@ func ListWarnings(lines []string) []Warning {
 func containsAny(chars string) func(string) bool {
 	return func(key string) bool { return strings.ContainsAny(key, chars) }
 }
+
+func isComment(line string) bool { return strings.HasPrefix(line, "#") }
 
 func isQuoted(key string) bool { return len(key) > 1 && spelling.Plain(key) != key }
 
