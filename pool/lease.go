@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -101,12 +102,22 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // to the requests before it. It has sent nothing of that request and those after it.
 //
 // Some requests can wait inside a broker, for ZooKeeper, a disk or a lock. The pool sends one of each kind at a time,
-// after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError].
+// after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError]. If the broker
+// throttles coordsvc, a timeout wraps a [QuotaError].
 //
 // If a firewall has forgotten the connection before the first exchange, the lease gets a new one. This does not apply
 // to the lookups of a caller that does not yield.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
+	done, err = l.send(ctx, reqs, resps, v, window)
+	if err != nil {
+		err = l.cluster.NameQuota(err, Want{Addr: l.Addr()})
+	}
+	return done, err
+}
+
+// send chooses the way of the requests: through a lane, as a ping, or after one.
+func (l *Lease) send(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if err := l.refuse(reqs, v); err != nil {
 		return 0, err
 	}
@@ -181,7 +192,7 @@ func (l *Lease) refuse(reqs []kafkawire.Request, v kafkawire.Version) error {
 		key := r.APIKey()
 		if offered := l.conn.Versions().Offered(key); !offered.Contains(v) {
 			return &Error{Kind: Unsupported, Addr: l.Addr(), Op: key.String(), Have: offered,
-				Want: kafkawire.VersionRange{Min: v, Max: v}, Err: errors.New("the broker does not offer this version; nothing was sent")}
+				Want: kafkawire.VersionRange{Min: v, Max: v}, Err: fmt.Errorf("the broker does not offer %s v%d; nothing was sent", key, v)}
 		}
 	}
 	return nil
@@ -226,7 +237,7 @@ func (l *Lease) mustBeHeld(method string) {
 // acquire is [Cluster.AcquireFor] with another limit of waiters.
 func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Lease, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, canceledWait(err)
+		return nil, c.NameQuota(canceledWait(err), want)
 	}
 	want.yields = isYielding(ctx)
 	var until time.Time // of the wait, over all rounds
@@ -239,7 +250,7 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 			g = c.wait(ctx, w, until)
 		}
 		if g.err != nil {
-			return nil, g.err
+			return nil, c.NameQuota(g.err, want)
 		}
 		if lease, err := c.lend(g, want.FindCoordinator); lease != nil || err != nil {
 			return lease, err

@@ -69,6 +69,9 @@ func newLane(stuck string) *lane {
 // enter waits for the turn of a lease. If once is true, the lease obeys [Config.OneHandler]. Unless enter returns an
 // error, the caller must call leave or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
+	if err := l.awaitThrottle(ctx); err != nil { // or a quota would make the request overdue
+		return err
+	}
 	ln.mu.Lock()
 	overdue := ln.overdue
 	ln.mu.Unlock()

@@ -178,7 +178,7 @@ func (f *Finder) leave(p *pending, c *call) []Result {
 		// If brokers answered other keys of this call, OVERLOADED only means that its own keys used all connections.
 		if r.Err == nil && !r.final || r.Err != nil && r.Err.Reason == ReasonOverloaded && found > 0 {
 			if late == nil {
-				late = failure(ReasonDeadlineExceeded, p.whyLate(found, len(results)))
+				late = timeoutFailure(f.cluster.NameQuota(context.DeadlineExceeded, pool.Want{}), p.whyLate(found, len(results)))
 			}
 			r.Err = late
 		}
@@ -193,7 +193,7 @@ func (p *pending) whyLate(found, keys int) string {
 	}
 	text := fmt.Sprintf("%d of the %d keys were answered by then", found, keys)
 	if p.single {
-		text += "; brokers before Kafka 3.0 take one a request"
+		text += "; the broker takes one a request, because it does not offer FindCoordinator v4"
 	}
 	return text
 }

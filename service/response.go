@@ -121,6 +121,8 @@ func oneKeyMayHaveFailedAll(results []Result) bool {
 func acquireFailure(err error) *LookupError {
 	var e *pool.Error
 	switch {
+	case errors.As(err, new(*pool.QuotaError)):
+		return timeoutFailure(err, "")
 	case errors.As(err, &e):
 		return &LookupError{Contract: contractOf(e), Detail: err.Error()}
 	case errors.Is(err, context.Canceled):
@@ -135,7 +137,7 @@ func exchangeFailure(err error, addr string, waited time.Duration) *LookupError 
 	var e *pool.Error
 	switch {
 	case pool.KindOf(err) == pool.Timeout:
-		return failure(ReasonDeadlineExceeded, fmt.Sprintf("%s did not answer within %v", addr, waited.Round(10*time.Millisecond)))
+		return timeoutFailure(err, fmt.Sprintf("%s did not answer within %v", addr, waited.Round(10*time.Millisecond)))
 	case errors.As(err, &e):
 		return &LookupError{Contract: contractOf(e), Detail: err.Error()}
 	case errors.Is(err, context.Canceled):

@@ -1,10 +1,12 @@
 package service
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // Result is what was learned of one key.
@@ -52,6 +54,17 @@ func (e *LookupError) Error() string {
 
 func failure(r Reason, detail string) *LookupError {
 	return &LookupError{Contract: ContractOfReason(r), Detail: detail}
+}
+
+// timeoutFailure returns DEADLINE_EXCEEDED. If err names a quota, the quota replaces the detail and the general advice.
+func timeoutFailure(err error, detail string) *LookupError {
+	e := failure(ReasonDeadlineExceeded, detail)
+	if quota, ok := errors.AsType[*pool.QuotaError](err); ok {
+		e.Happened = "the call ran out of time"
+		e.Detail = quota.Error()
+		e.Do = quota.Advice()
+	}
+	return e
 }
 
 // Message says what happened, to which key, seen from where, and what to do.

@@ -159,7 +159,7 @@ func inspectionFailure(err error) error {
 		overdue.Happened, overdue.Do = err.Error(), "check the load and the logs of the brokers"
 		return errorStatus(overdue, wholeMessage(overdue), map[string]string{"cause": "REQUEST_OVERDUE"})
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		return statusOf(failure(ReasonDeadlineExceeded, err.Error()))
+		return statusOf(timeoutFailure(err, err.Error()))
 	case errors.As(err, &e):
 		return statusOf(&LookupError{Contract: contractOf(e), Detail: err.Error()})
 	default:

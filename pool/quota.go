@@ -1,0 +1,75 @@
+package pool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// quotaCountsFor is how long a quota may explain a timeout after its throttle time has ended.
+const quotaCountsFor = 2 * time.Second
+
+// A QuotaError says that a wait timed out while a broker throttled coordsvc (KIP-219). The [Error] around it has the
+// kind [Timeout].
+type QuotaError struct {
+	addr, clientID string
+	timeout        error
+}
+
+func (e *QuotaError) Error() string {
+	return "a quota of the broker at " + e.addr + " throttles coordsvc"
+}
+
+// Unwrap returns the timeout.
+func (e *QuotaError) Unwrap() error { return e.timeout }
+
+// Advice says what to do, in lower case and without a period.
+func (e *QuotaError) Advice() string {
+	return fmt.Sprintf("allow a longer timeout, or raise the quota of coordsvc's user or of client id %q if the broker has spare capacity", e.clientID)
+}
+
+// NameQuota wraps a timeout in a [QuotaError] if a broker that want accepts has just throttled coordsvc. It returns
+// other errors unchanged. The pool does this for its own errors, so call it only after a wait outside the pool.
+func (c *Cluster) NameQuota(err error, want Want) error {
+	if !isPlainTimeout(err) {
+		return err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, b := range c.brokers {
+		if want.names(b) && c.isThrottling(b) {
+			return &Error{Kind: Timeout, Err: &QuotaError{addr: b.addr, clientID: c.cfg.ClientID, timeout: err}}
+		}
+	}
+	return err
+}
+
+func (c *Cluster) isThrottling(b *broker) bool {
+	until := b.activity.throttledUntil.Load()
+	return until != 0 && c.clock.now() < until+int64(quotaCountsFor)
+}
+
+// isPlainTimeout reports whether err is a timeout that names no cause.
+func isPlainTimeout(err error) bool {
+	if KindOf(err) != Timeout && !errors.Is(err, context.DeadlineExceeded) {
+		return false
+	}
+	return !errors.As(err, new(*OverdueError)) && !errors.As(err, new(*QuotaError))
+}
+
+// awaitThrottle waits until the broker reads the next request of the lease.
+func (l *Lease) awaitThrottle(ctx context.Context) error {
+	rest := time.Until(l.conn.ThrottledUntil())
+	if rest <= 0 {
+		return nil
+	}
+	select {
+	case <-time.After(rest):
+		return nil
+	case <-l.conn.Aborted():
+		return l.conn.Break(Exhausted, "exchange", errRecalled)
+	case <-ctx.Done():
+		return canceledWait(ctx.Err())
+	}
+}

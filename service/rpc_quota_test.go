@@ -1,0 +1,87 @@
+package service
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+const namesQuota = `a quota of the broker at broker-\d:9092 throttles coordsvc`
+
+// withQuota runs a test on three brokers. Once throttle is true, each response to an API has a throttle time of 20
+// seconds. If silent is true, the brokers respond to no lookup.
+func withQuota(t *testing.T, api kafkawire.APIKey, test func(t *testing.T, c *trio, throttle, silent *atomic.Bool)) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute) // until shared reads have ended
+		c := startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}}})
+		c.finder = NewFinder(c.cluster, FinderConfig{})
+		defer c.finder.Close(t.Context())
+		var throttle, silent atomic.Bool
+		for _, stub := range c.stubs {
+			stub.On(api, func(r *kafkatest.Request) {
+				resp := r.DefaultAnswer()
+				switch m := resp.(type) {
+				case *kafkawire.FindCoordinatorResponse:
+					if silent.Load() {
+						return
+					}
+					if throttle.Load() {
+						m.ThrottleMillis = 20_000
+					}
+				case *kafkawire.MetadataResponse:
+					if throttle.Load() {
+						m.ThrottleMillis = 20_000
+					}
+				}
+				r.Reply(resp)
+			})
+		}
+		test(t, c, &throttle, &silent)
+	})
+}
+
+func TestLookupNamesTheQuota(t *testing.T) {
+	withQuota(t, kafkawire.APIKeyFindCoordinator, func(t *testing.T, c *trio, throttle, silent *atomic.Bool) {
+		lookUp := func() error {
+			_, err := c.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", Timeout: durationpb.New(500 * time.Millisecond)})
+			return err
+		}
+		throttle.Store(true)
+		require.NoError(t, lookUp())
+		silent.Store(true)
+		err := lookUp()
+		require.Equal(t, codes.DeadlineExceeded, status.Code(err))
+		require.Regexp(t, namesQuota+`; allow a longer timeout, or raise the quota of coordsvc's user or of client id "coordsvc"`, err)
+
+		time.Sleep(30 * time.Second)
+		err = lookUp()
+		require.Equal(t, codes.DeadlineExceeded, status.Code(err))
+		require.NotContains(t, err.Error(), "quota", "the throttle time is long over")
+	})
+}
+
+func TestOtherCallsNameTheQuota(t *testing.T) {
+	timeout := durationpb.New(500 * time.Millisecond)
+	withQuota(t, kafkawire.APIKeyMetadata, func(t *testing.T, c *trio, throttle, _ *atomic.Bool) {
+		throttle.Store(true)
+		for _, stub := range c.stubs {
+			stub.OnConnect(func(conn *kafkatest.Conn) { conn.Sleep(time.Minute) }) // so only throttled connections remain
+		}
+		_, err := c.ListKeys(t.Context(), &coordsvcv1.ListKeysRequest{Timeout: timeout})
+		require.Regexp(t, namesQuota, err)
+		_, err = c.IsWhole(t.Context(), &coordsvcv1.IsWholeRequest{Timeout: timeout})
+		require.Regexp(t, namesQuota, err)
+		_, err = c.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}, Explain: true, Timeout: timeout})
+		require.Regexp(t, namesQuota, err)
+	})
+}
