@@ -29,13 +29,13 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		remedy := fmt.Sprintf("more brokers. Only if the cluster is meant to be this small, set %s to %d on every broker and restart them, "+
 			"because the topic keeps its number of replicas.", setting, e.Brokers)
 		if e.StoppedNotSeen {
-			return cause + ", unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
+			return cause + ", unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
 				"If enough brokers are only stopped, start a client that uses the key. Otherwise start " + remedy
 		}
 		return cause + ".", "Start " + remedy
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
-			return topic + " does not exist, or an ACL hides it. Kafka before 0.11 does not show which is true.",
+			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
 				"Start a client that uses the key. If one runs already, let coordsvc describe the topic."
 		}
 		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),

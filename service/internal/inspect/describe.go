@@ -39,9 +39,9 @@ func descriptionGap(why Cause) *Gap {
 
 // Thousands of keys share each gap.
 var (
-	tooOldForGroups = descriptionGap(Cause{Text: "coordsvc cannot ask Kafka before 0.10 for it"})
-	tooOldForIDs    = descriptionGap(Cause{Text: "Kafka before 3.0 does not describe transactional ids"})
-	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and Kafka before 0.10.1 does not show whether it has offsets"})
+	tooOldForGroups = descriptionGap(Cause{Text: "the broker offers no version of DescribeGroups that coordsvc speaks"})
+	tooOldForIDs    = descriptionGap(Cause{Text: "the broker does not offer DescribeTransactions"})
+	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and a broker that does not offer Metadata v2 may not show whether it has offsets"})
 	unknownType     = descriptionGap(Cause{Text: "the broker has a type of groups that this release of coordsvc cannot read"})
 	notDescribed    = descriptionGap(Cause{Text: "the coordinator's response lacks the key", Failed: true})
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}

@@ -167,7 +167,7 @@ func (t *Topic) excuse(ctx context.Context, lease *pool.Lease, node int32, index
 	t.Responses.set(stillLed, partitions.NotAsked)
 }
 
-var cannotTell = Cause{Text: "this release does not show it"}
+var cannotTell = Cause{Text: "the broker offers no request that shows it"}
 
 func responseOf(code kafkawire.ErrorCode) partitions.Response {
 	switch code {

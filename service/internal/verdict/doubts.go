@@ -157,7 +157,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	}
 	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
 	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
-		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "Kafka 0.10 does not show the order of replicas, so they are a guess"}})
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess"}})
 	}
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
