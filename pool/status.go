@@ -143,6 +143,24 @@ func (c *Cluster) Departed() []BrokerStatus {
 	return all
 }
 
+// OffersNoACLs reports whether the pool has connected to brokers, and none of them offers DescribeAcls. They may
+// still check permissions, but kafka-acls.sh cannot manage these through a broker.
+func (c *Cluster) OffersNoACLs() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	connected := false
+	for _, b := range c.brokers {
+		if b.newest == nil {
+			continue
+		}
+		if b.newest.Versions().Offered(kafkawire.APIKeyDescribeACLs) != kafkaconn.NoVersions {
+			return false
+		}
+		connected = true
+	}
+	return connected
+}
+
 // Known returns the number of brokers in use: the discovered ones, or else the bootstrap addresses.
 func (c *Cluster) Known() int {
 	c.mu.Lock()

@@ -184,7 +184,7 @@ func TestDoNegotiatesEachAPI(t *testing.T) {
 		e := requireKind(t, err, Unsupported, "the broker offers 1-4, coordsvc speaks none")
 		require.Equal(t, apis[unknown], e.Have)
 		_, err = lease.Version(998)
-		e = requireKind(t, err, Unsupported, "does not offer this API")
+		e = requireKind(t, err, Unsupported, "the broker does not offer API 998")
 		require.Equal(t, kafkaconn.NoVersions, e.Have)
 
 		var found kafkawire.FindCoordinatorResponse

@@ -85,7 +85,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		{"old broker", func(s *kafkatest.Stub, _ *pool.Config) {
 			s.SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{})
 		}, service.ReasonUnsupportedKeyType,
-			"the brokers' FindCoordinator versions do not support this key type", "; use Kafka 0.11 or later for TRANSACTION", networkAdvice},
+			"the brokers' FindCoordinator versions do not support this key type", "; use brokers that offer FindCoordinator v1 for TRANSACTION", networkAdvice},
 		{"quota", func(s *kafkatest.Stub, cfg *pool.Config) {
 			cfg.MaxConnectionsPerBroker = 1
 			s.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {

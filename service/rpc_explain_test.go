@@ -36,7 +36,7 @@ func TestExplanationTexts(t *testing.T) {
 				"because the topic keeps its number of replicas.", ""},
 		"stopped brokers may count": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 2, StoppedNotSeen: true},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 2, " +
-				"unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
+				"unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
 			"If enough brokers are only stopped, start a client that uses the key. " +
 				"Otherwise start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 2 on every broker and restart them, " +
 				"because the topic keeps its number of replicas.", ""},
@@ -112,7 +112,7 @@ func TestReleasesBefore011(t *testing.T) {
 	unused := of(2, democluster.Layout{Brokers: 2, Unused: true})
 	e := explainAll(t, unused, coordsvcv1.KeyType_GROUP, "orders")[0]
 	require.Equal(t, "TOPIC_MISSING", e.GetFinding())
-	require.Contains(t, e.GetMessage(), "__consumer_offsets does not exist, or an ACL hides it.")
+	require.Contains(t, e.GetMessage(), "__consumer_offsets does not exist, or a permission hides it.")
 	require.Equal(t, "__consumer_offsets", e.GetGaps()[0].GetMissingAcl().GetResourceName())
 
 	verdict, err := unused.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
@@ -121,12 +121,12 @@ func TestReleasesBefore011(t *testing.T) {
 
 	verdict, err = of(2, democluster.Layout{Brokers: 3}).OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
 	require.NoError(t, err)
-	require.Contains(t, verdict.GetNotSeen(), "the next leaders: Kafka 0.10 does not show the order of replicas, so they are a guess")
+	require.Contains(t, verdict.GetNotSeen(), "the next leaders: a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess")
 
 	for metadata, lacksGroups := range map[kafkawire.Version]bool{1: true, 2: false} {
 		keys, err := of(metadata, democluster.Layout{Brokers: 1, Groups: []string{"orders"}}).ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
 		require.NoError(t, err)
-		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: Kafka before 0.10.1 does not list them"), keys)
+		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: a broker that does not offer Metadata v2 may not list them"), keys)
 	}
 }
 

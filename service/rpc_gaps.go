@@ -12,7 +12,7 @@ const lockoutWarning = ", unless the brokers have allow.everyone.if.no.acl.found
 func (a *adviser) gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {
 	for _, g := range gaps {
 		g.Cause = g.Cause.For(a.IAM)
-		if g.Cause.MissingACL.ResourceName == "*" && !a.IAM {
+		if g.Cause.MissingACL.ResourceName == "*" && a.tool() != nil {
 			g.Cause.Text += lockoutWarning
 		}
 		m := &coordsvcv1.Gap{Kind: string(g.Kind), Fact: g.Fact, Cause: g.Cause.Text, Brokers: g.Brokers}

@@ -56,7 +56,7 @@ func (s *CoordinatorService) checkedBrokers(ctx context.Context) (brokers []pool
 			reached = append(reached, b.NodeID)
 		}
 	}
-	return brokers, slices.Concat(gaps, s.inspector.Unidentified(reached...))
+	return brokers, slices.Concat(gaps, s.inspector.Unidentified(ctx, reached...))
 }
 
 // Brokers returns the brokers of the pool, and those that are down and still have replicas. It never waits, so it

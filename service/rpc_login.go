@@ -48,9 +48,9 @@ func (s *CoordinatorService) adviser() *adviser {
 	brokers := s.cluster.Brokers()
 	if n := slices.IndexFunc(brokers, func(b pool.BrokerStatus) bool { return b.Reachable }); n >= 0 {
 		a.server = net.JoinHostPort(brokers[n].Host, strconv.Itoa(int(brokers[n].Port)))
-		if strings.Contains(brokers[n].Release, "0.10") { // also "before 0.10"
-			a.server = ""
-		}
+	}
+	if s.cluster.OffersNoACLs() {
+		a.server = ""
 	}
 	return a
 }
@@ -75,6 +75,9 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 	}
 	if a.principal == "User:ANONYMOUS" {
 		advice += " Every client without a login gets this permission too."
+	}
+	if a.server == "" {
+		return advice + " The brokers offer no API for ACLs, so use the tool that manages their permissions.", ""
 	}
 	if acl.ResourceName == "*" || !toolReads(acl) {
 		return advice + " kafka-acls.sh would read this name as another one, so grant a prefix of it, or rename the key.", ""

@@ -112,7 +112,7 @@ func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
 	if v < 0 {
-		return c.refused(Advise(errors.New("the broker offers no SaslHandshake"), "kafka.sasl.* needs Kafka 0.10 or later"))
+		return c.refused(Advise(errors.New("the broker offers no SaslHandshake"), "use a listener that offers it, or remove kafka.sasl.*"))
 	}
 	if c.versions.saslAuthenticate < 0 {
 		v = 0
@@ -219,7 +219,7 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering, as Kafka before 1.0 does if it refuses the credentials (%s)", s.mechanism),
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker refuses the credentials (%s)", s.mechanism),
 			s.advice))
 	}
 	return answer, err

@@ -1,7 +1,6 @@
 package kafkaconn
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -81,9 +80,9 @@ func (c *Conn) Version(key kafkawire.APIKey) (kafkawire.Version, error) {
 		return v, nil
 	}
 	have, speaks := c.versions.Offered(key), kafkawire.Supported(key)
-	err := errors.New("the broker does not offer this API")
+	err := fmt.Errorf("the broker does not offer %s", key)
 	if have != NoVersions {
-		err = fmt.Errorf("no common version: the broker offers %v, coordsvc speaks %v", have, speaks)
+		err = fmt.Errorf("no common version of %s: the broker offers %v, coordsvc speaks %v", key, have, speaks)
 	}
-	return -1, &Error{Kind: Unsupported, Addr: c.addr, Op: key.String(), Have: have, Want: speaks, Err: err}
+	return -1, &Error{Kind: Unsupported, Addr: c.addr, Op: key.String(), Have: have, Want: speaks, Err: Advise(err, "")}
 }

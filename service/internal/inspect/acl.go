@@ -1,9 +1,11 @@
 package inspect
 
 import (
+	"context"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // An ACL is a permission in Kafka's words. The resource type CLUSTER has no name.
@@ -51,6 +53,33 @@ func (a ACL) Permission(iam bool) string {
 
 func missing(acl ACL) Cause {
 	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
+}
+
+var noPermissionsShown = Cause{Text: "they do not offer DescribeAcls, and Metadata does not show that coordsvc may see all"}
+
+// refusal returns the cause if a broker refuses an action that needs DESCRIBE on CLUSTER. It does not ask for a
+// permission that coordsvc has.
+func (view *View) refusal(action string) Cause {
+	if view.SeesAllGroups {
+		return Cause{Text: "the broker does not " + action + ", although coordsvc has " + describeCluster.Permission(false)}
+	}
+	return missing(describeCluster)
+}
+
+// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER.
+func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
+	const (
+		describeConfigs kafkawire.ACLOperations = 1 << 10
+		withPermissions kafkawire.Version       = 8
+	)
+	may, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (bool, error) {
+		if !speaks(lease, kafkawire.APIKeyMetadata, withPermissions) {
+			return false, nil
+		}
+		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
+		return err == nil && m.ClusterOperations&describeConfigs != 0, err
+	})
+	return may
 }
 
 // For returns the cause with the words of [ACL.Permission] for iam.

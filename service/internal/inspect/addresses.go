@@ -53,11 +53,14 @@ func (i *Inspector) acquireBehind(ctx context.Context, view *View, node int32) (
 }
 
 // Unidentified returns a gap for the brokers whose addresses may lead to other brokers, if an ACL would show it.
-func (i *Inspector) Unidentified(nodes ...int32) []Gap {
+func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if !i.cluster.IDsDenied() {
 		return nil
 	}
 	if nodes = slices.DeleteFunc(slices.Clone(nodes), i.cluster.Identified); len(nodes) == 0 {
+		return nil
+	}
+	if i.mayDescribeConfigs(ctx) { // the brokers refuse for another reason
 		return nil
 	}
 	slices.Sort(nodes)
@@ -106,7 +109,7 @@ func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, key
 		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
 		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotReached)
 	} else {
-		keys.doubts = i.Unidentified(keys.Node)
+		keys.doubts = i.Unidentified(ctx, keys.Node)
 	}
 }
 
@@ -125,7 +128,7 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	if !errors.As(err, &p) && err == nil && !l.loading {
 		p = i.misleads(ctx, topic.KeyType, node, l.keys)
 	}
-	gaps := i.Unidentified(node)
+	gaps := i.Unidentified(ctx, node)
 	for _, e := range refused {
 		if p != nil {
 			e.Finding, e.Trouble = Unreachable, Trouble{Text: p.Error(), Problem: p}

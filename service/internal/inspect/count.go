@@ -21,7 +21,7 @@ type Count struct {
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a broker did not return its whole list: the request failed or ran out of time, or
-	// the broker is still loading. Keys that ACLs hide, or that its release never lists, do not count.
+	// the broker is still loading. Keys that ACLs hide, or that the broker never lists, do not count.
 	Cut bool
 
 	loading []int32
@@ -65,7 +65,7 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
-		c.Cut = c.Cut || of.cut() && !of.Incomplete.tooOld
+		c.Cut = c.Cut || of.cut() && !of.Incomplete.unlisted
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}
@@ -136,9 +136,9 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
 		return nil
 	case topic.KeyType == kafkawire.KeyTypeGroup && view.version < sinceKafka0101:
-		return []Gap{topic.keysGap("without members", Cause{Text: "Kafka before 0.10.1 does not list them"}), topic.keysGap("that ACLs may hide", missing(describeCluster))}
+		return []Gap{topic.keysGap("without members", Cause{Text: "a broker that does not offer Metadata v2 may not list them"}), i.hiddenGroups(topic)}
 	case topic.KeyType == kafkawire.KeyTypeGroup:
-		return []Gap{topic.keysGap("that ACLs may hide", missing(describeCluster))}
+		return []Gap{i.hiddenGroups(topic)}
 	}
 	// No permission on the cluster shows all transactional ids. But if coordsvc may
 	// describe an id that nobody has heard of, it may describe all. Every broker checks
@@ -148,6 +148,14 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return nil
 	}
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
+}
+
+// hiddenGroups is for a view that does not show the permission to see all groups.
+func (i *Inspector) hiddenGroups(topic *Topic) Gap {
+	if i.cluster.OffersNoACLs() {
+		return topic.keysGap("that the brokers may hide", noPermissionsShown)
+	}
+	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
 // keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.

@@ -27,8 +27,3 @@ type codeError kafkawire.ErrorCode
 func (e codeError) Error() string {
 	return fmt.Sprintf("the broker returned %s: %s", kafkawire.ErrorCode(e).Name(), kafkawire.ErrorCode(e).Meaning())
 }
-
-// A tooOldError says what the release of a broker cannot do.
-type tooOldError string
-
-func (e tooOldError) Error() string { return string(e) }

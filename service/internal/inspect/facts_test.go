@@ -166,6 +166,7 @@ func TestVisibility(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				s := newScript(t)
 				s.authorizer = c.authorizer
+				s.operations = 0
 				s.topics = append(s.topics, kafkawire.MetadataTopic{Name: "denied", ErrorCode: kafkawire.ErrTopicAuthorizationFailed})
 				s.everywhere(kafkawire.APIKeyDescribeLogDirs, c.logDirs)
 				require.Equal(t, c.want, factsOf(t, s.inspector(t), 2).Visibility[2])

@@ -55,7 +55,7 @@ type Cause struct {
 
 	loading  bool // the broker is still loading its keys
 	unserved bool // it has returned the keys of all partitions that it serves
-	tooOld   bool // the release of the broker does not list the keys
+	unlisted bool // the broker never lists the keys
 }
 
 func failed(err error) Cause {

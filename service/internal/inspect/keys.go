@@ -39,7 +39,7 @@ func (k *Keys) cut() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
 
-var mayBeStarting = Cause{Text: "the list is empty, and this release does not show whether the broker is still starting"}
+var mayBeStarting = Cause{Text: "the list is empty, and the broker offers no request that shows whether it is still starting"}
 
 // A listID names the list of one type of keys on one broker.
 type listID struct {
@@ -69,7 +69,7 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 	var wait sync.WaitGroup
 	for n, node := range nodes {
 		wait.Go(func() {
-			all[n] = i.keysOf(ctx, view.began, topic, node)
+			all[n] = i.keysOf(ctx, view, topic, node)
 			i.checkList(ctx, view, topic, &all[n])
 		})
 	}
@@ -83,7 +83,8 @@ const loadingPause = 250 * time.Millisecond
 
 // keysOf repeats the request while the broker loads its keys. A list lacks the partitions that the broker does not
 // serve, without an error. In the first second after its start, these are all. So keysOf asks for each partition.
-func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, node int32) Keys {
+func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
+	began := view.began
 	keys := Keys{Node: node}
 	verified := !topic.leads(node) // before the list was requested
 	for {
@@ -101,11 +102,12 @@ func (i *Inspector) keysOf(ctx context.Context, began time.Time, topic *Topic, n
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
 		case err != nil:
-			_, tooOld := errors.AsType[tooOldError](err)
-			keys.Incomplete = Cause{Text: reason(err), tooOld: tooOld}
+			err = i.cluster.NameQuota(err, pool.Want{Node: &node})
+			keys.Incomplete = Cause{Text: reason(err), unlisted: pool.KindOf(err) == pool.Unsupported}
 			return keys
 		case l.denied:
-			keys.Incomplete = missing(describeCluster)
+			keys.Incomplete = view.refusal("list its " + Plural(topic.KeyType))
+			keys.Incomplete.unlisted = view.SeesAllGroups
 			return keys
 		case verified && !l.loading:
 			return Keys{Node: node, List: l.keys}
@@ -167,9 +169,12 @@ func Plural(t kafkawire.KeyType) string {
 func reason(err error) string {
 	var e *pool.Error
 	var overdue *pool.OverdueError
+	var quota *pool.QuotaError
 	switch {
 	case errors.As(err, &overdue):
 		return overdue.Error()
+	case errors.As(err, &quota):
+		return quota.Error()
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		return lateText
 	case errors.As(err, &e):
@@ -201,7 +206,7 @@ func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32) (
 func listGroups(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp kafkawire.ListGroupsResponse
 	if err := lease.Do(ctx, new(kafkawire.ListGroupsRequest), &resp); err != nil {
-		return nil, unsupported(err, "coordsvc cannot list the groups of Kafka before 0.10")
+		return nil, err
 	}
 	keys := make([]Key, len(resp.Groups))
 	for i, g := range resp.Groups {
@@ -213,20 +218,13 @@ func listGroups(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 func listTransactions(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp kafkawire.ListTransactionsResponse
 	if err := lease.Do(ctx, new(kafkawire.ListTransactionsRequest), &resp); err != nil {
-		return nil, unsupported(err, "this release of Kafka, before 3.0, does not list transactional ids")
+		return nil, err
 	}
 	keys := make([]Key, len(resp.Transactions))
 	for i, t := range resp.Transactions {
 		keys[i] = Key{ID: t.ID, State: t.State}
 	}
 	return newList(keys, resp.ErrorCode)
-}
-
-func unsupported(err error, why string) error {
-	if pool.KindOf(err) == pool.Unsupported {
-		return tooOldError(why)
-	}
-	return err
 }
 
 func newList(keys []Key, code kafkawire.ErrorCode) (*keyList, error) {

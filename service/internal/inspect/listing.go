@@ -81,7 +81,7 @@ func (l *Listing) Stateless() []Gap {
 	if nodes == nil {
 		return nil
 	}
-	why := Cause{Text: "Kafka before 2.6 does not list their states; leave out the filter by state"}
+	why := Cause{Text: "the list of the broker has no states, which need ListGroups v4; leave out the filter by state"}
 	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
 }
 

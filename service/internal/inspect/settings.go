@@ -56,7 +56,7 @@ func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (
 	var resp kafkawire.DescribeConfigsResponse
 	absent := notReturned
 	if err := lease.Do(ctx, &req, &resp); pool.KindOf(err) == pool.Unsupported {
-		absent = &Cause{Text: "Kafka before 0.11 does not return it"}
+		absent = &Cause{Text: reason(err)}
 	} else if err != nil {
 		return nil, err
 	}

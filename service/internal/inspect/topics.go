@@ -42,9 +42,10 @@ func (s *snapshot) unlock() { <-s.locked }
 // snapshot returns Metadata that was requested after the call began.
 func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, error) {
 	sources := sourcesOf(ctx)
-	return i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
+	s, err := i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
 		return i.readSnapshot(withSources(ctx, sources), a)
 	})
+	return s, i.cluster.NameQuota(err, pool.Want{})
 }
 
 // readSnapshot asks another broker too if one does not respond to a small request. The large request
@@ -166,7 +167,7 @@ func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
 	}
 	defer s.unlock()
 	if s.moves == nil {
-		moves, err := i.readMoves(ctx, s.ControllerID)
+		moves, err := i.readMoves(ctx, s.view)
 		if err != nil {
 			return Moves{NotSeen: failed(err)}
 		}
@@ -176,7 +177,8 @@ func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
 }
 
 // readMoves asks the broker that Metadata names as controller. With KRaft, it forwards the request.
-func (i *Inspector) readMoves(ctx context.Context, controller int32) (Moves, error) {
+func (i *Inspector) readMoves(ctx context.Context, view *View) (Moves, error) {
+	controller := view.controller
 	if controller == kafkawire.NoNode {
 		return Moves{}, nil
 	}
@@ -193,7 +195,7 @@ func (i *Inspector) readMoves(ctx context.Context, controller int32) (Moves, err
 	case err != nil:
 		return Moves{}, err
 	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
-		return Moves{NotSeen: missing(describeCluster)}, nil
+		return Moves{NotSeen: view.refusal("list reassignments")}, nil
 	case resp.ErrorCode != kafkawire.ErrNone:
 		return Moves{}, codeError(resp.ErrorCode)
 	}

@@ -60,7 +60,7 @@ func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time
 func (v Visibility) guess(wildcard bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
-		return Visibility{Unlisted: Cause{Text: "Kafka before 0.11 does not show whether ACLs hide topics"}}
+		return Visibility{Unlisted: Cause{Text: "the broker does not offer Metadata v4, so a check could create a topic"}}
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	case !wildcard:
@@ -76,11 +76,11 @@ func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, 
 	stored, err := i.stored.Get(soon, node, began, func(ctx context.Context, _ *reads.Account) ([]string, error) { return i.readStored(ctx, node) })
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
-		return Visibility{Unlisted: missing(describeCluster)}
+		return Visibility{Unlisted: s.view.refusal("list its log directories")}
 	case pool.KindOf(err) == pool.Unsupported:
-		return Visibility{Unlisted: Cause{Text: "the broker does not list its log directories"}}
+		return Visibility{Unlisted: Cause{Text: reason(err)}}
 	case err != nil:
-		return Visibility{Unlisted: failed(err)}
+		return Visibility{Unlisted: failed(i.cluster.NameQuota(err, pool.Want{Node: &node}))}
 	}
 	// A topic is also missing if somebody has just created or deleted it. So we ask again, by name.
 	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })
