@@ -42,7 +42,8 @@ func (v *violations) checkKeyQuery(req *coordsvcv1.ListKeysRequest) *keyQuery {
 	}
 	valid := keyStates[q.keyType]
 	for _, name := range v.checkNames("states", req.GetStates()) {
-		if i := slices.IndexFunc(valid, func(state string) bool { return strings.EqualFold(state, name) }); i >= 0 {
+		joined := strings.ReplaceAll(name, "_", "") // Java's enums have PREPARING_REBALANCE
+		if i := slices.IndexFunc(valid, func(state string) bool { return strings.EqualFold(state, joined) }); i >= 0 {
 			q.states = append(q.states, valid[i])
 		} else {
 			v.add("states", fmt.Sprintf("%s is not a state of %s; want %s", quoteKey(name), inspect.Plural(q.keyType), english.Or(valid)))

@@ -207,6 +207,7 @@ func TestKeyFilters(t *testing.T) {
 		"EU-Orders orders-1 orders-2": {Contains: "oRDers"},
 		"billing orders-1":            {States: []string{"EMPTY", "empty"}},
 		"EU-Orders orders-2":          {States: []string{"stable, preparingrebalance"}},
+		"orders-2":                    {States: []string{"PREPARING_REBALANCE", "not_ready"}},
 		"orders-1":                    {States: []string{"Empty"}, Contains: "-"},
 		"":                            {Contains: "x"},
 	} {
@@ -224,7 +225,7 @@ func TestKeyFilters(t *testing.T) {
 	b.set([]string{"of-an-old-broker"})
 	_, pages := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{States: []string{"Empty"}}, b.always)
 	require.True(t, pages[0].GetIncomplete())
-	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: Kafka before 2.6 does not list their states; leave out the filter by state")
+	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: the list of the broker has no states, which need ListGroups v4; leave out the filter by state")
 }
 
 // Clusters that differ only in their hidden names give the same responses, tokens included.
