@@ -17,10 +17,11 @@ var exitCodes = map[string]map[string]int{
 	"staging": {
 		"lookup orders": 0, "lookup -t share orders": 2,
 		"explain orders": 0, "explain -t share orders": 2,
-		"watch --until-stable=1ms orders": 0, "watch --stable-for=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
+		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
 		"brokers": 0, "brokers --timeout=0s": 2,
 		"clusters": 0, "clusters --cluster=other": 2,
-		"partitions": 0, "partitions -t topic": 2,
+		"watch --stable-for=1ms orders": 0,
+		"partitions":                    0, "partitions -t topic": 2,
 		"keys": 0, "keys --broker=7": 2, "groups": 0, "partitions -b 7": 2,
 		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s --stable-for=1ms": 0, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
 		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
