@@ -37,29 +37,20 @@ var consumerGroupDescribeResponse = groupsCodec{key: APIKeyConsumerGroupDescribe
 	{name: "GroupId", kind: keepID},
 	{name: "GroupState", kind: keepState},
 	{name: "GroupEpoch", kind: kindInt32},
-	{name: "AssignmentEpoch", kind: kindInt32},
+	{name: "AssignmentEpoch", kind: sumAssignmentEpoch},
 	{name: "AssignorName", kind: kindString},
 	{name: "Members", kind: keepMembers, of: layout{
 		{name: "MemberId", kind: keepMemberID},
 		{name: "InstanceId", kind: keepInstanceID},
 		{name: "RackId", kind: kindNullableString},
-		{name: "MemberEpoch", kind: kindInt32},
+		{name: "MemberEpoch", kind: sumMemberEpoch},
 		{name: "ClientId", kind: keepClientID},
 		{name: "ClientHost", kind: keepClientHost},
-		{name: "SubscribedTopicNames", kind: kindStrings},
-		{name: "SubscribedTopicRegex", kind: kindNullableString},
-		{name: "Assignment", kind: kindStruct, of: assignedPartitions},
-		{name: "TargetAssignment", kind: kindStruct, of: assignedPartitions},
+		{name: "SubscribedTopicNames", kind: sumTopics},
+		{name: "SubscribedTopicRegex", kind: sumPattern},
+		{name: "Assignment", kind: sumAssignment},
+		{name: "TargetAssignment", kind: sumTarget},
 		{name: "MemberType", kind: kindInt8, since: 1, empty: -1},
 	}},
 	{name: "AuthorizedOperations", kind: kindInt32, empty: math.MinInt32},
 }}
-
-// assignedPartitions is the assignment of a member of a consumer group or a share group.
-var assignedPartitions = layout{
-	{name: "TopicPartitions", kind: kindStructs, of: layout{
-		{name: "TopicId", kind: kindUUID},
-		{name: "TopicName", kind: kindString},
-		{name: "Partitions", kind: kindInt32s},
-	}},
-}

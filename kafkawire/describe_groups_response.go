@@ -43,8 +43,8 @@ var describeGroupsResponse = groupsCodec{key: APIKeyDescribeGroups, message: "De
 		{name: "GroupInstanceId", kind: keepInstanceID, since: 4},
 		{name: "ClientId", kind: keepClientID},
 		{name: "ClientHost", kind: keepClientHost},
-		{name: "MemberMetadata", kind: kindBytes},
-		{name: "MemberAssignment", kind: kindBytes},
+		{name: "MemberMetadata", kind: sumClassicSubscription},
+		{name: "MemberAssignment", kind: sumClassicAssignment},
 	}},
 	{name: "AuthorizedOperations", kind: kindInt32, since: 3, empty: math.MinInt32},
 }}

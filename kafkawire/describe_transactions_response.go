@@ -8,13 +8,13 @@ package kafkawire
 //	  ErrorCode               int16
 //	  TransactionalId         string
 //	  TransactionState        string
-//	  TransactionTimeoutMs    int32    written as 0, not read
+//	  TransactionTimeoutMs    int32
 //	  TransactionStartTimeMs  int64
 //	  ProducerId              int64    written as 0, not read
 //	  ProducerEpoch           int16    written as 0, not read
-//	  Topics                  []Topic  written as empty, not read
+//	  Topics                  []Topic
 //	    Topic                 string
-//	    Partitions            []int32
+//	    Partitions            []int32  written as empty, not read
 //	    tagged fields
 //	  tagged fields
 //	tagged fields
@@ -37,6 +37,11 @@ type DescribedTransaction struct {
 	// StartMillis is when the transaction began, in milliseconds since 1970, or -1 if none
 	// has begun. It has no meaning after an error.
 	StartMillis int64
+	// TimeoutMillis is the transaction.timeout.ms of the producer.
+	TimeoutMillis int32
+	// Topics are those of the open transaction that the client may describe. While the transaction ends, they are
+	// the topics that still lack its marker.
+	Topics []string
 }
 
 // minDescribedTransaction is the smallest size of a transaction, in bytes.
@@ -51,6 +56,7 @@ func (m *DescribeTransactionsResponse) check(v Version) error {
 	for i := range m.Transactions {
 		c.string("TransactionalId", m.Transactions[i].ID)
 		c.string("TransactionState", m.Transactions[i].State)
+		c.strings("Topic", m.Transactions[i].Topics)
 	}
 	return c.err
 }
@@ -68,11 +74,16 @@ func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, er
 		w.int16(int16(t.ErrorCode))
 		w.string(t.ID)
 		w.string(t.State)
-		w.int32(0)
+		w.int32(t.TimeoutMillis)
 		w.int64(t.StartMillis)
 		w.int64(0)
 		w.int16(0)
-		w.array(0)
+		w.array(len(t.Topics))
+		for _, topic := range t.Topics {
+			w.string(topic)
+			w.array(0)
+			w.tags()
+		}
 		w.tags()
 	}
 	w.tags()
@@ -95,28 +106,29 @@ func (m *DescribeTransactionsResponse) decodeTransactions(r *reader) {
 		return
 	}
 	m.Transactions = make([]DescribedTransaction, n)
+	var topics blocks[string]
 	r.enter("TransactionStates")
 	for i := range m.Transactions {
 		r.at(i)
-		m.Transactions[i].decode(r)
+		m.Transactions[i].decode(r, &topics)
 	}
 	r.leave()
 }
 
-func (t *DescribedTransaction) decode(r *reader) {
+func (t *DescribedTransaction) decode(r *reader, topics *blocks[string]) {
 	t.ErrorCode = ErrorCode(r.int16("ErrorCode"))
 	t.ID = r.string("TransactionalId")
 	t.State = r.string("TransactionState")
-	r.int32("TransactionTimeoutMs")
+	t.TimeoutMillis = r.int32("TransactionTimeoutMs")
 	t.StartMillis = r.int64("TransactionStartTimeMs")
 	r.int64("ProducerId")
 	r.int16("ProducerEpoch")
-	n := r.array("Topics", 1+1+1)
+	t.Topics = topics.array(r, "Topics", 1+1+1)
 	r.enter("Topics")
-	for i := range n {
+	for i := range t.Topics {
 		r.at(i)
-		r.string("Topic")
-		r.int32s("Partitions")
+		t.Topics[i] = r.string("Topic")
+		r.view("Partitions", 4*r.array("Partitions", 4), false)
 		r.tags()
 	}
 	r.leave()

@@ -1,6 +1,9 @@
 package kafkawire
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // A DescribedGroup is one group in a [DescribeGroupsResponse], [ConsumerGroupDescribeResponse],
 // [ShareGroupDescribeResponse] or [StreamsGroupDescribeResponse].
@@ -13,6 +16,9 @@ type DescribedGroup struct {
 	// ProtocolType is as in [ListedGroup]. Only DescribeGroups has it.
 	ProtocolType string
 	Members      []GroupMember
+	// Assignment is nil if the group has no members. For a classic group, it is also nil unless the members
+	// are consumers and the group is stable.
+	Assignment *GroupAssignment
 }
 
 // A GroupMember is one member of a [DescribedGroup].
@@ -53,6 +59,10 @@ func (c *groupsCodec) check(groups []DescribedGroup, v Version) error {
 		check.string("GroupId", g.ID)
 		check.string("GroupState", g.State)
 		check.string("ProtocolType", g.ProtocolType)
+		if a := g.Assignment; a != nil {
+			check.strings("SubscribedTopicNames", a.names())
+			check.string("SubscribedTopicRegex", a.Pattern)
+		}
 		for _, m := range g.Members {
 			check.string("MemberId", m.MemberID)
 			check.string("InstanceId", m.InstanceID)
@@ -80,9 +90,14 @@ func (c *groupsCodec) encode(dst []byte, m describedGroups, v Version) ([]byte, 
 }
 
 func (g *DescribedGroup) encode(w *writer, l layout, v Version) {
+	a := cmp.Or(g.Assignment, &GroupAssignment{})
 	for i := range l {
 		switch f := &l[i]; {
 		case v < f.since:
+		case f.kind == sumAssignmentEpoch:
+			w.int32(a.Epoch)
+		case f.kind == sumTopology:
+			a.writeTopology(w, v)
 		case f.kind == keepErrorCode:
 			w.int16(int16(g.ErrorCode))
 		case f.kind == keepID:
@@ -94,7 +109,7 @@ func (g *DescribedGroup) encode(w *writer, l layout, v Version) {
 		case f.kind == keepMembers:
 			w.array(len(g.Members))
 			for j := range g.Members {
-				g.Members[j].encode(w, f.of, v)
+				g.encodeMember(w, j, f.of, v)
 			}
 		default:
 			w.empty(f, v)
@@ -103,7 +118,8 @@ func (g *DescribedGroup) encode(w *writer, l layout, v Version) {
 	w.tags()
 }
 
-func (m *GroupMember) encode(w *writer, l layout, v Version) {
+func (g *DescribedGroup) encodeMember(w *writer, n int, l layout, v Version) {
+	m := &g.Members[n]
 	for i := range l {
 		switch f := &l[i]; {
 		case v < f.since:
@@ -115,6 +131,8 @@ func (m *GroupMember) encode(w *writer, l layout, v Version) {
 			w.string(m.ClientID)
 		case f.kind == keepClientHost:
 			w.string(m.ClientHost)
+		case f.kind >= sumMemberEpoch:
+			g.Assignment.writeField(w, f.kind, n, v)
 		default:
 			w.empty(f, v)
 		}
@@ -148,6 +166,7 @@ type groupsReader struct {
 	reader
 	kept    strings.Builder
 	members blocks[GroupMember]
+	sum     summer
 }
 
 func (r *groupsReader) keep(f *field) string {
@@ -170,12 +189,18 @@ func (g *DescribedGroup) decode(r *groupsReader, l layout) {
 			g.State = r.keep(f)
 		case f.kind == keepProtocolType:
 			g.ProtocolType = r.keep(f)
+			r.sum.unreadable = g.ProtocolType != "consumer"
+		case f.kind == sumAssignmentEpoch:
+			r.sum.Epoch = r.int32(f.name)
+		case f.kind == sumTopology:
+			r.sum.readTopology(&r.reader)
 		case f.kind == keepMembers:
 			g.Members = r.members.array(&r.reader, f.name, minGroupMember)
+			r.sum.Members = make([]MemberAssignment, len(g.Members))
 			r.enter(f.name)
 			for j := range g.Members {
 				r.at(j)
-				g.Members[j].decode(r, f.of)
+				g.Members[j].decode(r, f.of, &r.sum.Members[j])
 			}
 			r.leave()
 		default:
@@ -183,9 +208,10 @@ func (g *DescribedGroup) decode(r *groupsReader, l layout) {
 		}
 	}
 	r.tags()
+	g.Assignment = r.sum.finish()
 }
 
-func (m *GroupMember) decode(r *groupsReader, l layout) {
+func (m *GroupMember) decode(r *groupsReader, l layout, sum *MemberAssignment) {
 	for i := range l {
 		switch f := &l[i]; {
 		case r.version < f.since:
@@ -197,6 +223,8 @@ func (m *GroupMember) decode(r *groupsReader, l layout) {
 			m.ClientID = r.keep(f)
 		case f.kind == keepClientHost:
 			m.ClientHost = r.keep(f)
+		case f.kind >= sumMemberEpoch:
+			r.sum.readField(&r.reader, f, sum)
 		default:
 			r.skip(f)
 		}

@@ -93,7 +93,7 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: g.strings()}
 	case *DescribeTransactionsResponse:
 		return &DescribeTransactionsResponse{ThrottleMillis: g.int32(), Transactions: few(g, func() DescribedTransaction {
-			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string(), g.int64()}
+			return DescribedTransaction{ErrorCode(g.int16()), g.string(), g.string(), g.int64(), g.int32(), g.strings()}
 		})}
 	case *FindCoordinatorRequest:
 		return g.findCoordinatorRequest(v)
@@ -118,7 +118,7 @@ func random(rng *rand.Rand, m message, v Version) Request {
 	case *MetadataResponse:
 		return g.metadataResponse(v)
 	case *OffsetFetchRequest:
-		return &OffsetFetchRequest{GroupID: g.string()}
+		return g.offsetFetchRequest(v)
 	case *OffsetFetchResponse:
 		return g.offsetFetchResponse(v)
 	case *SaslAuthenticateRequest:
@@ -336,8 +336,19 @@ func (g generator) listGroupsResponse(v Version) *ListGroupsResponse {
 	return m
 }
 
+func (g generator) offsetFetchRequest(v Version) *OffsetFetchRequest {
+	m := &OffsetFetchRequest{GroupID: g.string(), AllTopics: g.bool(), RequireStable: v >= 7 && g.bool()}
+	if !m.AllTopics {
+		m.Topics = few(g, func() OffsetFetchTopic { return OffsetFetchTopic{g.string(), few(g, g.int32)} })
+	}
+	return m
+}
+
 func (g generator) offsetFetchResponse(v Version) *OffsetFetchResponse {
 	m := &OffsetFetchResponse{ErrorCode: ErrorCode(g.int16())}
+	m.Topics = few(g, func() FetchedTopic {
+		return FetchedTopic{g.string(), few(g, func() FetchedOffset { return FetchedOffset{g.int32(), ErrorCode(g.int16()), g.int64()} })}
+	})
 	if v >= 3 {
 		m.ThrottleMillis = g.int32()
 	}
@@ -467,7 +478,10 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		for _, t := range m.Transactions {
 			state := kmsg.NewDescribeTransactionsResponseTransactionState()
 			state.ErrorCode, state.TransactionalID, state.State = int16(t.ErrorCode), t.ID, t.State
-			state.StartTimestamp = t.StartMillis
+			state.StartTimestamp, state.TimeoutMillis = t.StartMillis, t.TimeoutMillis
+			for _, topic := range t.Topics {
+				state.Topics = append(state.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: topic})
+			}
 			k.TransactionStates = append(k.TransactionStates, state)
 		}
 		return k
@@ -519,6 +533,14 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		k.Group, k.Topics = m.GroupID, []kmsg.OffsetFetchRequestTopic{}
 		group := kmsg.NewOffsetFetchRequestGroup()
 		group.Group, group.Topics = m.GroupID, []kmsg.OffsetFetchRequestGroupTopic{}
+		for _, t := range m.Topics {
+			k.Topics = append(k.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Name, Partitions: t.Partitions})
+			group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Name, Partitions: t.Partitions})
+		}
+		if m.AllTopics {
+			k.Topics, group.Topics = nil, nil
+		}
+		k.RequireStable = m.RequireStable
 		k.Groups = append(k.Groups, group)
 		return k
 	case *OffsetFetchResponse:
@@ -526,6 +548,15 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		k.ThrottleMillis, k.ErrorCode = m.ThrottleMillis, int16(m.ErrorCode)
 		group := kmsg.NewOffsetFetchResponseGroup()
 		group.Group, group.ErrorCode = m.GroupID, int16(m.ErrorCode)
+		for _, t := range m.Topics {
+			old, topic := kmsg.OffsetFetchResponseTopic{Topic: t.Name}, kmsg.OffsetFetchResponseGroupTopic{Topic: t.Name}
+			for _, p := range t.Partitions {
+				row := kmsg.OffsetFetchResponseTopicPartition{Partition: p.Partition, Offset: p.Offset, LeaderEpoch: -1, ErrorCode: int16(p.ErrorCode)}
+				old.Partitions = append(old.Partitions, row)
+				topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition(row))
+			}
+			k.Topics, group.Topics = append(k.Topics, old), append(group.Topics, topic)
+		}
 		k.Groups = append(k.Groups, group)
 		return k
 	case *SaslAuthenticateRequest:

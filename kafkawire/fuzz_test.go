@@ -91,14 +91,14 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 		checkDecodeError(t, err, m.name, v, len(src))
 		return
 	}
-	encoded, err := first.Encode(nil, v)
+	encoded, err := withoutSums(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
 		return // read for a broker to refuse, never sent
 	}
 	require.NoError(t, err)
 	second, _ := sample(t, m, v) // what it held must not shine through
 	require.NoError(t, second.Decode(encoded, v))
-	require.Equal(t, first, second)
+	require.Equal(t, first, withoutSums(second))
 	again, err := second.Encode(nil, v)
 	require.NoError(t, err)
 	require.Equal(t, encoded, again)

@@ -41,6 +41,19 @@ const (
 	keepInstanceID
 	keepClientID
 	keepClientHost
+
+	// The fields that a GroupAssignment sums up. From sumMemberEpoch on, they belong to a member.
+	sumAssignmentEpoch
+	sumTopology
+	sumMemberEpoch
+	sumTopics
+	sumPattern
+	sumAssignment
+	sumTarget
+	sumTasks
+	sumTargetTasks
+	sumClassicSubscription
+	sumClassicAssignment
 )
 
 // skip reads past a field and allocates nothing.

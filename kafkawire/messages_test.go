@@ -151,7 +151,8 @@ var samples = map[string]func(v Version) Request{
 	},
 	"DescribeTransactionsResponse": func(Version) Request {
 		return &DescribeTransactionsResponse{ThrottleMillis: 25, Transactions: []DescribedTransaction{
-			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000}, {ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
+			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000, TimeoutMillis: 60_000, Topics: []string{"orders"}},
+			{ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
 		}}
 	},
 	"FindCoordinatorRequest": func(v Version) Request {
@@ -212,10 +213,12 @@ var samples = map[string]func(v Version) Request{
 	"MetadataRequest": func(v Version) Request {
 		return &MetadataRequest{Topics: []string{"__consumer_offsets", "orders"}, AllowAutoTopicCreation: v < 4, ClusterOperations: v >= 8 && v <= 10}
 	},
-	"MetadataResponse":   func(v Version) Request { return sampleMetadata(v) },
-	"OffsetFetchRequest": func(Version) Request { return &OffsetFetchRequest{GroupID: "orders"} },
+	"MetadataResponse": func(v Version) Request { return sampleMetadata(v) },
+	"OffsetFetchRequest": func(v Version) Request {
+		return &OffsetFetchRequest{GroupID: "orders", Topics: []OffsetFetchTopic{{"sales", []int32{0, 2}}}, RequireStable: v >= 7}
+	},
 	"OffsetFetchResponse": func(v Version) Request {
-		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator}
+		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator, Topics: []FetchedTopic{{"sales", []FetchedOffset{{2, ErrUnstableOffsetCommit, -1}}}}}
 		if v >= 3 {
 			m.ThrottleMillis = 25
 		}

@@ -37,11 +37,11 @@ var streamsGroupDescribeResponse = groupsCodec{key: APIKeyStreamsGroupDescribe, 
 	{name: "GroupId", kind: keepID},
 	{name: "GroupState", kind: keepState},
 	{name: "GroupEpoch", kind: kindInt32},
-	{name: "AssignmentEpoch", kind: kindInt32},
-	{name: "Topology", kind: kindNullableStruct, of: streamsTopology},
+	{name: "AssignmentEpoch", kind: sumAssignmentEpoch},
+	{name: "Topology", kind: sumTopology},
 	{name: "Members", kind: keepMembers, of: layout{
 		{name: "MemberId", kind: keepMemberID},
-		{name: "MemberEpoch", kind: kindInt32},
+		{name: "MemberEpoch", kind: sumMemberEpoch},
 		{name: "InstanceId", kind: keepInstanceID},
 		{name: "RackId", kind: kindNullableString},
 		{name: "ClientId", kind: keepClientID},
@@ -55,8 +55,8 @@ var streamsGroupDescribeResponse = groupsCodec{key: APIKeyStreamsGroupDescribe, 
 		{name: "ClientTags", kind: kindStructs, of: streamsKeyValue},
 		{name: "TaskOffsets", kind: kindStructs, of: streamsTaskOffset},
 		{name: "TaskEndOffsets", kind: kindStructs, of: streamsTaskOffset},
-		{name: "Assignment", kind: kindStruct, of: streamsAssignment},
-		{name: "TargetAssignment", kind: kindStruct, of: streamsAssignment},
+		{name: "Assignment", kind: sumTasks},
+		{name: "TargetAssignment", kind: sumTargetTasks},
 		{name: "IsClassic", kind: kindInt8},
 	}},
 	{name: "AuthorizedOperations", kind: kindInt32, empty: math.MinInt32},
@@ -65,15 +65,11 @@ var streamsGroupDescribeResponse = groupsCodec{key: APIKeyStreamsGroupDescribe, 
 	{name: "AssignorName", kind: kindNullableString, since: 1},
 }}
 
-var streamsTopology = layout{
-	{name: "Epoch", kind: kindInt32},
-	{name: "Subtopologies", kind: kindNullableStructs, of: layout{
-		{name: "SubtopologyId", kind: kindString},
-		{name: "SourceTopics", kind: kindStrings},
-		{name: "RepartitionSinkTopics", kind: kindStrings},
-		{name: "StateChangelogTopics", kind: kindStructs, of: streamsTopic},
-		{name: "RepartitionSourceTopics", kind: kindStructs, of: streamsTopic},
-	}},
+// streamsAfterSources is the rest of a subtopology.
+var streamsAfterSources = layout{
+	{name: "RepartitionSinkTopics", kind: kindStrings},
+	{name: "StateChangelogTopics", kind: kindStructs, of: streamsTopic},
+	{name: "RepartitionSourceTopics", kind: kindStructs, of: streamsTopic},
 }
 
 var streamsTopic = layout{
@@ -94,8 +90,8 @@ var streamsTaskOffset = layout{
 	{name: "Offset", kind: kindInt64},
 }
 
-var streamsAssignment = layout{
-	{name: "ActiveTasks", kind: kindStructs, of: streamsTasks},
+// streamsAfterActiveTasks is the rest of an assignment.
+var streamsAfterActiveTasks = layout{
 	{name: "StandbyTasks", kind: kindStructs, of: streamsTasks},
 	{name: "WarmupTasks", kind: kindStructs, of: streamsTasks},
 }

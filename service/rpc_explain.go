@@ -20,7 +20,9 @@ import (
 func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, keys []string, timeout *durationpb.Duration) (*coordsvcv1.FindCoordinatorsResponse, error) {
 	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(s.timeout(ctx, timeout)))
 	defer cancel()
-	all, err := s.inspector.Explain(ctx, inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce, MaySee: keyFilter(ctx), Caller: callerID(ctx)})
+	q := inspect.Question{KeyType: t, Keys: keys, LookUp: s.finder.findOnce, MaySee: keyFilter(ctx), Caller: callerID(ctx)}
+	q.MaySeeTopic, _ = ctx.Value(topicFilterKey{}).(func(string) bool)
+	all, err := s.inspector.Explain(ctx, q)
 	if errors.Is(err, kafkawire.ErrKeyType) {
 		return nil, statusOf(failure(ReasonUnsupportedKeyType, ""))
 	}
@@ -62,17 +64,24 @@ func (s *CoordinatorService) explainedResult(key string, e *inspect.Explanation)
 	return r
 }
 
-// explanations translates those of one response. Its keys share the messages of partitions and gaps.
+// explanations translates those of one response. Its keys share the messages of partitions, gaps and last resorts.
 type explanations struct {
 	*adviser
 
-	keyType    kafkawire.KeyType
-	partitions map[*partitions.Partition]*coordsvcv1.KeyPartition
-	gaps       map[*inspect.Gap]*coordsvcv1.Gap
+	keyType     kafkawire.KeyType
+	partitions  map[*partitions.Partition]*coordsvcv1.KeyPartition
+	gaps        map[*inspect.Gap]*coordsvcv1.Gap
+	lastResorts map[*partitions.Partition]*coordsvcv1.LastResort
 }
 
 func newExplanations(t kafkawire.KeyType, a *adviser) *explanations {
-	return &explanations{a, t, map[*partitions.Partition]*coordsvcv1.KeyPartition{}, map[*inspect.Gap]*coordsvcv1.Gap{}}
+	return &explanations{
+		adviser:     a,
+		keyType:     t,
+		partitions:  map[*partitions.Partition]*coordsvcv1.KeyPartition{},
+		gaps:        map[*inspect.Gap]*coordsvcv1.Gap{},
+		lastResorts: map[*partitions.Partition]*coordsvcv1.LastResort{},
+	}
 }
 
 func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.Explanation {
@@ -81,6 +90,9 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	m.Message, m.Advice = words(t, nameKey(t, key), e)
 	if e.Finding == inspect.NotAllowed {
 		m.Advice, m.Command = x.grant(e.MissingACL)
+	}
+	if e.Finding == inspect.NoLeader {
+		m.LastResort = x.lastResort(e.Partition)
 	}
 	if e.Description != nil {
 		describe(m, t, key, e)

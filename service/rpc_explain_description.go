@@ -2,7 +2,6 @@ package service
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -17,35 +16,88 @@ import (
 func describe(m *coordsvcv1.Explanation, t kafkawire.KeyType, key string, e *inspect.Explanation) {
 	d, name := e.Description, nameKey(t, key)
 	m.Description = descriptionToProto(t, d)
-	problem, advice := problemOf(d)
-	m.Description.Problem = problem
+	problems := problemsOf(t, d)
 	switch {
 	case e.Finding == inspect.TopicCannotBeCreated: // this is why no key exists
 	case !d.Exists:
-		first := name + " does not exist."
-		if d.Similar != "" {
-			first += " Did you mean " + quoteKey(d.Similar) + "?"
-		}
-		if e.Finding == inspect.Serving {
-			m.Message = fmt.Sprintf("broker %d would coordinate it.", e.Found.NodeID)
-		}
-		m.Message = first + " " + english.Capitalized(m.GetMessage())
-	case problem != "" && e.Finding == inspect.Serving:
-		m.Message, m.Advice = fmt.Sprintf("%s %s. Broker %d coordinates it and serves it.", name, problem, e.Found.NodeID), advice
-	case problem != "":
-		m.Message += " The group " + problem + "."
+		describeAbsence(m, t, name, e)
+	case problems == nil:
+	case e.Finding == inspect.Serving:
+		first := problems[0]
+		m.Description.Problem = first.text
+		m.Message = fmt.Sprintf("%s Broker %d coordinates it and serves it.", problemsText(name, problems), e.Found.NodeID)
+		m.Advice, m.Command = first.advice, first.command
+	default:
+		m.Description.Problem = problems[0].text
+		m.Message += " " + problemsText("The "+keyNoun(t), problems)
+	}
+	if t == kafkawire.KeyTypeTransaction && problems == nil && d.Topics != nil {
+		m.Description.Summary += ", writes to " + topicsText(d)
 	}
 }
+
+func problemsText(subject string, problems []keyProblem) string {
+	text := subject + " " + problems[0].text + "."
+	for _, p := range problems[1:] {
+		text += " It " + p.text + "."
+	}
+	return text
+}
+
+func keyNoun(t kafkawire.KeyType) string {
+	if t == kafkawire.KeyTypeTransaction {
+		return "transactional id"
+	}
+	return "group"
+}
+
+// describeAbsence words a key that does not exist.
+func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string, e *inspect.Explanation) {
+	d, other := e.Description, inspect.OtherType(t)
+	first := name + " does not exist."
+	if d.OtherType {
+		first += " A " + keyNoun(other) + " has this name."
+	}
+	if d.Similar != "" {
+		first += " Did you mean " + quoteKey(d.Similar) + "?"
+	}
+	if e.Finding == inspect.Serving {
+		m.Message = fmt.Sprintf("broker %d would coordinate it.", e.Found.NodeID)
+		m.Advice = absenceAdvice[t]
+	}
+	if d.OtherType {
+		m.Advice = otherTypeAdvice[t]
+	}
+	m.Message = first + " " + english.Capitalized(m.GetMessage())
+}
+
+// These have the advice for a key that does not exist, by its type.
+var (
+	absenceAdvice = map[kafkawire.KeyType]string{
+		kafkawire.KeyTypeGroup: "Check the name, the key type and the cluster. The group may also have expired: " +
+			"Kafka deletes a group without members when its offsets expire (offsets.retention.minutes).",
+		kafkawire.KeyTypeTransaction: "Check the name, the key type and the cluster. The id may also have expired: " +
+			"Kafka deletes an id that no producer uses (transactional.id.expiration.ms).",
+	}
+	otherTypeAdvice = map[kafkawire.KeyType]string{
+		kafkawire.KeyTypeGroup:       "Explain it with the key type transaction (-t transaction).",
+		kafkawire.KeyTypeTransaction: "Explain it with the key type group (-t group).",
+	}
+)
 
 func descriptionToProto(t kafkawire.KeyType, d *inspect.Description) *coordsvcv1.KeyDescription {
 	m := &coordsvcv1.KeyDescription{
 		Exists: d.Exists, SimilarKey: d.Similar, State: d.State, Type: d.Type, Protocol: d.Protocol, MemberCount: uint32(d.MemberCount), Summary: summary(t, d),
+		Topics: d.Topics, MoreTopics: d.MoreTopics, ExistsAsOtherType: d.OtherType,
 	}
 	if !d.OpenSince.IsZero() {
 		m.OpenSince = timestamppb.New(d.OpenSince)
 	}
 	for _, member := range d.Members {
-		m.Members = append(m.Members, &coordsvcv1.Member{ClientId: member.ClientID, Host: member.ClientHost, MemberId: member.MemberID, InstanceId: member.InstanceID})
+		m.Members = append(m.Members, &coordsvcv1.Member{
+			ClientId: member.ClientID, Host: member.ClientHost, MemberId: member.MemberID, InstanceId: member.InstanceID,
+			Partitions: member.Partitions, State: string(member.State),
+		})
 	}
 	return m
 }
@@ -78,39 +130,4 @@ func summary(t kafkawire.KeyType, d *inspect.Description) string {
 		return kind
 	}
 	return d.State + ", " + english.Count(d.MemberCount, "member") + ", " + kind
-}
-
-// problemOf returns what keeps the clients of a group from working, as the rest of a sentence about the group.
-func problemOf(d *inspect.Description) (problem, advice string) {
-	if e := d.ShareState; e != nil {
-		return shareProblem(e)
-	}
-	switch d.State {
-	case "PreparingRebalance":
-		return "is rebalancing, and waits for its members to join again",
-			"If this lasts, a member does not poll. Restart that client, or wait for its max.poll.interval.ms."
-	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka up to 1.0
-		return "is rebalancing, and waits for the member that assigns the partitions",
-			"If this lasts, check the logs of the members for a failed assignment."
-	case "Assigning", "Reconciling":
-		return "is rebalancing, so some partitions may have no consumer",
-			"If this lasts, a member does not give up its partitions. Check the logs of the members."
-	case "NotReady":
-		return "is not ready, so its members have no tasks", "Create its source topics. The logs of the members name the missing ones."
-	default:
-		return "", ""
-	}
-}
-
-func shareProblem(e *inspect.Explanation) (problem, advice string) {
-	message, advice := words(kafkawire.KeyTypeShare, "", e)
-	topic := internalTopic(kafkawire.KeyTypeShare)
-	switch e.Finding {
-	case inspect.NoLeader:
-		return fmt.Sprintf("may get no records, because partition %d of %s has no leader", e.Partition.Index, topic), advice
-	case inspect.CommitsFail:
-		return fmt.Sprintf("may get no records, because partition %d of %s cannot store anything", e.Partition.Index, topic), advice
-	default:
-		return "gets no records: " + strings.TrimSuffix(message, "."), advice
-	}
 }

@@ -926,7 +926,7 @@ func (x *Explanation) GetLastResort() *LastResort {
 // KeyDescription is what a coordinator knows about a group or a transactional id.
 type KeyDescription struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether the key exists. If not, only `similar_key` and `summary` can be set.
+	// Whether the key exists. If not, only `similar_key`, `exists_as_other_type` and `summary` can be set.
 	Exists bool `protobuf:"varint,1,opt,name=exists,proto3" json:"exists,omitempty"`
 	// A key that exists and has almost the same name, among those that the caller may see.
 	// Empty if the request has more than 20 keys. Example: `orders`.
@@ -941,17 +941,26 @@ type KeyDescription struct {
 	Protocol string `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// How many members the group has.
 	MemberCount uint32 `protobuf:"varint,6,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
-	// The first 100 members, by client id. Empty if the request has more than 20 keys.
+	// The first 100 members: those with a `state`, then the others by client id. Empty if the request has more than 20 keys.
 	Members []*Member `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
 	// Since when the transaction is open. Absent if none is open.
 	OpenSince *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_since,json=openSince,proto3" json:"open_since,omitempty"`
 	// The same for people, without the members. Example: `Stable, 3 members, classic consumer group`.
 	Summary string `protobuf:"bytes,9,opt,name=summary,proto3" json:"summary,omitempty"`
 	// What keeps the clients of the key from working although its coordinator serves it, such as
-	// a rebalance. It is a part of `message`. Empty if coordsvc saw nothing.
-	Problem       string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// a rebalance. It is a part of `message`, which also has further problems. Empty if coordsvc saw nothing.
+	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The topics that the members subscribe to, or that the open transaction writes to: the first 10
+	// that the caller may see, or one if the request has more than 20 keys. Kafka does not show them
+	// while a classic group rebalances. It omits those of a transaction that coordsvc may not describe.
+	Topics []string `protobuf:"bytes,11,rep,name=topics,proto3" json:"topics,omitempty"`
+	// Whether the key has topics that `topics` lacks.
+	MoreTopics bool `protobuf:"varint,12,opt,name=more_topics,json=moreTopics,proto3" json:"more_topics,omitempty"`
+	// Whether a transactional id has the name of this group, or a group that of this transactional id.
+	// Only checked if the key does not exist, the request has at most 20 keys, and coordsvc has no policy.
+	ExistsAsOtherType bool `protobuf:"varint,13,opt,name=exists_as_other_type,json=existsAsOtherType,proto3" json:"exists_as_other_type,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *KeyDescription) Reset() {
@@ -1054,6 +1063,27 @@ func (x *KeyDescription) GetProblem() string {
 	return ""
 }
 
+func (x *KeyDescription) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *KeyDescription) GetMoreTopics() bool {
+	if x != nil {
+		return x.MoreTopics
+	}
+	return false
+}
+
+func (x *KeyDescription) GetExistsAsOtherType() bool {
+	if x != nil {
+		return x.ExistsAsOtherType
+	}
+	return false
+}
+
 // Member is a client in a group.
 type Member struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1064,7 +1094,13 @@ type Member struct {
 	// The id that the member has in the group.
 	MemberId string `protobuf:"bytes,3,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	// The `group.instance.id` of a static member.
-	InstanceId    string `protobuf:"bytes,4,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	InstanceId string `protobuf:"bytes,4,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	// How many partitions the member has. In a streams group, its active tasks. Absent if Kafka does
+	// not show them, as in a classic group that rebalances.
+	Partitions *uint32 `protobuf:"varint,5,opt,name=partitions,proto3,oneof" json:"partitions,omitempty"`
+	// `AWAITED` if a rebalance waits for the member, and `LEFT` for a static member that has left and
+	// may return. Otherwise empty, and always in a classic group.
+	State         string `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1123,6 +1159,20 @@ func (x *Member) GetMemberId() string {
 func (x *Member) GetInstanceId() string {
 	if x != nil {
 		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *Member) GetPartitions() uint32 {
+	if x != nil && x.Partitions != nil {
+		return *x.Partitions
+	}
+	return 0
+}
+
+func (x *Member) GetState() string {
+	if x != nil {
+		return x.State
 	}
 	return ""
 }
@@ -4051,7 +4101,7 @@ type Gap struct {
 	//   - `REASSIGNMENTS`: whether a replica lags only because a reassignment adds it.
 	//   - `QUORUM`: the KRaft quorum, or some of its voters.
 	//   - `CLUSTER`: which cluster is meant, because the addresses in `kafka.brokers` mix several.
-	//   - `DESCRIPTION`: whether a key exists, and its state.
+	//   - `DESCRIPTION`: whether a key exists, its state, or whether a transaction blocks it.
 	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The fact, for people. Example: `groups of broker 2`.
@@ -4491,7 +4541,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vdescription\x18\a \x01(\v2\x1b.coordsvc.v1.KeyDescriptionR\vdescription\x12$\n" +
 	"\x04gaps\x18\b \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x128\n" +
 	"\vlast_resort\x18\t \x01(\v2\x17.coordsvc.v1.LastResortR\n" +
-	"lastResort\"\xd0\x02\n" +
+	"lastResort\"\xba\x03\n" +
 	"\x0eKeyDescription\x12\x16\n" +
 	"\x06exists\x18\x01 \x01(\bR\x06exists\x12\x1f\n" +
 	"\vsimilar_key\x18\x02 \x01(\tR\n" +
@@ -4505,13 +4555,22 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"open_since\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\topenSince\x12\x18\n" +
 	"\asummary\x18\t \x01(\tR\asummary\x12\x18\n" +
 	"\aproblem\x18\n" +
-	" \x01(\tR\aproblem\"w\n" +
+	" \x01(\tR\aproblem\x12\x16\n" +
+	"\x06topics\x18\v \x03(\tR\x06topics\x12\x1f\n" +
+	"\vmore_topics\x18\f \x01(\bR\n" +
+	"moreTopics\x12/\n" +
+	"\x14exists_as_other_type\x18\r \x01(\bR\x11existsAsOtherType\"\xc1\x01\n" +
 	"\x06Member\x12\x1b\n" +
 	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x1b\n" +
 	"\tmember_id\x18\x03 \x01(\tR\bmemberId\x12\x1f\n" +
 	"\vinstance_id\x18\x04 \x01(\tR\n" +
-	"instanceId\"N\n" +
+	"instanceId\x12#\n" +
+	"\n" +
+	"partitions\x18\x05 \x01(\rH\x00R\n" +
+	"partitions\x88\x01\x01\x12\x14\n" +
+	"\x05state\x18\x06 \x01(\tR\x05stateB\r\n" +
+	"\v_partitions\"N\n" +
 	"\vCoordinator\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -5032,6 +5091,7 @@ func file_coordsvc_v1_coordinators_proto_init() {
 		(*CoordinatorResult_Coordinator)(nil),
 		(*CoordinatorResult_Error)(nil),
 	}
+	file_coordsvc_v1_coordinators_proto_msgTypes[7].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[27].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[32].OneofWrappers = []any{}

@@ -17,6 +17,7 @@ var exitCodes = map[string]map[string]int{
 	"staging": {
 		"lookup orders": 0, "lookup -t share orders": 2,
 		"explain orders": 0, "explain -t share orders": 2,
+		"explain --strict billing-daily": 0, "explain --strict billing-daily nobody": 1, "explain nobody": 0,
 		"watch --until-stable=1ms orders": 0, "watch --until-stable=-1s orders": 2, "watch --wait=1s --until-stable=1s orders": 2,
 		"brokers": 0, "brokers --timeout=0s": 2,
 		"clusters": 0, "clusters --cluster=other": 2,
@@ -26,9 +27,10 @@ var exitCodes = map[string]map[string]int{
 		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
 		"config": 0, "config --log-level=loud": 2,
 	},
-	"outage":  {"brokers": 1, "lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
-	"crashed": {"brokers": 1},
-	"empty":   {"keys": 1, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
+	"outage":    {"brokers": 1, "lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
+	"crashed":   {"brokers": 1},
+	"no-quorum": {"explain billing-daily": 0, "explain --strict billing-daily": 1},
+	"empty":     {"keys": 1, "watch --wait=1500ms orders": 1, "lookup --read-only orders": 1},
 	"gone": {
 		"lookup --timeout=500ms orders": 3, "explain --timeout=500ms orders": 3, "brokers": 3, "clusters": 3, "partitions --timeout=500ms": 3,
 		"keys --timeout=500ms": 3, "ok-to-stop --timeout=500ms 2": 3, "ok-to-stop --timeout=500ms 2 --wait=1s --stable-for=0s": 3,

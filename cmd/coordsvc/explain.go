@@ -5,8 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"text/tabwriter"
-	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
@@ -17,6 +18,7 @@ import (
 type explainCmd struct {
 	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
+	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, or if Kafka does not show its state."`
 
 	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
 
@@ -29,11 +31,12 @@ func (explainCmd) Help() string {
 
     coordsvc explain orders
     coordsvc explain -t transaction -o json billing-1
+    coordsvc explain --strict orders && echo healthy
     coordsvc keys -b 2 -o name | coordsvc explain -
 
-The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It never creates an internal topic.
+The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It says why a client is stuck, as far as Kafka shows it. It never creates an internal topic.
 
-Exit codes: 0 a coordinator serves every key; 1 something is wrong with a key; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist or has a problem; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run explains the keys.
@@ -56,11 +59,22 @@ func (c *explainCmd) Run(inv *invocation) error {
 		return err
 	}
 	for _, result := range resp.GetResults() {
-		if result.GetExplanation().GetFinding() != "SERVING" {
+		if !c.passes(result.GetExplanation()) {
 			return &failure{code: exitFailed} // the output says what is wrong
 		}
 	}
 	return nil
+}
+
+// passes reports whether a key allows the exit code 0. A warning never counts.
+func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
+	served := e.GetFinding() == "SERVING"
+	if !served || !c.Strict {
+		return served
+	}
+	d := e.GetDescription()
+	exists := d.GetState() != "" || c.Type.api == coordsvcv1.KeyType_SHARE // Kafka does not describe share partitions
+	return exists && d.GetProblem() == "" && e.GetPartition().GetProblem() == ""
 }
 
 func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) error {
@@ -81,6 +95,13 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 		printf(w, "%s\n", e.GetAdvice())
 	}
 	printCommand(w, e.GetCommand())
+	if last := e.GetLastResort(); last != nil {
+		printf(w, "%s: %s\n", last.GetCondition(), last.GetAdvice())
+		printCommand(w, last.GetCommand())
+	}
+	if warning := e.GetPartition().GetWarning(); warning != "" {
+		printf(w, "Warning: %s\n", warning)
+	}
 	if err := printDescription(w, e.GetDescription()); err != nil {
 		return err
 	}
@@ -104,19 +125,32 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 		return nil
 	}
 	printf(w, "\nState: %s\n", cmp.Or(d.GetSummary(), d.GetState(), "not known"))
-	if since := d.GetOpenSince(); since != nil {
-		fmt.Fprintf(w, "Open since: %s (%s ago)\n", since.AsTime().Local().Format(time.DateTime), max(0, time.Since(since.AsTime())).Round(time.Second))
-	}
 	if len(d.GetMembers()) == 0 {
 		return nil
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nCLIENT ID\tHOST\tMEMBER")
+	work := "PARTITIONS"
+	if d.GetType() == "streams" {
+		work = "TASKS"
+	}
+	fmt.Fprintln(table, "\nCLIENT ID\tHOST\t"+work+"\tMEMBER")
 	for _, m := range d.GetMembers() {
-		printf(table, "%s\t%s\t%s\n", displayKey(m.GetClientId()), cmp.Or(m.GetHost(), none), cmp.Or(m.GetInstanceId(), m.GetMemberId(), none))
+		printf(table, "%s\t%s\t%s\t%s\n", displayKey(m.GetClientId()), cmp.Or(m.GetHost(), none), workText(m), cmp.Or(m.GetInstanceId(), m.GetMemberId(), none))
 	}
 	if more := int(d.GetMemberCount()) - len(d.GetMembers()); more > 0 {
 		printf(table, "and %s more\n", english.Number(more))
 	}
 	return table.Flush()
+}
+
+// workText returns the number of partitions of a member, and its state.
+func workText(m *coordsvcv1.Member) string {
+	if m.Partitions == nil {
+		return none
+	}
+	text := strconv.Itoa(int(m.GetPartitions()))
+	if m.GetState() != "" {
+		text += " (" + strings.ToLower(m.GetState()) + ")"
+	}
+	return text
 }

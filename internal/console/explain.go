@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -22,10 +23,14 @@ type explainedKey struct {
 	Members   []member
 	// MoreMembers is the number of members that the API left out.
 	MoreMembers int
+	// Work is the heading of member.Work.
+	Work string
 }
 
 type member struct {
 	Client, Host, ID *name
+	Work             string
+	State            *mark
 }
 
 type replica struct {
@@ -51,7 +56,7 @@ func (s *explainScreen) answer(ctx context.Context, p *page) (*answer, error) {
 func (s *explainScreen) show(p *page, r *result) *answer {
 	e := r.GetExplanation()
 	a := &answer{Tone: good, Headline: keyHeadline(r), Cause: outlook(e.GetPartition()), Explained: &explainedKey{Facts: s.facts(p, r)}}
-	if f := findingOf(r); f.name != serving {
+	if f := findingOf(r); !f.works() {
 		a.Tone, a.Cause = f.state.Tone, causeFor(r)
 	}
 	if e.GetAdvice() != "" {
@@ -59,6 +64,9 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 	}
 	s.describe(p, a, e.GetDescription())
 	a.Notices = p.notSeen(e.GetGaps())
+	if warning := e.GetPartition().GetWarning(); warning != "" {
+		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Warning:", Text: warning})
+	}
 	if a.Headline.Name.Bytes > 0 {
 		a.Explained.Whole = wholeName(r.GetKey())
 		a.Explained.Whole.Bytes = len(r.GetKey())
@@ -76,8 +84,8 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 
 func keyHeadline(r *result) headline {
 	f := findingOf(r)
-	if f.name == serving {
-		f.before = fmt.Sprintf("Broker %d coordinates ", r.GetCoordinator().GetNodeId())
+	if f.works() {
+		return sayWith(fmt.Sprintf("Broker %d coordinates ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
 	}
 	return sayWith(f.before, r.GetKey(), f.one)
 }
@@ -109,31 +117,11 @@ func (s *explainScreen) fix(p *page, r *result) *fix {
 	case noLeader:
 		box.Text = "The clients then recover on their own. This command waits until the coordinator is back and stable:"
 		box.Command = p.command("watch", s.Keys, s.Kind.flags("--until-stable", "30s")...)
-		box.LastResort = s.uncleanElection(p, r.GetExplanation().GetPartition())
+	}
+	if last := r.GetExplanation().GetLastResort(); last != nil {
+		box.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice(), Command: last.GetCommand()}
 	}
 	return box
-}
-
-// uncleanElection returns nil if no replica runs that Kafka could elect.
-func (s *explainScreen) uncleanElection(p *page, part *partition) *fix {
-	down := part.GetOffline()
-	if len(down) == 0 || len(down) == len(part.GetReplicas()) {
-		return nil
-	}
-	remedy := "started"
-	if len(stopped(part)) == 0 {
-		remedy = "repaired"
-	}
-	loss := "committed offsets, so consumers may read records again or skip them"
-	if s.Kind == transactions {
-		loss = "the state of transactions, so they may hang or end wrongly"
-	}
-	return &fix{
-		Title: "If " + english.Brokers(distinct(down)) + " cannot be " + remedy,
-		Text:  "This can lose " + loss + ". As a last resort, an unclean election makes a replica the leader that is out of sync (Kafka 2.4 and later):",
-		Command: p.kafkaTool("kafka-leader-election.sh",
-			"--election-type", "unclean", "--topic", part.GetTopic(), "--partition", decimal(part.GetPartition())),
-	}
 }
 
 var ranks = []string{"Preferred leader", "Second choice", "Third choice", "Fourth choice", "Fifth choice", "Later choice"}
@@ -207,16 +195,38 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	if similar := d.GetSimilarKey(); similar != "" {
 		a.Links = []link{{"Explain " + shortName(similar).String(), p.Link("explain", "keyType", s.Kind.Type, "key", similar)}}
 	}
+	if d.GetExistsAsOtherType() {
+		a.Links = append(a.Links, link{"Explain the " + s.otherKind().Noun, p.Link("explain", "keyType", s.otherKind().Type, "key", s.Keys[0])})
+	}
 	if !d.GetExists() {
 		return
 	}
 	facts := []fact{{english.Capitalized(s.Kind.Noun), link{Text: cmp.Or(d.GetSummary(), d.GetState(), "Exists")}}}
-	if since := d.GetOpenSince(); since != nil {
-		facts = append(facts, fact{"Open since", link{Text: clock(since.AsTime())}})
-	}
 	a.Explained.Facts = append(facts, a.Explained.Facts...)
+	a.Explained.Work = "Partitions"
+	if d.GetType() == "streams" {
+		a.Explained.Work = "Tasks"
+	}
 	for _, m := range d.GetMembers() {
-		a.Explained.Members = append(a.Explained.Members, member{shortName(m.GetClientId()), shortName(m.GetHost()), shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId()))})
+		a.Explained.Members = append(a.Explained.Members, newMember(m))
 	}
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
+}
+
+func (s *explainScreen) otherKind() *keyKind {
+	if s.Kind == transactions {
+		return groups
+	}
+	return transactions
+}
+
+func newMember(m *coordsvcv1.Member) member {
+	row := member{Client: shortName(m.GetClientId()), Host: shortName(m.GetHost()), ID: shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId())), Work: "not known"}
+	if m.Partitions != nil {
+		row.Work = english.Number(int(m.GetPartitions()))
+	}
+	if m.GetState() != "" {
+		row.State = &mark{warn, english.Capitalized(strings.ToLower(m.GetState()))}
+	}
+	return row
 }

@@ -21,9 +21,10 @@ const (
 	notChecked  = "NOT_CHECKED"
 	serving     = "SERVING"
 
-	// These two are SERVING in the API, with a description that says more.
+	// These are SERVING in the API, with a description or a partition that says more.
 	doesNotExist = "does not exist"
 	hasProblem   = "has a problem"
+	hasWarning   = "has a warning"
 )
 
 // findings are in the order in which Find shows them. The first one stands for all that are not listed.
@@ -43,8 +44,12 @@ var findings = []finding{
 	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but also a problem", " have a coordinator, but also a problem"},
 	{doesNotExist, mark{warn, "Does not exist"}, "", " does not exist", " do not exist"},
 	{notChecked, mark{warn, "Not checked"}, "coordsvc had no time to check ", "", ""},
+	{hasWarning, mark{warn, "At risk"}, "", " is served, but at risk", " are served, but at risk"},
 	{name: serving, state: mark{fine, "Found"}},
 }
+
+// works reports whether the clients of a key work now.
+func (f finding) works() bool { return f.name == serving || f.name == hasWarning }
 
 func findingIndex(name string) int {
 	return max(0, slices.IndexFunc(findings, func(f finding) bool { return f.name == name }))
@@ -59,6 +64,8 @@ func findingOf(r *result) finding {
 		name = doesNotExist
 	case d.GetProblem() != "", r.GetExplanation().GetPartition().GetProblem() != "":
 		name = hasProblem
+	case r.GetExplanation().GetPartition().GetWarning() != "":
+		name = hasWarning
 	}
 	return findings[findingIndex(name)]
 }
@@ -71,10 +78,14 @@ func causeFor(r *result) string {
 		return e.GetPartition().GetProblem()
 	case findingOf(r).name == hasProblem:
 		return sentence(e.GetDescription().GetProblem())
+	case findingOf(r).name == hasWarning:
+		return e.GetPartition().GetWarning()
+	case findingOf(r).name == doesNotExist && e.GetDescription().GetExistsAsOtherType():
+		return "A key of the other type has this name."
 	case findingOf(r).name == doesNotExist && similar != "":
 		return "Did you mean " + shortName(similar).String() + "?"
 	case findingOf(r).name == doesNotExist:
-		return cmp.Or(e.GetCause(), "Kafka names a coordinator for every name, so check the spelling.")
+		return cmp.Or(e.GetCause(), "Kafka names a coordinator for every name, so check the spelling. Unused keys also expire.")
 	default:
 		return e.GetCause()
 	}

@@ -52,6 +52,7 @@ func (c *Cluster) describeGroups(node int32, ids []string, groupType string) []k
 		default:
 			group := c.groups[node][at]
 			rows[n].State, rows[n].ProtocolType, rows[n].Members = group.State, group.ProtocolType, members(group)
+			rows[n].Assignment = assignment(group, len(rows[n].Members))
 		}
 	}
 	return rows
@@ -64,6 +65,40 @@ func members(group kafkawire.ListedGroup) (list []kafkawire.GroupMember) {
 		list = append(list, kafkawire.GroupMember{MemberID: client + "-demo", ClientID: client, ClientHost: fmt.Sprintf("/192.0.2.%d", n)})
 	}
 	return list
+}
+
+// Each member of a group has partitionsPerMember partitions of the topic demoTopic, which transactions write to.
+const (
+	demoTopic           = "orders"
+	partitionsPerMember = 6
+)
+
+// assignment returns nil for a classic group that rebalances, as Kafka does.
+func assignment(group kafkawire.ListedGroup, members int) *kafkawire.GroupAssignment {
+	if group.Type == "classic" && group.State != "Stable" {
+		return nil
+	}
+	member := kafkawire.MemberAssignment{Epoch: 1, Partitions: partitionsPerMember, Target: partitionsPerMember}
+	return &kafkawire.GroupAssignment{Epoch: 1, Members: slices.Repeat([]kafkawire.MemberAssignment{member}, members), Topics: []kafkawire.GroupTopic{{Name: demoTopic}}}
+}
+
+// fetchOffsets responds as if each group had committed only the offset 0 of the first partition of demoTopic.
+func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) kafkawire.Response {
+	resp := &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
+	if resp.ErrorCode != kafkawire.ErrNone {
+		return resp
+	}
+	if req.AllTopics {
+		req.Topics = []kafkawire.OffsetFetchTopic{{Name: demoTopic, Partitions: []int32{0}}}
+	}
+	for _, topic := range req.Topics {
+		fetched := kafkawire.FetchedTopic{Name: topic.Name}
+		for _, p := range topic.Partitions {
+			fetched.Partitions = append(fetched.Partitions, kafkawire.FetchedOffset{Partition: p, Offset: -int64(min(p, 1))})
+		}
+		resp.Topics = append(resp.Topics, fetched)
+	}
+	return resp
 }
 
 func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Response {
@@ -79,6 +114,7 @@ func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Respo
 			row.State = c.transactions[node][at].State
 			if since, open := c.layout.OpenSince[id]; open {
 				row.StartMillis = since.UnixMilli()
+				row.Topics = []string{demoTopic}
 			}
 		}
 		resp.Transactions = append(resp.Transactions, row)

@@ -39,7 +39,7 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 		return &kafkawire.ListTransactionsResponse{Transactions: c.transactions[node]}, nil
 	case kafkawire.APIKeyOffsetFetch:
 		return decoded(body, v, new(kafkawire.OffsetFetchRequest), func(req *kafkawire.OffsetFetchRequest) kafkawire.Response {
-			return &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
+			return c.fetchOffsets(node, req)
 		})
 	case kafkawire.APIKeyDescribeTransactions:
 		return decoded(body, v, new(kafkawire.DescribeTransactionsRequest), func(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {
@@ -56,6 +56,10 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 	case kafkawire.APIKeyShareGroupDescribe:
 		return decoded(body, v, new(kafkawire.ShareGroupDescribeRequest), func(req *kafkawire.ShareGroupDescribeRequest) kafkawire.Response {
 			return &kafkawire.ShareGroupDescribeResponse{Groups: c.describeGroups(node, req.GroupIDs, "share")}
+		})
+	case kafkawire.APIKeyStreamsGroupDescribe:
+		return decoded(body, v, new(kafkawire.StreamsGroupDescribeRequest), func(req *kafkawire.StreamsGroupDescribeRequest) kafkawire.Response {
+			return &kafkawire.StreamsGroupDescribeResponse{Groups: c.describeGroups(node, req.GroupIDs, "streams")}
 		})
 	default:
 		return nil, errUnsupported
@@ -76,7 +80,7 @@ func apiVersions() kafkawire.Response {
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyFindCoordinator, kafkawire.APIKeyListGroups, kafkawire.APIKeyAPIVersions,
 		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,
 		kafkawire.APIKeyDescribeCluster, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyListPartitionReassignments, kafkawire.APIKeyDescribeLogDirs,
-		kafkawire.APIKeyDescribeGroups, kafkawire.APIKeyConsumerGroupDescribe, kafkawire.APIKeyShareGroupDescribe,
+		kafkawire.APIKeyDescribeGroups, kafkawire.APIKeyConsumerGroupDescribe, kafkawire.APIKeyShareGroupDescribe, kafkawire.APIKeyStreamsGroupDescribe,
 	} {
 		versions := kafkawire.Supported(key)
 		resp.APIs = append(resp.APIs, kafkawire.APIVersionRange{Key: key, Min: versions.Min, Max: versions.Max})

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -19,22 +18,49 @@ type Description struct {
 	Similar               string
 	State, Type, Protocol string
 	MemberCount           int
-	Members               []kafkawire.GroupMember
+	Members               []Member
 	OpenSince             time.Time
+	Topics                []string
+	MoreTopics, OtherType bool
+
+	// Awaited and Left are the members in these states.
+	Awaited, Left SomeMembers
+	// PartitionsDue reports that a member has yet to get partitions.
+	PartitionsDue bool
+	// Unassigned reports that the group is stable and has members, but none of them has a partition.
+	Unassigned bool
+	// HasPattern reports that a member subscribes to a pattern. Pattern is "" if the caller may not see it.
+	HasPattern bool
+	Pattern    string
+	// Timeout is that of a transaction.
+	Timeout time.Duration
+	// Blocked reports that a transaction does not end: it holds the offsets of this group, or it is the
+	// transaction of this id and stays in PrepareCommit or PrepareAbort.
+	Blocked bool
 	// ShareState is for a share group whose internal topic does not work. It has the finding of that topic.
 	ShareState *Explanation
+
+	consumed []kafkawire.GroupTopic // only in a full description
 }
 
 const (
 	// describedPerRequest keeps a response small, although it has the assignments of all members.
 	describedPerRequest = 250
-	maxShownMembers     = 100
 	// maxClientText limits each text that a client chose, in bytes.
 	maxClientText = 250
 )
 
 func descriptionGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the key exists, and its state", Cause: why}
+}
+
+// whyNotDescribed returns the cause for a request about keys that has failed.
+func whyNotDescribed(err error) Cause {
+	cause := failed(err)
+	if timedOut(err) && !cause.Overdue {
+		cause.Text = "the call ran out of time"
+	}
+	return cause
 }
 
 // Thousands of keys share each gap.
@@ -48,14 +74,14 @@ var (
 )
 
 // describe adds the descriptions of keys that one broker coordinates. An error for a key changes its finding.
-func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, withMembers bool) error {
+func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
 	lease.ExpectSlow()
 	for some := range slices.Chunk(all, describedPerRequest) {
 		var err error
 		if t == kafkawire.KeyTypeTransaction {
-			err = describeTransactions(ctx, lease, some)
+			err = describeTransactions(ctx, lease, some, how)
 		} else {
-			err = describeGroups(ctx, lease, some, withMembers)
+			err = describeGroups(ctx, lease, some, how)
 		}
 		if err != nil {
 			return err
@@ -64,7 +90,7 @@ func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 	return nil
 }
 
-func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
+func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	var resp kafkawire.DescribeTransactionsResponse
 	err := lease.Do(ctx, &kafkawire.DescribeTransactionsRequest{TransactionalIDs: distinctKeys(all)}, &resp)
 	if pool.KindOf(err) == pool.Unsupported {
@@ -84,16 +110,17 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 		case resp.Transactions[n].ErrorCode != kafkawire.ErrNone:
 			e.refused(resp.Transactions[n].ErrorCode)
 		default:
-			e.Description = transactionDescription(&resp.Transactions[n])
+			e.Description = transactionDescription(&resp.Transactions[n], how)
 		}
 	}
 	return nil
 }
 
-func transactionDescription(t *kafkawire.DescribedTransaction) *Description {
-	d := &Description{Exists: true, State: clientText(t.State)}
+func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Description {
+	d := &Description{Exists: true, State: clientText(t.State), Timeout: time.Duration(t.TimeoutMillis) * time.Millisecond}
+	d.addTopics(t.Topics, how)
 	// Kafka keeps the start of a transaction after its end.
-	if open := t.State == "Ongoing" || strings.HasPrefix(t.State, "Prepare"); open && t.StartMillis > 0 {
+	if open := t.State == "Ongoing" || d.isEnding(); open && t.StartMillis > 0 {
 		d.OpenSince = time.UnixMilli(t.StartMillis)
 	}
 	return d
@@ -133,7 +160,7 @@ var groupAPIs = []groupAPI{
 }
 
 // describeGroups asks for one type after the other. A group does not exist if it has none of them.
-func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, withMembers bool) error {
+func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)
 		return nil
@@ -158,7 +185,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		if slices.ContainsFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ErrorCode == kafkawire.ErrUnsupportedVersion }) {
 			continue // the type is turned off
 		}
-		open = slices.DeleteFunc(open, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, withMembers) })
+		open = slices.DeleteFunc(open, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
 	}
 	if doubt != nil {
 		setNotSeen(open, doubt)
@@ -171,7 +198,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 }
 
 // readGroup returns false if the response says that the key is not a group of this type.
-func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, withMembers bool) bool {
+func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, how detail) bool {
 	n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
 	if n < 0 {
 		e.DescriptionNotSeen = notDescribed
@@ -186,27 +213,19 @@ func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType str
 	case g.ErrorCode != kafkawire.ErrNone:
 		e.refused(g.ErrorCode)
 	default:
-		e.Description, e.OnlyPinged = groupDescription(g, groupType, withMembers), false
+		e.Description, e.OnlyPinged = groupDescription(g, groupType, how), false
 	}
 	return true
 }
 
-func groupDescription(g *kafkawire.DescribedGroup, groupType string, withMembers bool) *Description {
+func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail) *Description {
 	d := &Description{Exists: true, State: clientText(g.State), Type: groupType, Protocol: groupType, MemberCount: len(g.Members)}
 	if groupType == groupAPIs[0].groupType {
 		d.Protocol = clientText(g.ProtocolType)
 	}
-	if !withMembers {
-		return d
-	}
-	slices.SortFunc(g.Members, func(a, b kafkawire.GroupMember) int {
-		return cmp.Or(cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.MemberID, b.MemberID))
-	})
-	for _, m := range g.Members[:min(len(g.Members), maxShownMembers)] {
-		host := m.ClientHost[strings.LastIndexByte(m.ClientHost, '/')+1:] // Java writes name/address, mostly without the name
-		d.Members = append(d.Members, kafkawire.GroupMember{
-			MemberID: clientText(m.MemberID), InstanceID: clientText(m.InstanceID), ClientID: clientText(m.ClientID), ClientHost: clientText(host),
-		})
+	d.addMembers(g, how)
+	if g.Assignment != nil {
+		d.addSubscription(g.Assignment, how)
 	}
 	return d
 }

@@ -111,6 +111,16 @@ type Question struct {
 	MaySee func(key string) bool
 	// Caller is the same for all questions with the same MaySee. It may be "".
 	Caller string
+	// MaySeeTopic reports whether the caller may see the name of a user's topic. Nil allows all names.
+	MaySeeTopic func(topic string) bool
+}
+
+func (q *Question) detail() detail {
+	how := detail{full: len(q.Keys) <= MaxDetailed, maySeeTopic: q.MaySeeTopic}
+	if how.maySeeTopic == nil {
+		how.maySeeTopic = anyName
+	}
+	return how
 }
 
 // MaxDetailed is the maximum number of keys in a Question whose descriptions have members and similar keys.
@@ -138,7 +148,7 @@ func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, err
 			continue
 		}
 		if attempt > 1 {
-			i.askOtherCoordinators(ctx, view, all)
+			i.askOtherCoordinators(ctx, view, all, q.detail())
 			return all, nil
 		}
 		for n := range all { // a leader may only be moving
@@ -156,7 +166,9 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		return nil, err
 	}
 	if absence != nil {
-		return i.explainAbsent(ctx, view, absence, q.Keys), nil
+		all := i.explainAbsent(ctx, view, absence, q.Keys)
+		i.checkOtherType(ctx, view, all, q)
+		return all, nil
 	}
 	var quorum sync.WaitGroup
 	defer quorum.Wait()
@@ -170,12 +182,14 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		all[n] = Explanation{Key: key, Topic: topic, Partition: topic.Of(key), Found: &found[n]}
 		all[n].setFinding(compare(all[n].Partition, &found[n]))
 	}
-	i.askCoordinators(ctx, view, all)
+	i.askCoordinators(ctx, view, all, q.detail())
 	quorum.Wait()
 	for n := range all {
 		all[n].addHealth(view)
 	}
 	i.checkShareGroups(ctx, all)
+	i.checkTransactions(ctx, view, all)
+	i.checkOtherType(ctx, view, all, q)
 	if len(all) <= MaxDetailed {
 		i.suggest(ctx, view, all, q)
 	}

@@ -14,7 +14,7 @@ import (
 
 // askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
 // connection for each coordinator.
-func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation) {
+func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
 		if e := &all[n]; e.Finding == "" {
@@ -24,7 +24,7 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	var wait sync.WaitGroup
 	for node, open := range byNode {
 		wait.Go(func() {
-			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, len(all) <= MaxDetailed)
+			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, how)
 			i.checkRefusals(ctx, view, node, withFinding(open, NotServing))
 		})
 	}
@@ -32,7 +32,7 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 }
 
 // askOtherCoordinators asks the coordinators that do not lead the partitions of their keys. The findings remain.
-func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation) {
+func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
@@ -40,7 +40,7 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // the coordinator has it in another partition
 		}
 	}
-	i.askCoordinators(ctx, view, asked)
+	i.askCoordinators(ctx, view, asked, how)
 	for n, e := range asked {
 		if e.Found != nil {
 			all[n].AtCoordinator, all[n].OnlyPinged, all[n].Description = e.Finding, e.OnlyPinged, e.Description
@@ -48,7 +48,7 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, withMembers bool) {
+func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, how detail) {
 	began := time.Now()
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err == nil {
@@ -69,13 +69,10 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 	}
 	serving := withFinding(all, Serving)
 	if err == nil {
-		err = describe(ctx, lease, t, serving, withMembers)
+		err = describe(ctx, lease, t, serving, how)
 	}
 	if err != nil {
-		gap := descriptionGap(failed(err))
-		if timedOut(err) && !gap.Cause.Overdue {
-			gap.Cause.Text = "the call ran out of time"
-		}
+		gap := descriptionGap(whyNotDescribed(err))
 		for _, e := range serving {
 			if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
 				e.DescriptionNotSeen = gap

@@ -12,10 +12,14 @@
 //	serving.go              whether the leaders serve their partitions
 //	watch.go                the same again and again, for the metrics
 //	count.go                the number of keys in each partition
-//	explain.go              the findings of explain, also from the next five files
+//	explain.go              the findings of explain, also from the next nine files
 //	explain_missing.go      why an internal topic does not exist
 //	explain_coordinator.go  what the coordinators say about the keys
 //	describe.go             the state and the members of a key
+//	explain_members.go      which members keep a group from working, and its topics
+//	explain_transactions.go transactions that do not end
+//	explain_offsets.go      the offsets that such a transaction holds
+//	explain_other_type.go   a key of the other type with the same name
 //	share_groups.go         the second internal topic of share groups
 //	similar.go              a close name for a key that does not exist
 //	facts.go                everything that a verdict needs, from the files below

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// serveLayout returns a stage with a service, for a cluster that is not a scene.
+func serveLayout(t *testing.T, layout democluster.Layout) *stage {
+	t.Helper()
+	var addrs []string
+	for range layout.Brokers {
+		addrs = append(addrs, kafkatest.ReserveAddr(t))
+	}
+	layout.Listen = func(node int32) (net.Listener, error) { return net.Listen("tcp", addrs[node-1]) }
+	cluster, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	s := &stage{brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
+	s.serve(t)
+	return s
+}
+
+// keepOnlyLeaders leaves each partition one replica. A partition without a leader keeps the one that is down.
+func keepOnlyLeaders(_ int32, resp kafkawire.Response) {
+	m, ok := resp.(*kafkawire.MetadataResponse)
+	if !ok {
+		return
+	}
+	for i := range m.Topics {
+		m.Topics[i].Partitions = slices.Clone(m.Topics[i].Partitions)
+		for j := range m.Topics[i].Partitions {
+			p := &m.Topics[i].Partitions[j]
+			p.Replicas, p.ISR = p.ISR[:1], p.ISR[:1]
+			if p.Leader != kafkawire.NoNode {
+				p.OfflineReplicas = nil
+			}
+		}
+	}
+}
+
+// stallSecondMember lets the second member of the group "stuck" keep its partitions.
+func stallSecondMember(_ int32, resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.ConsumerGroupDescribeResponse); ok {
+		for _, g := range m.Groups {
+			if g.State == "Reconciling" {
+				g.Assignment.Members = []kafkawire.MemberAssignment{{Epoch: 1, Target: 6}, {Partitions: 12, Target: 6}}
+			}
+		}
+	}
+}
+
+func TestScenesOfExplain(t *testing.T) {
+	t.Parallel()
+	const (
+		repair  = `has only one replica, so its keys have no coordinator while that broker is down. See "Add replicas to an internal topic"`
+		awaited = `waits for member "stuck-2" on 192.0.2.2 to give up partitions`
+	)
+	groups := []string{"billing-daily", "orders"}
+	for name, scene := range map[string]struct {
+		layout democluster.Layout
+		rows   []sceneRow
+	}{
+		"stuck clients": {
+			democluster.Layout{
+				Brokers: 3, Groups: groups, TransactionalIDs: []string{"ledger"}, Alter: stallSecondMember,
+				OddGroups: []kafkawire.ListedGroup{{ID: "stuck", Type: "consumer", State: "Reconciling"}},
+			},
+			[]sceneRow{
+				{"explain --strict billing-daily", "SERVING", exitOK, "192.0.2.1  6", "Broker 2 coordinates billing-daily"},
+				{"explain stuck", "SERVING", exitOK, "12 (awaited)", awaited},
+				{"explain --strict billing-daily stuck", "SERVING SERVING", exitFailed, awaited, awaited},
+				{"explain nobody", "SERVING", exitOK, "may also have expired", "Unused keys also expire"},
+				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
+				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "A key of the other type has this name"},
+				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and responds", "coordinates"},
+			},
+		},
+		"leaders only": {
+			democluster.Layout{Brokers: 3, Groups: groups, Alter: keepOnlyLeaders},
+			[]sceneRow{
+				{"explain billing-daily", "SERVING", exitOK, repair, repair},
+				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair, repair},
+			},
+		},
+		"leaders only, one down": {
+			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}, Alter: keepOnlyLeaders},
+			[]sceneRow{
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 will not return: Rescue its disk", "its only replica"},
+			},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := serveLayout(t, scene.layout)
+			for _, row := range scene.rows {
+				t.Run(row.command, func(t *testing.T) { s.compareWithoutFlag(t, row) })
+			}
+		})
+	}
+}
+
+// compareWithoutFlag is compare for --strict, which only the terminal has.
+func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
+	strict := row
+	if row.command = strings.Replace(row.command, " --strict", "", 1); row.command != strict.command {
+		row.exit = exitOK
+		require.Equal(t, strict.exit, s.run(t, wordsOf(strict.command)...).code)
+		require.Equal(t, strict.exit, s.ask(t, wordsOf(strict.command+" -o json")...).code)
+	}
+	s.compare(t, row)
+}
+
+func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
+	t.Parallel()
+	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, Alter: keepOnlyLeaders})
+	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"coordinates orders", "Warning: The partition has only one replica", "192.0.2.1 6"})
+	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
+
+	outage := serveLayout(t, democluster.Scene("outage"))
+	want := []string{"If broker 2 will not return", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
+	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
+}
+
+func TestExplainSaysOnceSinceWhenATransactionIsOpen(t *testing.T) {
+	t.Parallel()
+	s := serveLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger"}, OpenSince: map[string]time.Time{"ledger": time.Now()}})
+	for _, text := range []string{s.run(t, "explain", "-t", "transaction", "ledger").out, s.page(t, "explain?keyType=TRANSACTION&key=ledger")} {
+		require.Equal(t, 1, strings.Count(strings.ToLower(text), "open since"), text)
+	}
+}

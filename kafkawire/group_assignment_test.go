@@ -1,0 +1,88 @@
+package kafkawire
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestAssignmentOfAClassicGroup(t *testing.T) {
+	subscription := (&kmsg.ConsumerMemberMetadata{Version: 3, Topics: []string{"orders", "refunds"}, UserData: []byte("sticky")}).AppendTo(nil)
+	assigned := func(partitions ...int32) []byte {
+		return (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: partitions}}}).AppendTo(nil)
+	}
+	sum := func(partitions, highest int32) *GroupAssignment {
+		return &GroupAssignment{Members: []MemberAssignment{{Partitions: partitions}}, Topics: []GroupTopic{{"orders", highest}, {"refunds", 0}}}
+	}
+	for name, c := range map[string]struct {
+		protocol                 string
+		subscription, assignment []byte
+		want                     *GroupAssignment
+	}{
+		"stable":            {"consumer", subscription, assigned(4, 1), sum(2, 5)},
+		"left out":          {"consumer", subscription, nil, sum(0, 0)},
+		"absurd partition":  {"consumer", subscription, assigned(math.MaxInt32), sum(1, math.MaxInt32)},
+		"rebalancing":       {"consumer", nil, nil, nil},
+		"cut subscription":  {"consumer", subscription[:9], assigned(1), nil},
+		"cut assignment":    {"consumer", subscription, assigned(1)[:17], nil},
+		"not for consumers": {"connect", subscription, assigned(1), nil},
+	} {
+		member := []kmsg.DescribeGroupsResponseGroupMember{{ProtocolMetadata: c.subscription, MemberAssignment: c.assignment}}
+		healthy := []kmsg.DescribeGroupsResponseGroupMember{{ProtocolMetadata: subscription, MemberAssignment: assigned(0)}}
+		for _, v := range []int16{0, 6} {
+			theirs := kmsg.DescribeGroupsResponse{Version: v, Groups: []kmsg.DescribeGroupsResponseGroup{
+				{ProtocolType: c.protocol, Members: member}, {ProtocolType: "consumer", Members: healthy},
+			}}
+			var got DescribeGroupsResponse
+			require.NoError(t, got.Decode(theirs.AppendTo(nil), Version(v)), name)
+			require.Equal(t, c.want, got.Groups[0].Assignment, name)
+			require.Equal(t, sum(1, 1), got.Groups[1].Assignment, "the group after %q", name)
+		}
+	}
+}
+
+func TestAssignmentOfAConsumerGroup(t *testing.T) {
+	of := func(partitions ...int32) kmsg.Assignment {
+		return kmsg.Assignment{TopicPartitions: []kmsg.AssignmentTopicPartition{{Topic: "orders", Partitions: partitions}}}
+	}
+	var many []string
+	for n := range 2 * maxGroupTopics {
+		many = append(many, fmt.Sprint("topic-", n))
+	}
+	theirs := kmsg.ConsumerGroupDescribeResponse{Groups: []kmsg.ConsumerGroupDescribeResponseGroup{
+		{AssignmentEpoch: 7, Members: []kmsg.ConsumerGroupDescribeResponseGroupMember{
+			{MemberEpoch: 6, SubscribedTopicRegex: new("ord.*"), Assignment: of(0, 1, 2), TargetAssignment: of(0)},
+			{MemberEpoch: EpochLeft, SubscribedTopics: []string{"orders"}, TargetAssignment: of(1, 2)},
+		}},
+		{Members: []kmsg.ConsumerGroupDescribeResponseGroupMember{{SubscribedTopics: many}}},
+	}}
+	var got ConsumerGroupDescribeResponse
+	require.NoError(t, got.Decode(theirs.AppendTo(nil), 0))
+	want := &GroupAssignment{Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {EpochLeft, 0, 2}}, Topics: []GroupTopic{{"orders", 3}}, Pattern: "ord.*"}
+	require.Equal(t, want, got.Groups[0].Assignment)
+	require.Len(t, got.Groups[1].Assignment.Topics, maxGroupTopics)
+	require.True(t, got.Groups[1].Assignment.MoreTopics)
+}
+
+func TestEncodersMakeUpAnAssignment(t *testing.T) {
+	topics := []GroupTopic{{"orders", 3}, {"refunds", 0}}
+	for key, want := range map[APIKey]*GroupAssignment{
+		APIKeyDescribeGroups:        {Members: []MemberAssignment{{Partitions: 3}, {}}, Topics: topics},
+		APIKeyConsumerGroupDescribe: {Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {7, 0, 2}}, Topics: topics, Pattern: "ord.*"},
+		APIKeyShareGroupDescribe:    {Epoch: 7, Members: []MemberAssignment{{6, 3, 0}, {7, 0, 0}}, Topics: topics},
+		APIKeyStreamsGroupDescribe:  {Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {7, 0, 2}}, Topics: []GroupTopic{{Name: "orders"}}},
+	} {
+		v := Supported(key).Max
+		groups := []DescribedGroup{{ProtocolType: "consumer", Members: make([]GroupMember, 2)}}
+		m := groupsResponse(key, v, describedGroups{Groups: groups})
+		groups[0].Assignment = want
+		body, err := m.Encode(nil, v)
+		require.NoError(t, err)
+		got := messageNamed(t, messageName(key, "Response")).new()
+		require.NoError(t, got.Decode(body, v))
+		require.Equal(t, m, got, key)
+	}
+}

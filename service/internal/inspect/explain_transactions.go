@@ -1,0 +1,117 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
+)
+
+// This file finds transactions that do not end. Every healthy transaction holds offsets for a moment, and passes
+// through PrepareCommit. So these states count only if they last.
+
+const (
+	// A state must last for mustLast. If the call has little time left, minLast is enough.
+	mustLast = 2 * time.Second
+	minLast  = 500 * time.Millisecond
+	// firstPause is the time between the first two looks. Each further pause is twice as long.
+	firstPause = 50 * time.Millisecond
+)
+
+func lastingGap(t kafkawire.KeyType, why Cause) *Gap {
+	if t == kafkawire.KeyTypeTransaction {
+		return &Gap{Kind: GapDescription, Fact: "whether the transaction ends", Cause: why}
+	}
+	return &Gap{Kind: GapDescription, Fact: "whether a transaction holds the offsets", Cause: why}
+}
+
+// A look asks a coordinator about keys, and returns those whose state lasts so far. With an error, it returns those
+// that it could not clear.
+type look func(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error)
+
+// checkTransactions sets Description.Blocked.
+func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation) {
+	t := view.Topics[0].KeyType
+	tooMany := lastingGap(t, tooManyGroups)
+	byNode := map[int32][]*Explanation{}
+	for n := range all {
+		e := &all[n]
+		mayBeHeld := t == kafkawire.KeyTypeGroup && e.mayHoldOffsets(view)
+		if mayBeHeld && len(all) > maxOffsetChecks {
+			e.DescriptionNotSeen = tooMany
+		} else if mayBeHeld || t == kafkawire.KeyTypeTransaction && e.Description.isEnding() {
+			byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
+		}
+	}
+	var wait sync.WaitGroup
+	for node, open := range byNode {
+		wait.Go(func() {
+			look := look(stillEnding)
+			if t == kafkawire.KeyTypeGroup {
+				look = heldOffsets{}.look
+			}
+			open, err := i.lasting(reads.Optional(ctx), node, open, look)
+			if err != nil {
+				setNotSeen(open, lastingGap(t, whyNotDescribed(err)))
+				return
+			}
+			for _, e := range open {
+				e.Description.Blocked = true
+			}
+		})
+	}
+	wait.Wait()
+}
+
+// lasting repeats a look until no key is left, or the state has lasted. It has no connection during the pauses.
+func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation, look look) ([]*Explanation, error) {
+	window := mustLast
+	if deadline, ok := ctx.Deadline(); ok {
+		window = max(minLast, min(window, time.Until(deadline)/2))
+	}
+	var waited time.Duration
+	for next := firstPause; ; next = min(2*next, window-waited) {
+		lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+		if err != nil {
+			return open, err
+		}
+		lease.ExpectSlow()
+		open, err = look(ctx, lease, open)
+		lease.Release()
+		if err != nil || len(open) == 0 || waited >= window {
+			return open, err
+		}
+		if err := pause(ctx, next); err != nil {
+			return open, err
+		}
+		waited += next
+	}
+}
+
+// isEnding reports whether the coordinator has decided a transaction, and has yet to write its markers. d may be nil.
+func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
+
+// stillEnding is the look at transactional ids. Another start time means another transaction.
+func stillEnding(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
+	started := map[string]int64{}
+	for some := range slices.Chunk(distinctKeys(open), describedPerRequest) {
+		var resp kafkawire.DescribeTransactionsResponse
+		if err := lease.Do(ctx, &kafkawire.DescribeTransactionsRequest{TransactionalIDs: some}, &resp); err != nil {
+			return open, err
+		}
+		for _, t := range resp.Transactions {
+			if t.ErrorCode == kafkawire.ErrNone && strings.HasPrefix(t.State, "Prepare") {
+				started[strings.Clone(t.ID)] = max(0, t.StartMillis)
+			}
+		}
+	}
+	return slices.DeleteFunc(open, func(e *Explanation) bool {
+		start, ending := started[e.Key]
+		return !ending || start != max(0, e.Description.OpenSince.UnixMilli())
+	}), nil
+}

@@ -1,0 +1,48 @@
+package service
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/internal/text/shell"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// lastResort returns what to do if a partition without a leader waits for brokers that will not return, or nil if
+// none of its replicas is down.
+func (x *explanations) lastResort(p *partitions.Partition) *coordsvcv1.LastResort {
+	if known := x.lastResorts[p]; known != nil || len(p.Offline) == 0 {
+		return known
+	}
+	down := slices.Sorted(slices.Values(p.Offline))
+	m := &coordsvcv1.LastResort{Condition: partitions.GoneCondition(down), Advice: partitions.GoneAdvice(down, true)}
+	if len(without(down, p.OnFailedDisk)) == 0 {
+		m.Condition = "If the " + english.Form(len(down), "disk", "disks") + " of " + english.Brokers(down) + " cannot be repaired"
+	}
+	if len(down) < len(p.Replicas) { // a replica runs that Kafka could elect
+		x.addUncleanElection(m, p)
+	}
+	x.lastResorts[p] = m
+	return m
+}
+
+func (x *explanations) addUncleanElection(m *coordsvcv1.LastResort, p *partitions.Partition) {
+	loss := "committed offsets, so consumers may read records again or skip them"
+	switch x.keyType { //nolint:exhaustive // the first text is for groups
+	case kafkawire.KeyTypeTransaction:
+		loss = "the state of transactions, so they may hang or end wrongly"
+	case kafkawire.KeyTypeShare:
+		loss = "acknowledgments, so consumers may get records again"
+	}
+	m.Advice += " As a last resort, an unclean election makes a replica the leader that is out of sync (Kafka 2.4 and later). This can lose " + loss + "."
+	words := []string{"kafka-leader-election.sh", "--bootstrap-server", cmp.Or(x.server, "BROKER:9092")}
+	if x.Secured {
+		words = append(words, "--admin.config", adminFile)
+		m.Advice += " In the command, " + adminFile + " has the client settings of an administrator."
+	}
+	m.Command = shell.Line(append(words, "--election-type", "unclean", "--topic", internalTopic(x.keyType), "--partition", strconv.Itoa(int(p.Index)))...)
+}

@@ -1,0 +1,218 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// A keyProblem keeps the clients of a key from working. Its text is the rest of a sentence about the key.
+type keyProblem struct{ text, advice, command string }
+
+// problemsOf returns the problems of a key that exists, the most certain one first.
+func problemsOf(t kafkawire.KeyType, d *inspect.Description) (list []keyProblem) {
+	if t == kafkawire.KeyTypeTransaction {
+		return transactionProblems(d)
+	}
+	if d.ShareState != nil {
+		list = append(list, shareProblem(d.ShareState))
+	}
+	if d.Blocked {
+		list = append(list, heldOffsets)
+	}
+	if p := stateProblem(d); p.text != "" {
+		list = append(list, p)
+	}
+	if d.Left.Count > 0 {
+		list = append(list, leftProblem(d))
+	}
+	if d.Unassigned {
+		list = append(list, unassignedProblem(d))
+	}
+	return list
+}
+
+func transactionProblems(d *inspect.Description) []keyProblem {
+	topics := cmp.Or(topicsText(d), "its topics")
+	switch {
+	case d.Blocked:
+		return []keyProblem{{
+			text: fmt.Sprintf("is stuck in %s, so consumers with read_committed wait in %s", d.State, topics),
+			advice: "Bring back the leaders and in-sync replicas of these topics. coordsvc is-whole shows what they lack. " +
+				"Kafka then ends the transaction, and a restart of the producer does not help.",
+		}}
+	case d.State == "Ongoing" && d.Timeout > 0 && !d.OpenSince.IsZero() && time.Since(d.OpenSince) > d.Timeout:
+		return []keyProblem{{
+			text: fmt.Sprintf("has a transaction that is past its timeout of %v, so consumers with read_committed wait in %s", d.Timeout, topics),
+			advice: "Restart its producer, which aborts the transaction. Kafka should do that within 10 seconds " +
+				"(transaction.abort.timed.out.transaction.cleanup.interval.ms). If it does not, check the log and the clock of the coordinator.",
+		}}
+	default:
+		return nil
+	}
+}
+
+var heldOffsets = keyProblem{
+	text: "has offsets that an open transaction holds (error 88, UNSTABLE_OFFSET_COMMIT), so consumers cannot start to read",
+	advice: "If this lasts, restart the producer of that transaction, or wait for its timeout. " +
+		"To find it, look for an old transaction that writes to __consumer_offsets.",
+	command: "coordsvc keys -t transaction --state Ongoing -o name | coordsvc explain -t transaction -",
+}
+
+// stateProblem returns the zero value if the state of a group is healthy, or if a member that has left explains it.
+func stateProblem(d *inspect.Description) keyProblem {
+	switch d.State {
+	case "PreparingRebalance":
+		return keyProblem{text: "is rebalancing, and waits for its members to join again", advice: rejoinAdvice(d.Protocol)}
+	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka up to 1.0
+		return keyProblem{
+			text:   "is rebalancing, and waits for the member that assigns the " + workOf(d) + "s",
+			advice: "If this lasts, check the logs of the members for a failed assignment. Kafka does not tell which member assigns.",
+		}
+	case "Assigning", "Reconciling":
+		return reconcilingProblem(d)
+	case "NotReady":
+		sources := ""
+		if topics := topicsText(d); topics != "" {
+			sources = " It reads " + topics + "."
+		}
+		return keyProblem{
+			text: "is not ready, so its members have no tasks",
+			advice: "Check that its source topics exist." + sources + " If they exist, their numbers of partitions may differ, although a join needs equal numbers." +
+				" The logs of the members name the cause.",
+		}
+	default:
+		return keyProblem{}
+	}
+}
+
+// rejoinAdvice is for a classic group.
+func rejoinAdvice(protocol string) string {
+	const unknown = "Kafka does not tell which member a classic group waits for."
+	member, otherwise := "member", ""
+	switch protocol {
+	case "consumer":
+		otherwise = " Or wait for its max.poll.interval.ms."
+	case "connect":
+		member = "worker of Kafka Connect"
+	case "sr":
+		member = "instance of Schema Registry"
+	}
+	return "If this lasts, restart the " + member + " whose log does not show that it joins the group." + otherwise + " " + unknown
+}
+
+func reconcilingProblem(d *inspect.Description) keyProblem {
+	n := d.Awaited.Count
+	switch {
+	case n > 0:
+		step := "accept the new assignment"
+		if d.PartitionsDue {
+			step = "give up " + workOf(d) + "s"
+		}
+		return keyProblem{
+			text: "is rebalancing, and waits for " + membersText(d.Awaited, "member") + " to " + step,
+			advice: english.Form(n, "If this lasts, restart that client.", "If this lasts, restart those clients.") +
+				" Otherwise Kafka removes a member after its max.poll.interval.ms, or after its session timeout if it is dead.",
+		}
+	case d.Left.Count > 0:
+		return keyProblem{}
+	default:
+		return keyProblem{
+			text:   "is rebalancing, so some " + workOf(d) + "s may have no member",
+			advice: "Ask again in some seconds, after the next heartbeats. If this lasts, check that the members run.",
+		}
+	}
+}
+
+func leftProblem(d *inspect.Description) keyProblem {
+	n := d.Left.Count
+	return keyProblem{
+		text: fmt.Sprintf("keeps the %ss of %s, which %s left", workOf(d), membersText(d.Left, "static member"), english.Form(n, "has", "have")),
+		advice: english.Form(n, "Start that client again, with the same group.instance.id.", "Start those clients again, each with its group.instance.id.") +
+			" Otherwise the other members take over after the session timeout.",
+	}
+}
+
+func unassignedProblem(d *inspect.Description) keyProblem {
+	var subscribed []string
+	if topics := topicsText(d); topics != "" {
+		subscribed = append(subscribed, topics)
+	}
+	if d.Pattern != "" {
+		subscribed = append(subscribed, "the pattern "+quoteKey(d.Pattern))
+	} else if d.HasPattern {
+		subscribed = append(subscribed, "a pattern")
+	}
+	text := "has no member with a " + workOf(d)
+	if subscribed == nil {
+		return keyProblem{
+			text:   text + ", because its members subscribe to no topic",
+			advice: "Check the subscription of the members. A pattern may match no topic that they may describe.",
+		}
+	}
+	return keyProblem{
+		text:   text + ", although its members subscribe to " + strings.Join(subscribed, ", and to "),
+		advice: "Check that such topics exist, and that the members may read them. A new group or topic can need some seconds.",
+	}
+}
+
+func shareProblem(e *inspect.Explanation) keyProblem {
+	message, advice := words(kafkawire.KeyTypeShare, "", e)
+	topic := internalTopic(kafkawire.KeyTypeShare)
+	p := keyProblem{advice: advice}
+	switch e.Finding {
+	case inspect.NoLeader:
+		p.text = fmt.Sprintf("may get no records, because partition %d of %s has no leader", e.Partition.Index, topic)
+	case inspect.CommitsFail:
+		p.text = fmt.Sprintf("may get no records, because partition %d of %s cannot store anything", e.Partition.Index, topic)
+	default:
+		p.text = "gets no records: " + strings.TrimSuffix(message, ".")
+	}
+	return p
+}
+
+// workOf names what a group assigns to its members.
+func workOf(d *inspect.Description) string {
+	switch d.Protocol {
+	case "consumer", inspect.ShareGroup:
+		return "partition"
+	case "sr":
+		return "role"
+	default:
+		return "task"
+	}
+}
+
+// membersText returns words such as `member "orders-7" on 10.0.3.7`.
+func membersText(some inspect.SomeMembers, noun string) string {
+	names := make([]string, len(some.First))
+	for n, m := range some.First {
+		names[n] = quoteKey(m.ClientID) + " on " + m.ClientHost
+		if m.InstanceID != "" {
+			names[n] += " (instance " + quoteKey(m.InstanceID) + ")"
+		}
+	}
+	return english.Form(some.Count, noun, noun+"s") + " " + english.Some(names, len(names), some.Count)
+}
+
+// topicsText returns words such as `topics "orders" and "refunds"`, or "" if the key has no topic.
+func topicsText(d *inspect.Description) string {
+	var names []string
+	for _, topic := range d.Topics {
+		names = append(names, fmt.Sprintf("%q", topic)) // a client can subscribe to any text
+	}
+	switch {
+	case names == nil && d.MoreTopics:
+		return "topics that the policy of coordsvc hides"
+	case names == nil:
+		return ""
+	case d.MoreTopics:
+		names = append(names, "others")
+	}
+	return english.Form(len(names), "topic ", "topics ") + english.And(names)
+}
