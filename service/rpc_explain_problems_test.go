@@ -64,7 +64,7 @@ func assigned(members ...has) kafkawire.GroupAssignment {
 	return kafkawire.GroupAssignment{Epoch: 5, Members: members, Topics: []kafkawire.GroupTopic{{Name: "sales"}, {Name: "refunds"}}}
 }
 
-func explainWith(ctx context.Context, t *testing.T, layout democluster.Layout, keyType coordsvcv1.KeyType, key string) *coordsvcv1.Explanation {
+func explainInLayout(ctx context.Context, t *testing.T, layout democluster.Layout, keyType coordsvcv1.KeyType, key string) *coordsvcv1.Explanation {
 	t.Helper()
 	resp, err := serviceOfLayout(t, layout).GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{KeyType: keyType, Key: key, Explain: true})
 	require.NoError(t, err)
@@ -108,7 +108,7 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := explainWith(t.Context(), t, withGroup(c.kind, c.state, c.assignment), coordsvcv1.KeyType_GROUP, "g")
+			e := explainInLayout(t.Context(), t, withGroup(c.kind, c.state, c.assignment), coordsvcv1.KeyType_GROUP, "g")
 			problem := e.GetDescription().GetProblem()
 			require.Equal(t, "SERVING", e.GetFinding())
 			require.Equal(t, c.problem == "", problem == "", problem)
@@ -125,7 +125,7 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 func TestTheAwaitedMemberOfALargeGroupComesFirst(t *testing.T) {
 	members := slices.Repeat([]has{{Epoch: 5, Partitions: 1, Target: 2}}, 1000)
 	members[999] = has{Epoch: 4, Partitions: 7}
-	d := explainWith(t.Context(), t, withGroup("consumer", "Reconciling", assigned(members...)), coordsvcv1.KeyType_GROUP, "g").GetDescription()
+	d := explainInLayout(t.Context(), t, withGroup("consumer", "Reconciling", assigned(members...)), coordsvcv1.KeyType_GROUP, "g").GetDescription()
 	require.Contains(t, d.GetProblem(), `member "app-999"`)
 	require.Len(t, d.GetMembers(), 100)
 	for n, want := range []string{"app-999 7 AWAITED", "app-0 1 "} {
@@ -133,7 +133,7 @@ func TestTheAwaitedMemberOfALargeGroupComesFirst(t *testing.T) {
 		require.Equal(t, want, fmt.Sprint(m.GetClientId(), " ", m.GetPartitions(), " ", m.GetState()))
 	}
 
-	rebalancing := explainWith(t.Context(), t, withGroup("classic/consumer", "PreparingRebalance", assigned()), coordsvcv1.KeyType_GROUP, "g")
+	rebalancing := explainInLayout(t.Context(), t, withGroup("classic/consumer", "PreparingRebalance", assigned()), coordsvcv1.KeyType_GROUP, "g")
 	require.Nil(t, rebalancing.GetDescription().GetMembers()[0].Partitions, "an unknown number is not 0")
 }
 
@@ -182,7 +182,7 @@ func TestExplainFindsHeldOffsets(t *testing.T) {
 			var count atomic.Int64
 			layout := withGroup("consumer", c.state, assigned())
 			layout.Alter = onOffsets(func(p *kafkawire.FetchedOffset) { c.alter(p, count.Add(1)) })
-			e := explainWith(t.Context(), t, layout, coordsvcv1.KeyType_GROUP, "g")
+			e := explainInLayout(t.Context(), t, layout, coordsvcv1.KeyType_GROUP, "g")
 			require.Equal(t, c.problem, strings.Contains(e.GetDescription().GetProblem(), "an open transaction holds (error 88"), e)
 			require.Equal(t, c.problem, strings.Contains(e.GetCommand(), "keys -t transaction --state Ongoing"))
 			require.Equal(t, c.gap == "", e.GetGaps() == nil, e)
@@ -199,8 +199,13 @@ func TestExplainReadsOffsetsOnlyIfThatIsHarmless(t *testing.T) {
 	all := explainAll(t, serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: count}), coordsvcv1.KeyType_GROUP, groups...)
 	require.Equal(t, "explain at most 500 groups in one call", all[0].GetGaps()[0].GetCause())
 
-	followerDead := democluster.Layout{Brokers: 3, Groups: groups, Crashed: []int32{1}, Alter: count}
-	require.NotNil(t, explainWith(t.Context(), t, followerDead, coordsvcv1.KeyType_GROUP, "billing-daily").GetDescription())
+	followerDead := democluster.Layout{Brokers: 3, Groups: groups, Crashed: []int32{1}, Alter: func(node int32, resp kafkawire.Response) {
+		count(node, resp)
+		if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok { // it would show that the follower runs
+			*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
+		}
+	}}
+	require.NotNil(t, explainInLayout(t.Context(), t, followerDead, coordsvcv1.KeyType_GROUP, "billing-daily").GetDescription())
 	require.Zero(t, reads.Load())
 
 	explainAll(t, serviceOfLayout(t, democluster.Layout{Brokers: 3, Groups: groups, Alter: count}), coordsvcv1.KeyType_GROUP, groups[:500]...)
@@ -243,7 +248,7 @@ func TestExplainSaysWhyATransactionIsStuck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := explainWith(t.Context(), t, withTransaction(c.alter), coordsvcv1.KeyType_TRANSACTION, "tx")
+			e := explainInLayout(t.Context(), t, withTransaction(c.alter), coordsvcv1.KeyType_TRANSACTION, "tx")
 			d := e.GetDescription()
 			require.Equal(t, c.problem == "", d.GetProblem() == "", e)
 			require.Contains(t, d.GetProblem(), c.problem)
@@ -259,8 +264,8 @@ func TestTopicsOfAnExplanationObeyThePolicy(t *testing.T) {
 	subscription.Pattern = "ref|sales"
 	late := withTransaction(func(x *kafkawire.DescribedTransaction, _ int64) { x.TimeoutMillis = 1 })
 	for want, e := range map[string]*coordsvcv1.Explanation{
-		`topics "refunds" and others, and to a pattern`: explainWith(ctx, t, withGroup("consumer", "Stable", subscription), coordsvcv1.KeyType_GROUP, "g"),
-		`topics "__consumer_offsets" and others`:        explainWith(ctx, t, late, coordsvcv1.KeyType_TRANSACTION, "tx"),
+		`topics "refunds" and others, and to a pattern`: explainInLayout(ctx, t, withGroup("consumer", "Stable", subscription), coordsvcv1.KeyType_GROUP, "g"),
+		`topics "__consumer_offsets" and others`:        explainInLayout(ctx, t, late, coordsvcv1.KeyType_TRANSACTION, "tx"),
 	} {
 		require.Contains(t, e.GetMessage(), want)
 		require.NotContains(t, protojson.Format(e), "sales")
@@ -277,7 +282,7 @@ func TestExplainANameThatDoesNotExist(t *testing.T) {
 	require.False(t, groups[1].GetDescription().GetExistsAsOtherType())
 	require.Contains(t, groups[1].GetAdvice(), "may also have expired")
 
-	filtered := explainWith(WithKeyFilter(t.Context(), func(string) bool { return true }), t, layout, coordsvcv1.KeyType_GROUP, "billing")
+	filtered := explainInLayout(WithKeyFilter(t.Context(), func(string) bool { return true }), t, layout, coordsvcv1.KeyType_GROUP, "billing")
 	require.False(t, filtered.GetDescription().GetExistsAsOtherType(), "the filter says nothing about transactional ids")
 
 	layout.TransactionalIDs = nil
@@ -310,7 +315,7 @@ func TestLastResort(t *testing.T) {
 	require.Regexp(t, `^kafka-leader-election.sh --bootstrap-server 127\S+ --admin.config admin.properties --election-type unclean --topic __consumer_offsets --partition 43$`, last.GetCommand())
 	require.Nil(t, all[1].GetLastResort())
 
-	allDown := explainWith(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")
+	allDown := explainInLayout(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")
 	require.Equal(t, "If brokers 2, 3 and 4 will not return", allDown.GetLastResort().GetCondition())
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica runs that Kafka could elect")
 }

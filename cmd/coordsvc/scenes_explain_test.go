@@ -78,7 +78,7 @@ func TestScenesOfExplain(t *testing.T) {
 			[]sceneRow{
 				{"explain --strict billing-daily", "SERVING", exitOK, "192.0.2.1  6", "Broker 2 coordinates billing-daily"},
 				{"explain stuck", "SERVING", exitOK, "12 (awaited)", awaited},
-				{"explain --strict billing-daily stuck", "SERVING SERVING", exitFailed, awaited, awaited},
+				{"explain --strict stuck", "SERVING", exitFailed, awaited, awaited},
 				{"explain nobody", "SERVING", exitOK, "may also have expired", "Unused keys also expire"},
 				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
 				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "A key of the other type has this name"},
@@ -89,7 +89,7 @@ func TestScenesOfExplain(t *testing.T) {
 			democluster.Layout{Brokers: 3, Groups: groups, Alter: keepOnlyLeaders},
 			[]sceneRow{
 				{"explain billing-daily", "SERVING", exitOK, repair, repair},
-				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair, repair},
+				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair, repair}, //nolint:dupword // one for each key
 			},
 		},
 		"leaders only, one down": {

@@ -54,6 +54,8 @@ func fill(t *testing.T, m protoreflect.Message, variant int) {
 		case f.IsList() && f.Message() != nil:
 			fill(t, m.Mutable(f).List().AppendMutable().Message(), variant)
 			fill(t, m.Mutable(f).List().AppendMutable().Message(), variant+1)
+		case f.IsList() && f.Kind() == protoreflect.StringKind:
+			m.Mutable(f).List().Append(protoreflect.ValueOfString(string(f.Name())))
 		case f.IsList():
 			m.Mutable(f).List().Append(protoreflect.ValueOfInt32(int32(f.Number())))
 		case f.Message() != nil:

@@ -138,7 +138,7 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 		d.Pattern = clientText(a.Pattern)
 	}
 	if how.full && !a.MoreTopics {
-		d.consumed = a.Topics
+		d.consumed = slices.DeleteFunc(slices.Clone(a.Topics), func(t kafkawire.GroupTopic) bool { return t.Partitions == 0 || len(t.Name) > maxClientText })
 	}
 }
 
