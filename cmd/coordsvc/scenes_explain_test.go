@@ -123,7 +123,7 @@ func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
 func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	t.Parallel()
 	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, Alter: keepOnlyLeaders})
-	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"coordinates orders", "Warning: The partition has only one replica", "192.0.2.1 6"})
+	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"coordinates orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
 	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 	outage := serveLayout(t, democluster.Scene("outage"))

@@ -23,8 +23,6 @@ type explainedKey struct {
 	Members   []member
 	// MoreMembers is the number of members that the API left out.
 	MoreMembers int
-	// Work is the heading of member.Work.
-	Work string
 }
 
 type member struct {
@@ -203,12 +201,12 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 	}
 	facts := []fact{{english.Capitalized(s.Kind.Noun), link{Text: cmp.Or(d.GetSummary(), d.GetState(), "Exists")}}}
 	a.Explained.Facts = append(facts, a.Explained.Facts...)
-	a.Explained.Work = "Partitions"
+	work := "partition"
 	if d.GetType() == "streams" {
-		a.Explained.Work = "Tasks"
+		work = "task"
 	}
 	for _, m := range d.GetMembers() {
-		a.Explained.Members = append(a.Explained.Members, newMember(m))
+		a.Explained.Members = append(a.Explained.Members, newMember(m, work))
 	}
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
 }
@@ -220,10 +218,10 @@ func (s *explainScreen) otherKind() *keyKind {
 	return transactions
 }
 
-func newMember(m *coordsvcv1.Member) member {
-	row := member{Client: shortName(m.GetClientId()), Host: shortName(m.GetHost()), ID: shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId())), Work: "not known"}
+func newMember(m *coordsvcv1.Member, work string) member {
+	row := member{Client: shortName(m.GetClientId()), Host: shortName(m.GetHost()), ID: shortName(cmp.Or(m.GetInstanceId(), m.GetMemberId()))}
 	if m.Partitions != nil {
-		row.Work = english.Number(int(m.GetPartitions()))
+		row.Work = english.Count(int(m.GetPartitions()), work) // a phone shows no headings
 	}
 	if m.GetState() != "" {
 		row.State = &mark{warn, english.Capitalized(strings.ToLower(m.GetState()))}
