@@ -113,7 +113,7 @@ func TestReleasesBefore011(t *testing.T) {
 	e := explainAll(t, unused, coordsvcv1.KeyType_GROUP, "orders")[0]
 	require.Equal(t, "TOPIC_MISSING", e.GetFinding())
 	require.Contains(t, e.GetMessage(), "__consumer_offsets does not exist, or a permission hides it.")
-	require.Equal(t, "__consumer_offsets", e.GetGaps()[0].GetMissingAcl().GetResourceName())
+	require.Nil(t, e.GetGaps()[0].GetMissingAcl(), "the brokers have denied nothing")
 
 	verdict, err := unused.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
 	require.NoError(t, err)

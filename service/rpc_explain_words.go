@@ -55,12 +55,20 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if p := e.Trouble.Problem; p != nil {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, p.Message), p.Advice
 		}
+		if e.Trouble.Invalid {
+			return fmt.Sprintf("%s coordinates %s, but its response is invalid: %s.", broker, name, e.Trouble.Text),
+				"Try again. If this persists, check the broker and any proxy in front of it."
+		}
 		if e.Trouble.NoAddress {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
 				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
 		}
 		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text), silentAdvice(e.Topic.Evidence)
 	case inspect.NotChecked:
+		if quota := e.Trouble.Text; quota != "" {
+			return fmt.Sprintf("the call ran out of time before coordsvc could check %s, because %s.", name, quota),
+				"Ask again with a longer timeout, or raise the quota if the broker has spare capacity."
+		}
 		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer timeout, or with fewer keys."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."

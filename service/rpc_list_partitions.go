@@ -75,9 +75,12 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 func (a *adviser) runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coordsvcv1.RunningBroker {
 	atRisk := r.Partitions.WithFate(partitions.NoCoordinator, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
-		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS, NoResponse: survey.Silent[node],
+		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS,
 		GroupsAtRisk: atRisk.Keys(kafkawire.KeyTypeGroup), TransactionalIdsAtRisk: atRisk.Keys(kafkawire.KeyTypeTransaction),
 		TopicsAtRisk: uint32(r.Topics.AtRisk),
+	}
+	if !slices.Contains(survey.Responding, node) {
+		m.NoResponse = survey.Silent[node]
 	}
 	m.NotChecked, _ = a.gapsToProto(r.NotChecked)
 	for i := range r.Partitions {

@@ -4,11 +4,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -100,5 +103,60 @@ func TestGapsNameTheMissingAPI(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), ": the broker does not offer "+api.String())
 		require.NotRegexp(t, `(?i)release|before \d`, verdict.String())
+	}
+}
+
+func TestUnlistedTopicIsNoDenial(t *testing.T) {
+	s := serviceOfLayout(t, democluster.Layout{Brokers: 3, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
+		withoutAPIs(resp, kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeLogDirs, kafkawire.APIKeyMetadata)
+		if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+			offered.APIs = append(offered.APIs, kafkawire.APIVersionRange{Key: kafkawire.APIKeyMetadata, Max: 9})
+		}
+	}})
+	require.Equal(t, "TOPIC_MISSING", explainAll(t, s, coordsvcv1.KeyType_GROUP, "orders")[0].GetFinding())
+	verdict, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
+	require.NoError(t, err)
+	require.NotRegexp(t, `(?i)grant|\bACLs? (may )?hide`, verdict.String())
+}
+
+// A broker that sends an invalid response, or that throttles, keeps a verdict from being safe. But it is not silent.
+func TestRespondingBrokerIsNotSilent(t *testing.T) {
+	invalid := func(r *kafkatest.Request) { r.ReplyAs(r.CorrelationID, 0, new(kafkawire.SaslHandshakeResponse)) }
+	throttles := func(r *kafkatest.Request) {
+		r.Reply(&kafkawire.OffsetFetchResponse{GroupID: "orders", ThrottleMillis: 30_000})
+		r.Conn.Sleep(30 * time.Second)
+	}
+	for name, c := range map[string]struct {
+		api     kafkawire.APIKey
+		handler kafkatest.Handler
+		want    string
+	}{
+		"invalid probe":  {kafkawire.APIKeyOffsetFetch, invalid, "invalid"},
+		"invalid list":   {kafkawire.APIKeyListGroups, invalid, "cannot decode"},
+		"invalid quorum": {kafkawire.APIKeyDescribeQuorum, invalid, "cannot decode"},
+		"quota":          {kafkawire.APIKeyOffsetFetch, throttles, "quota"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				defer time.Sleep(time.Minute) // until shared reads have ended
+				s := startTrio(t, trioState{replicas: [][]int32{{1, 2, 3}, {1, 2, 3}}}, c.api)
+				s.finder = NewFinder(s.cluster, FinderConfig{})
+				defer s.finder.Close(t.Context())
+				for _, stub := range s.stubs {
+					stub.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator {
+						return kafkatest.CoordinatorAt(s.stubs[0].Broker())
+					})
+					stub.On(c.api, c.handler)
+				}
+				verdict, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, IgnoreTopics: []string{"*"}})
+				require.NoError(t, err)
+				require.Contains(t, verdict.GetMessage(), "could not check")
+				require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), c.want)
+				require.NotRegexp(t, `no response|not respond|LEADER_SILENT`, verdict.String())
+				if name == "invalid probe" {
+					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but its response is invalid: ")
+				}
+			})
+		})
 	}
 }

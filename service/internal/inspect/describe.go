@@ -57,7 +57,7 @@ func descriptionGap(why Cause) *Gap {
 // whyNotDescribed returns the cause for a request about keys that has failed.
 func whyNotDescribed(err error) Cause {
 	cause := failed(err)
-	if timedOut(err) && !cause.Overdue {
+	if timedOut(err) && !cause.Overdue && !isThrottled(err) {
 		cause.Text = "the call ran out of time"
 	}
 	return cause

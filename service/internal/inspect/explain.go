@@ -80,7 +80,7 @@ type Explanation struct {
 	Brokers int
 	// StoppedNotSeen says that Brokers lacks stopped brokers, although they can get a replica.
 	StoppedNotSeen bool
-	// Trouble says why the coordinator is Unreachable.
+	// Trouble says why the coordinator is Unreachable, or names the quota if it is NotChecked.
 	Trouble Trouble
 
 	response partitions.Response // of the leader, about the whole partition
@@ -91,6 +91,8 @@ type Trouble struct {
 	Text string
 	// NoAddress means that the pool has no address for the broker. The broker itself may work.
 	NoAddress bool
+	// Invalid means that the broker has responded, but coordsvc cannot decode the response.
+	Invalid bool
 	// Problem is not nil if the address of the broker is at fault.
 	Problem *AddressProblem
 }

@@ -91,11 +91,14 @@ const fairWait = time.Second
 // blame returns the finding for keys whose request failed. A timeout is not the fault of a broker
 // that is excused: it answered other requests, or had too little time.
 func blame(err error, excused bool) (Finding, Trouble) {
+	if isThrottled(err) {
+		return NotChecked, Trouble{Text: reason(err)}
+	}
 	ranOutOfTime := excused && timedOut(err) && !failed(err).Overdue
 	if pool.KindOf(err) == pool.Exhausted || ranOutOfTime {
 		return NotChecked, Trouble{}
 	}
-	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}
+	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker), Invalid: isInvalid(err)}
 	errors.As(err, &trouble.Problem)
 	return Unreachable, trouble
 }

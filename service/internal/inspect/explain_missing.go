@@ -18,7 +18,7 @@ func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Abse
 		all[n] = Explanation{Finding: NotAllowed, Topic: topic, MissingACL: ACL{"DESCRIBE", "TOPIC", topic.Name}, Denial: absence.Denied[key]}
 		if all[n].Denial != kafkawire.ErrNone {
 			all[n].MissingACL = KeyACL(topic.KeyType, key)
-		} else if view.version < sinceKafka011 { // nothing shows that Kafka has denied anything
+		} else if view.unknowable { // nothing shows that Kafka has denied anything
 			all[n] = Explanation{Finding: TopicMissing, Topic: topic, TopicNotSeen: view.gap(GapPartitions)}
 		}
 	}

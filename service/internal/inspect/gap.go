@@ -49,6 +49,8 @@ type Cause struct {
 	MissingACL ACL // zero if no ACL helps
 	// Failed reports that a request failed, so another attempt may show the fact.
 	Failed bool
+	// Responds reports that the broker is not silent: its response is invalid, or its quota has used up the time.
+	Responds bool
 	// Overdue reports that a broker owes a response, so a longer timeout does not help. ZooKeeper and Final are
 	// those of [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
@@ -59,7 +61,7 @@ type Cause struct {
 }
 
 func failed(err error) Cause {
-	cause := Cause{Text: reason(err), Failed: true}
+	cause := Cause{Text: reason(err), Failed: true, Responds: isInvalid(err) || isThrottled(err)}
 	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
 		cause.Overdue = true
 		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final

@@ -75,6 +75,7 @@ func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
 		return anyBroker(ctx, i.cluster, readQuorum)
 	})
 	if err != nil {
+		err = i.cluster.NameQuota(err, pool.Want{})
 		return &Quorum{NotSeen: failed(err), silent: isSilence(err, time.Since(asked) < fairWait)}
 	}
 	return q

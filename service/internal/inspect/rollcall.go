@@ -66,7 +66,7 @@ func (i *Inspector) callRoll(ctx context.Context) (*rollCall, error) {
 // isSilence reports whether an error is the fault of the broker, and not of its address or of coordsvc.
 func isSilence(err error, excused bool) bool {
 	finding, trouble := blame(err, excused)
-	return finding == Unreachable && !trouble.NoAddress && trouble.Problem == nil
+	return finding == Unreachable && !trouble.NoAddress && !trouble.Invalid && trouble.Problem == nil
 }
 
 func (i *Inspector) listBrokersAt(ctx context.Context, node int32) ([]int32, error) {

@@ -100,10 +100,16 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 
 // responseAfter returns what a failed request says about a leader. excused is that of blame.
 func responseAfter(err error, excused bool) partitions.Response {
-	if isSilence(err, excused) {
+	switch {
+	case isInvalid(err):
+		return partitions.Invalid
+	case isThrottled(err):
+		return partitions.Throttled
+	case isSilence(err, excused):
 		return partitions.NoResponse
+	default:
+		return partitions.NotReached
 	}
-	return partitions.NotReached
 }
 
 func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32, indexes []int32) (Cause, error) {

@@ -17,8 +17,10 @@ import (
 // a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Silent has the error of each broker that did not respond.
-	Silent map[int32]string
+	// Silent has the error of each broker that gave no usable response. Those in Responding are not really silent,
+	// see [Cause.Responds].
+	Silent     map[int32]string
+	Responding []int32
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
 	// Gaps name the topics whose leaders coordsvc may not ask.
@@ -36,10 +38,11 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		l, err := i.lists.Get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.askLoading(ctx, node)
 		})
+		err = i.cluster.NameQuota(err, pool.Want{Node: &node})
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
-			s.Silent[node] = reason(err)
+			s.addSilent(node, failed(err))
 		} else if l.loading {
 			s.Loading = append(s.Loading, node)
 		}
@@ -83,6 +86,13 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
+func (s *Survey) addSilent(node int32, why Cause) {
+	s.Silent[node] = why.Text
+	if why.Responds {
+		s.Responding = append(s.Responding, node)
+	}
+}
+
 // askLeaders asks the leaders of a topic at the same time, except some. It reports whether Kafka denies this.
 func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) bool {
 	var denied atomic.Bool
@@ -107,8 +117,15 @@ func (s *Survey) addResponses(topic *Topic) {
 		if topic.ledWith(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
 			count.loading = append(count.loading, node)
 		}
-		if topic.ledWith(node, partitions.NoResponse) != nil && s.Silent[node] == "" {
-			s.Silent[node] = "it did not say whether it serves its partitions of " + topic.Name
+		question := "whether it serves its partitions of " + topic.Name
+		switch {
+		case s.Silent[node] != "":
+		case topic.ledWith(node, partitions.NoResponse) != nil:
+			s.addSilent(node, Cause{Text: "it did not say " + question})
+		case topic.ledWith(node, partitions.Invalid) != nil:
+			s.addSilent(node, Cause{Text: "it sent an invalid response when coordsvc asked " + question, Responds: true})
+		case topic.ledWith(node, partitions.Throttled) != nil:
+			s.addSilent(node, Cause{Text: "a quota throttled coordsvc when it asked " + question, Responds: true})
 		}
 	}
 	s.Loading = append(s.Loading, count.loading...)

@@ -39,6 +39,7 @@ type View struct {
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
 	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
+	unknowable bool  // nothing shows whether the Hidden topics are Missing
 }
 
 // A Topic is one internal topic.
@@ -238,6 +239,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	var acls kafkawire.DescribeACLsResponse
 	err := lease.Do(ctx, new(kafkawire.DescribeACLsRequest), &acls)
 	if pool.KindOf(err) == pool.Unsupported {
+		view.unknowable = unclear
 		return nil
 	}
 	if err != nil {
@@ -327,6 +329,9 @@ func (view *View) reportHidden() {
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.unclear && view.ZooKeeper.Failed { // the topic may only be missing
 				cause = view.ZooKeeper
+			}
+			if view.unknowable {
+				cause = Cause{Text: "the brokers do not list it, and do not show whether it is missing or hidden"}
 			}
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})
 		case t.State == Present && t.MinInSync == 0:

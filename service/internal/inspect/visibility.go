@@ -23,6 +23,8 @@ type Visibility struct {
 	// Likely reports that an Unlisted broker probably hides nothing, because coordsvc may describe
 	// a topic of a random name. Only an ACL that denies single topics can then hide some.
 	Likely bool
+	// NoACLs reports that the brokers offer no API for ACLs, so ACLs are only one way in which they may hide topics.
+	NoACLs bool
 }
 
 // DescribeTopics is the cause of topics that ACLs hide.
@@ -46,6 +48,7 @@ func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time
 			v := i.hiddenOn(ctx, s, began, node)
 			if v.Unlisted != (Cause{}) {
 				v = v.guess(wildcard())
+				v.NoACLs = i.cluster.OffersNoACLs()
 			}
 			mu.Lock()
 			defer mu.Unlock()

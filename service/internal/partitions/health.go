@@ -36,6 +36,8 @@ const (
 	HasLeft // it no longer leads the partition
 	NoResponse
 	NotReached // by a fault of its address, or of coordsvc
+	Invalid    // coordsvc cannot decode its response
+	Throttled  // the time ran out while its quota throttled coordsvc
 )
 
 // Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.
@@ -60,9 +62,10 @@ func (e *Evidence) silent() []int32 {
 
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health {
-	noWord := leader == NotAsked || leader == NotReached
+	notReached := leader == NotReached || leader == Invalid || leader == Throttled
+	noWord := leader == NotAsked || notReached
 	leaderIsSilent := leader == NoResponse || noWord && slices.Contains(e.silent(), p.Leader)
-	leaderNotSeen := leader == HasLeft || leader == NotReached || noWord && slices.Contains(e.Unreached, p.Leader)
+	leaderNotSeen := leader == HasLeft || notReached || noWord && slices.Contains(e.Unreached, p.Leader)
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
 	switch {
 	case p.Hidden:

@@ -77,7 +77,9 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" that ACLs hide", inspect.DescribeTopics, s.Strict)
 	}
 	for _, node := range s.concerned() {
-		if v := s.facts.Visibility[node]; v.Likely {
+		if v := s.facts.Visibility[node]; v.NoACLs {
+			add(inspect.GapTopics, "topics that the brokers may hide", v.Unlisted, s.Strict && !v.Likely)
+		} else if v.Likely {
 			add(inspect.GapTopics, "topics that a DENY ACL may hide", v.Unlisted, false)
 		} else if v.Unlisted != (inspect.Cause{}) {
 			add(inspect.GapTopics, "topics that ACLs may hide", v.Unlisted, s.Strict)

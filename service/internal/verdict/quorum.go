@@ -116,6 +116,9 @@ func quorumSilent(s *Stop) *Reason {
 	if s.IgnoreQuorum || !s.facts.Quorum.NotSeen.Failed {
 		return nil
 	}
+	if why := s.facts.Quorum.NotSeen; why.Responds {
+		return &Reason{Message: "it could not check the quorum of the controllers", Advice: unusableAdvice, WaitingHelps: true, effects: []string{why.Text}}
+	}
 	return &Reason{
 		Message:      "the quorum of the controllers does not respond, so perhaps no leader can move",
 		Advice:       "Check that a majority of the controllers runs, and wait until they have elected a leader.",

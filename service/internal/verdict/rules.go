@@ -213,6 +213,11 @@ func brokerSilent(s *Stop) *Reason {
 	if nodes == nil {
 		return nil
 	}
+	silent := filter(nodes, func(node int32) bool { return !slices.Contains(s.facts.Survey.Responding, node) })
+	if silent == nil {
+		return brokerUnusable(s, nodes)
+	}
+	nodes = silent
 	r := &Reason{
 		Message: "there is no response from " + english.Brokers(nodes) + ", which Kafka lists as running",
 		Advice:  "Ask again in some seconds. If this persists, check that coordsvc can reach " + english.Brokers(nodes) + ".",
@@ -226,6 +231,17 @@ func brokerSilent(s *Stop) *Reason {
 	}
 	return r
 }
+
+// brokerUnusable is for brokers that respond, but not in a way that shows their state.
+func brokerUnusable(s *Stop, nodes []int32) *Reason {
+	return &Reason{
+		Message: "it could not check " + english.Brokers(nodes),
+		Advice:  unusableAdvice, Brokers: nodes, WaitingHelps: true,
+		effects: []string{s.facts.Survey.Silent[nodes[0]]},
+	}
+}
+
+const unusableAdvice = "Ask again with a longer --timeout. If this persists, check the quotas of the brokers, and any proxy in front of them."
 
 func brokerDown(s *Stop) *Reason {
 	absent := filter(s.expected, func(node int32) bool {
