@@ -41,7 +41,7 @@ type DescribedTransaction struct {
 	TimeoutMillis int32
 	// Topics are those of the open transaction that the client may describe. While the transaction ends, they are
 	// the topics that still lack its marker.
-	Topics []string
+	Topics List[string]
 }
 
 // minDescribedTransaction is the smallest size of a transaction, in bytes.
@@ -56,7 +56,7 @@ func (m *DescribeTransactionsResponse) check(v Version) error {
 	for i := range m.Transactions {
 		c.string("TransactionalId", m.Transactions[i].ID)
 		c.string("TransactionState", m.Transactions[i].State)
-		c.strings("Topic", m.Transactions[i].Topics)
+		c.strings("Topic", m.Transactions[i].Topics.Items())
 	}
 	return c.err
 }
@@ -78,8 +78,8 @@ func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, er
 		w.int64(t.StartMillis)
 		w.int64(0)
 		w.int16(0)
-		w.array(len(t.Topics))
-		for _, topic := range t.Topics {
+		w.array(len(t.Topics.Items()))
+		for _, topic := range t.Topics.Items() {
 			w.string(topic)
 			w.array(0)
 			w.tags()
@@ -123,11 +123,12 @@ func (t *DescribedTransaction) decode(r *reader, topics *blocks[string]) {
 	t.StartMillis = r.int64("TransactionStartTimeMs")
 	r.int64("ProducerId")
 	r.int16("ProducerEpoch")
-	t.Topics = topics.array(r, "Topics", 1+1+1)
+	names := topics.array(r, "Topics", 1+1+1)
+	t.Topics = ListOf(names)
 	r.enter("Topics")
-	for i := range t.Topics {
+	for i := range names {
 		r.at(i)
-		t.Topics[i] = r.string("Topic")
+		names[i] = r.string("Topic")
 		r.view("Partitions", 4*r.array("Partitions", 4), false)
 		r.tags()
 	}

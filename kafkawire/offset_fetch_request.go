@@ -20,7 +20,7 @@ package kafkawire
 // Source: OffsetFetchRequest.json; KIP-447 (v7), KIP-709 (v8).
 type OffsetFetchRequest struct {
 	GroupID string
-	Topics  []OffsetFetchTopic
+	Topics  List[OffsetFetchTopic]
 	// AllTopics selects each partition that has a committed offset, instead of Topics.
 	AllTopics bool
 	// RequireStable asks for UNSTABLE_OFFSET_COMMIT in place of an offset that an open transaction may change.
@@ -43,7 +43,7 @@ func (m *OffsetFetchRequest) check(v Version) error {
 	c := checker{message: "OffsetFetchRequest", version: v}
 	c.spoken(APIKeyOffsetFetch)
 	c.string("GroupId", m.GroupID)
-	for _, topic := range m.Topics {
+	for _, topic := range m.Topics.Items() {
 		c.string("Name", topic.Name)
 	}
 	if m.RequireStable && v < FirstStableOffsets {
@@ -78,8 +78,8 @@ func (m *OffsetFetchRequest) encodeTopics(w *writer) {
 		w.nullArray()
 		return
 	}
-	w.array(len(m.Topics))
-	for _, topic := range m.Topics {
+	w.array(len(m.Topics.Items()))
+	for _, topic := range m.Topics.Items() {
 		w.string(topic.Name)
 		w.int32s(topic.Partitions)
 		w.tags()
@@ -108,11 +108,13 @@ func (m *OffsetFetchRequest) Decode(src []byte, v Version) error {
 func (m *OffsetFetchRequest) decodeTopics(r *reader) {
 	n := r.nullableArray("Topics", 1+1+1)
 	m.AllTopics = n == null
+	var topics []OffsetFetchTopic
 	r.enter("Topics")
 	for i := 0; i < n && r.err == nil; i++ {
 		r.at(i)
-		m.Topics = append(m.Topics, OffsetFetchTopic{Name: r.string("Name"), Partitions: r.int32s("Partitions")})
+		topics = append(topics, OffsetFetchTopic{Name: r.string("Name"), Partitions: r.int32s("Partitions")})
 		r.tags()
 	}
 	r.leave()
+	m.Topics = ListOf(topics)
 }

@@ -33,7 +33,7 @@ type OffsetFetchResponse struct {
 	// ErrorCode is NONE if the broker serves the group, COORDINATOR_LOAD_IN_PROGRESS
 	// while it loads the group, and NOT_COORDINATOR if another broker coordinates it.
 	ErrorCode ErrorCode
-	Topics    []FetchedTopic
+	Topics    List[FetchedTopic]
 }
 
 // A FetchedTopic is one topic in an [OffsetFetchResponse].
@@ -63,7 +63,7 @@ func (m *OffsetFetchResponse) check(v Version) error {
 	c := checker{message: "OffsetFetchResponse", version: v}
 	c.spoken(APIKeyOffsetFetch)
 	c.string("GroupId", m.GroupID)
-	for _, topic := range m.Topics {
+	for _, topic := range m.Topics.Items() {
 		c.string("Name", topic.Name)
 	}
 	return c.err
@@ -82,9 +82,9 @@ func (m *OffsetFetchResponse) Encode(dst []byte, v Version) ([]byte, error) {
 		w.array(1)
 		w.string(m.GroupID)
 	}
-	w.array(len(m.Topics))
-	for i := range m.Topics {
-		m.Topics[i].encode(&w, v)
+	w.array(len(m.Topics.Items()))
+	for _, topic := range m.Topics.Items() {
+		topic.encode(&w, v)
 	}
 	w.int16(int16(m.ErrorCode))
 	if v >= 8 {
@@ -136,12 +136,13 @@ func (m *OffsetFetchResponse) decodeTopics(r *reader) {
 	if n == 0 {
 		return
 	}
-	m.Topics = make([]FetchedTopic, n)
+	topics := make([]FetchedTopic, n)
+	m.Topics = ListOf(topics)
 	var offsets blocks[FetchedOffset]
 	r.enter("Topics")
-	for i := range m.Topics {
+	for i := range topics {
 		r.at(i)
-		topic := &m.Topics[i]
+		topic := &topics[i]
 		topic.Name = r.string("Name")
 		topic.Partitions = offsets.array(r, "Partitions", minFetchedOffset)
 		for j := range topic.Partitions {

@@ -58,17 +58,6 @@ func (p *page) grant(operation string, resources ...string) string {
 	return shell.Line(slices.Concat(p.brokers.GetGrantCommand(), []string{"--operation", operation}, resources)...)
 }
 
-// kafkaTool returns a command line for one of Kafka's own tools.
-func (p *page) kafkaTool(tool string, args ...string) string {
-	server := "BROKER:9092"
-	for _, b := range slices.Backward(p.brokers.GetBrokers()) {
-		if b.GetReachable() {
-			server = address(b)
-		}
-	}
-	return shell.Line(append([]string{tool, "--bootstrap-server", server}, args...)...)
-}
-
 // isGrant reports whether a command has the placeholder for the principal of coordsvc.
 func isGrant(command string) bool {
 	return strings.Contains(command, " --allow-principal User:coordsvc ")

@@ -88,16 +88,19 @@ func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) ka
 	if resp.ErrorCode != kafkawire.ErrNone {
 		return resp
 	}
+	topics := req.Topics.Items()
 	if req.AllTopics {
-		req.Topics = []kafkawire.OffsetFetchTopic{{Name: demoTopic, Partitions: []int32{0}}}
+		topics = []kafkawire.OffsetFetchTopic{{Name: demoTopic, Partitions: []int32{0}}}
 	}
-	for _, topic := range req.Topics {
+	var rows []kafkawire.FetchedTopic
+	for _, topic := range topics {
 		fetched := kafkawire.FetchedTopic{Name: topic.Name}
 		for _, p := range topic.Partitions {
 			fetched.Partitions = append(fetched.Partitions, kafkawire.FetchedOffset{Partition: p, Offset: -int64(min(p, 1))})
 		}
-		resp.Topics = append(resp.Topics, fetched)
+		rows = append(rows, fetched)
 	}
+	resp.Topics = kafkawire.ListOf(rows)
 	return resp
 }
 
@@ -114,7 +117,7 @@ func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Respo
 			row.State = c.transactions[node][at].State
 			if since, open := c.layout.OpenSince[id]; open {
 				row.StartMillis = since.UnixMilli()
-				row.Topics = []string{demoTopic}
+				row.Topics = kafkawire.ListOf([]string{demoTopic})
 			}
 		}
 		resp.Transactions = append(resp.Transactions, row)

@@ -118,7 +118,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 
 func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Description {
 	d := &Description{Exists: true, State: clientText(t.State), Timeout: time.Duration(t.TimeoutMillis) * time.Millisecond}
-	d.addTopics(t.Topics, how)
+	d.addTopics(t.Topics.Items(), how)
 	// Kafka keeps the start of a transaction after its end.
 	if open := t.State == "Ongoing" || d.isEnding(); open && t.StartMillis > 0 {
 		d.OpenSince = time.UnixMilli(t.StartMillis)

@@ -79,7 +79,7 @@ func (h heldOffsets) fetch(ctx context.Context, lease *pool.Lease, open []*Expla
 	resps := make([]kafkawire.Response, len(open))
 	for n, e := range open {
 		topics := h.selection(e)
-		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: topics, AllTopics: topics == nil, RequireStable: stable}
+		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: stable}
 		resps[n] = new(kafkawire.OffsetFetchResponse)
 	}
 	v, err := lease.Version(kafkawire.APIKeyOffsetFetch)
@@ -94,7 +94,7 @@ func (h heldOffsets) fetch(ctx context.Context, lease *pool.Lease, open []*Expla
 			e.DescriptionNotSeen = lastingGap(kafkawire.KeyTypeGroup, failed(codeError(resp.ErrorCode)))
 		}
 		kept := map[topicPartition]int64{}
-		for _, topic := range resp.Topics {
+		for _, topic := range resp.Topics.Items() {
 			for _, p := range topic.Partitions {
 				id := topicPartition{topic.Name, p.Partition}
 				if offset, ok := keep(e, id, p); ok {
