@@ -103,7 +103,7 @@ func (c *Cluster) round() int64 {
 	next = min(next, c.reach(now))
 	for _, b := range c.brokers {
 		b.noteState(now)
-		if c.keepsWarm(b) && b.open()+b.dialing == 0 {
+		if c.keepsWarm(b) && (b.open()+b.dialing == 0 || c.lacksSpare(b, now)) {
 			switch paced := c.warmAt - maxBackgroundDials*int64(backgroundDialEvery); {
 			case now < b.health.noDialUntil || now < paced || c.dialing >= maxBackgroundDials:
 				next = min(next, max(b.health.noDialUntil, paced))

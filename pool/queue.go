@@ -306,7 +306,7 @@ func (c *Cluster) growForOneBroker(now int64) (others int) {
 		want := &e.Value.(*waiter).want
 		if !want.oneBroker() {
 			others++
-		} else if b := c.nextDial(want, now); b != nil && b.dialing == b.slow {
+		} else if b := c.nextDial(want, now); b != nil && b.dialing == b.slow && !c.lacksShare(want, b) {
 			c.dial(b)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
@@ -35,7 +36,28 @@ func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil
 
 // lacksShare reports whether the caller yields, and such callers have their share of b. c.mu is held.
 func (c *Cluster) lacksShare(want *Want, b *broker) bool {
-	return want.yields && len(b.yielding) >= max(1, c.cfg.MaxConnectionsPerBroker*3/4)
+	return want.yields && len(b.yielding) >= c.share()
+}
+
+// share returns the number of connections to one broker that yielding callers get together.
+func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
+
+// prepareFor is how long [Cluster.Prepare] counts.
+const prepareFor = 5 * time.Second
+
+// Prepare begins to open the connections that yielding callers may use together, to each broker that responds. Call it
+// some time before many requests to all brokers. On a slow link, a new connection takes longer than they do.
+func (c *Cluster) Prepare() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.prepareUntil = c.clock.now() + int64(prepareFor)
+	c.wake()
+}
+
+// lacksSpare reports whether to dial b because of [Cluster.Prepare]. c.mu is held.
+func (c *Cluster) lacksSpare(b *broker, now int64) bool {
+	works := b.open() > 0 && !b.health.unhealthy(now)
+	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
 // waitsForShare reports whether lacksShare is true for a broker that the caller accepts. c.mu is held.

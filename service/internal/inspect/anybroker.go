@@ -111,6 +111,6 @@ func (a *attempts) next() pool.Want {
 		return pool.Want{Avoid: slices.Clone(a.tried)}
 	}
 	node := a.sources[0]
-	a.sources = slices.Concat(a.sources[1:], a.sources[:1])
+	a.sources = rotate(a.sources, 1)
 	return pool.Want{Node: &node}
 }

@@ -41,32 +41,43 @@ type Facts struct {
 	// AddressProblems may be why brokers of the survey are silent.
 	AddressProblems []AddressProblem
 
-	snapshot *snapshot // nil until a fact needs one
-	fenced   []int32   // only if a node that is not listed follows the quorum
+	snapshot    *snapshot // nil until a fact needs one
+	ownDefaults *ownDefaults
+	fenced      []int32 // only if a node that is not listed follows the quorum
 }
 
-// Facts reads the quorum, and the internal topics of all key types from a broker that keeps up with it.
+// Facts reads the quorum, and the internal topics of all key types from a broker that keeps up with it. On a slow link,
+// each request that waits for another one counts, so it also begins to read all topics.
 func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	began := time.Now()
-	roll, err := i.callRoll(ctx)
+	i.cluster.Prepare()
+	first, err := i.askFirst(ctx, AllKeyTypes)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(withSources(ctx, roll.sources))
+	if first.view == nil || !first.view.Redpanda {
+		i.beginSnapshot(withSources(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node))), began)
+	}
+	roll := i.callRoll(ctx, first)
+	defaults := i.beginOwnDefaults(ctx, roll)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	quorums := make(chan *Quorum, 1)
-	go func() { quorums <- i.quorum(ctx, began) }()
-	f, err := i.readFacts(ctx, began)
+	elsewhere := withSources(ctx, rotate(roll.sources, 1)) // so that it needs no second connection to a broker
+	go func() { quorums <- i.quorum(elsewhere, began) }()
+	f, err := i.readFacts(ctx, roll, began)
 	if err != nil {
 		return nil, err
 	}
 	quorum := <-quorums
 	if roll.dropBehind(quorum) && len(roll.sources) > 0 { // the view may be from that broker
-		if f, err = i.readFacts(withSources(ctx, roll.sources), time.Now()); err != nil {
+		roll.view = nil
+		if f, err = i.readFacts(ctx, roll, time.Now()); err != nil {
 			return nil, err
 		}
 	}
 	f.Quorum = quorum
+	f.ownDefaults = defaults
 	f.addRollCall(roll)
 	f.addQuorum(quorum)
 	f.CutOff = f.cutOff()
@@ -74,23 +85,25 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	return f, nil
 }
 
-// readFacts returns facts that have only a view, which was requested after began.
-func (i *Inspector) readFacts(ctx context.Context, began time.Time) (f *Facts, err error) {
-	f = new(Facts)
-	f.View, err = anyBroker(ctx, i.cluster, readSmallView)
+// readFacts returns facts that have only a view, which comes from a source and was requested after began.
+func (i *Inspector) readFacts(ctx context.Context, roll *rollCall, began time.Time) (f *Facts, err error) {
+	ctx = withSources(ctx, roll.sources)
+	f = &Facts{View: roll.view}
+	if f.View == nil {
+		f.View, err = anyBroker(ctx, i.cluster, readSmallView)
+	}
 	if err == nil && f.View == nil {
-		if f.snapshot, err = i.snapshot(ctx, began); err == nil {
+		if f.snapshot, err = i.currentSnapshot(ctx, roll, began); err == nil {
 			f.View = f.snapshot.view.clone()
 		}
-	}
-	if err == nil {
-		err = i.addSettings(ctx, f.View)
 	}
 	if err != nil {
 		return nil, err
 	}
 	f.began = began
-	i.confirm(ctx, f.View)
+	if err := i.completeView(ctx, f.View); err != nil {
+		return nil, err
+	}
 	return f, nil
 }
 
@@ -141,6 +154,10 @@ const memoryPerTopic = 128
 
 // readUserTopics returns min.insync.replicas for each topic of the view, which the survey still reads.
 func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int32) (internal []int32) {
+	var wait sync.WaitGroup
+	defer wait.Wait()
+	defaults := make(chan brokerDefault, 1)
+	wait.Go(func() { defaults <- i.internalDefault(ctx, f) })
 	if err := i.ReadHosts(ctx, f); err != nil {
 		f.TopicsNotSeen = failed(err)
 		return nil
@@ -150,8 +167,6 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		f.TopicsNotSeen = failed(err)
 		return nil
 	}
-	var wait sync.WaitGroup
-	defer wait.Wait()
 	wait.Go(func() { f.Visibility = i.visibility(ctx, s, f.began, brokers) })
 
 	reader := &partitions.Reader{Release: s.release, Running: s.running}
@@ -167,7 +182,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	}
 	present := f.names(Present)
 	var settings []Settings
-	settings, f.DefaultsNotSeen = i.agreedSettings(ctx, s, append(names, present...))
+	settings, f.DefaultsNotSeen = i.agreedSettings(ctx, f, append(names, present...), defaults)
 	if f.DefaultsNotSeen.ZooKeeper {
 		f.ZooKeeper = f.DefaultsNotSeen
 	}
@@ -189,19 +204,22 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 }
 
 // agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
-func (i *Inspector) agreedSettings(ctx context.Context, s *snapshot, topics []string) (_ []Settings, defaultsNotSeen Cause) {
-	list := i.settings(ctx, s, topics)
+func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []string, internal <-chan brokerDefault) (_ []Settings, defaultsNotSeen Cause) {
+	list := i.settings(ctx, f.snapshot, topics)
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })
 	if first < 0 {
 		return list, Cause{}
 	}
-	highest, notSeen := i.highestDefault(ctx, topics[first], s.running)
+	d := <-internal
+	if d == (brokerDefault{}) {
+		d = i.readDefault(ctx, f, topics[first])
+	}
 	for n := range list {
 		if list[n].inherited {
-			list[n].MinInSync = max(list[n].MinInSync, highest)
+			list[n].MinInSync = max(list[n].MinInSync, d.highest)
 		}
 	}
-	return list, notSeen
+	return list, d.notSeen
 }
 
 // ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper.

@@ -249,7 +249,7 @@ func TestNodesByName(t *testing.T) {
 	require.ErrorContains(t, f.CheckNode(9), "if it is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
-// With ZooKeeper, the brokers get their requests one after the other.
+// With ZooKeeper, the brokers get requests for a topic one after the other, but those for their own settings together.
 func TestLateDefaultIsAGap(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newScriptOf(t, 30)
@@ -257,6 +257,18 @@ func TestLateDefaultIsAGap(t *testing.T) {
 		s.minInSync.Settings[0].Inherited = true
 		for _, stub := range s.stubs {
 			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.configure))
+		}
+		require.Zero(t, factsOf(t, s.inspector(t), 1).DefaultsNotSeen)
+
+		for _, stub := range s.stubs {
+			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, func(r *kafkatest.Request) {
+				var req kafkawire.DescribeConfigsRequest
+				if req.Decode(r.Body, r.Version) == nil && req.Resources[0].Type == kafkawire.ConfigResourceBroker {
+					r.Reply(&kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}}})
+					return
+				}
+				s.configure(r)
+			}))
 		}
 		require.Equal(t, Cause{Text: lateText, Failed: true}, factsOf(t, s.inspector(t), 1).DefaultsNotSeen)
 	})

@@ -3,11 +3,14 @@ package inspect
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // Hosts are the nodes with replicas. Such a node is a broker, even if Metadata does not list it: it is down, or it
@@ -48,10 +51,32 @@ func hostsOf(m *metadata) (h Hosts) {
 	return h
 }
 
+// beginSnapshot starts a read of all topics, and does not wait for it. Its broker may turn out to be cut off.
+func (i *Inspector) beginSnapshot(ctx context.Context, began time.Time) {
+	ctx, cancel := context.WithCancel(reads.Optional(ctx))
+	cancel()
+	_, _ = i.snapshot(ctx, began)
+}
+
+var errNoCurrentSnapshot = errors.New("only a broker that is not up to date has listed the topics")
+
+// currentSnapshot returns a snapshot from a source, if there is one. Calls share snapshots, also those of beginSnapshot.
+func (i *Inspector) currentSnapshot(ctx context.Context, roll *rollCall, began time.Time) (*snapshot, error) {
+	ctx = withSources(ctx, roll.sources)
+	for range maxAttempts {
+		s, err := i.snapshot(ctx, began)
+		if err != nil || len(roll.sources) == 0 || roll.isSource(s.addr) {
+			return s, err
+		}
+		began = time.Now()
+	}
+	return nil, errNoCurrentSnapshot
+}
+
 // ReadHosts fills f.Hosts. It reads all topics, unless the facts have them.
 func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 	if f.snapshot == nil {
-		s, err := i.snapshot(f.within(ctx), f.began)
+		s, err := i.currentSnapshot(ctx, f.roll, f.began)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -52,7 +53,7 @@ func (i *Inspector) resized(ctx context.Context, topic *Topic, brokers []int32, 
 	defer cancel()
 	var wait sync.WaitGroup
 	for n, node := range brokers {
-		wait.Go(func() { found[n], causes[n] = s.lookUpAt(half, i.cluster, node) })
+		wait.Go(func() { found[n], causes[n] = s.lookUpAt(half, i.cluster, node, &i.mayProbe[topic.KeyType]) })
 	}
 	wait.Wait()
 	if !slices.Contains(causes, Cause{}) {
@@ -99,30 +100,39 @@ func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
 // onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka shows it only to brokers"}
 
-// lookUpAt sends one key first, because Kafka logs each key that it denies.
-func (s *keySample) lookUpAt(ctx context.Context, cluster *pool.Cluster, node int32) ([]Found, Cause) {
+// lookUpAt sends one key first, unless Kafka allowed the last made-up key, because Kafka logs each key that it denies.
+func (s *keySample) lookUpAt(ctx context.Context, cluster *pool.Cluster, node int32, allowed *atomic.Bool) ([]Found, Cause) {
 	lease, err := cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
 		return nil, failed(err)
 	}
 	defer lease.Release()
-	found, err := s.lookUp(ctx, lease, s.keyType, s.keys[:1])
-	if err == nil {
-		switch code := found[0].ErrorCode; {
-		case denied(code):
-			return nil, missing(describeAll(s.keyType))
-		case code == kafkawire.ErrClusterAuthorizationFailed:
-			return nil, onlyForBrokers
+	if !allowed.Load() {
+		if why := s.whyNotFound(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); why != (Cause{}) {
+			return nil, why
 		}
-		found, err = s.lookUp(ctx, lease, s.keyType, s.keys)
 	}
+	found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
+	why := s.whyNotFound(found, err)
+	allowed.Store(why == Cause{})
+	if why != (Cause{}) {
+		return nil, why
+	}
+	return found, Cause{}
+}
+
+func (s *keySample) whyNotFound(found []Found, err error) Cause {
 	switch {
-	case err == nil:
-		return found, Cause{}
-	case isFinal(err):
-		return nil, Cause{Text: reason(err)}
+	case err != nil && isFinal(err):
+		return Cause{Text: reason(err)}
+	case err != nil:
+		return failed(err)
+	case denied(found[0].ErrorCode):
+		return missing(describeAll(s.keyType))
+	case found[0].ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
+		return onlyForBrokers
 	default:
-		return nil, failed(err)
+		return Cause{}
 	}
 }
 

@@ -18,33 +18,62 @@ import (
 type rollCall struct {
 	// These are sorted. It is not the fault of an unreached broker that it did not respond.
 	responded, silent, unreached []int32
-	// sources are the brokers that may give facts, in random order: they responded, and every other one lists them.
+	// sources are the brokers that may give facts, in random order with the first one last: they responded, and every
+	// other one lists them.
 	sources []int32
+	addrs   map[int32]string // of the sources
+	// view is that of the first response, or nil unless it came from a source.
+	view *View
+}
+
+// A firstResponse names the brokers for a roll call.
+type firstResponse struct {
+	nodes []int32 // sorted
+	view  *View   // nil if the broker would have to list all topics
+	// node and addr are those of the connection. node may be NoNode.
+	node int32
+	addr string
+	took time.Duration
+}
+
+// askFirst asks any broker. The response also has the topics of the key types, which saves a request if the broker is
+// up to date.
+func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
+	began := time.Now()
+	first, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
+		first.node = lease.Node()
+		first.addr = lease.Addr()
+		if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+			first.nodes, err = listBrokers(ctx, lease)
+		} else if first.view, err = readView(ctx, lease, types); err == nil {
+			first.nodes = slices.Compact(slices.Clone(first.view.Brokers))
+		}
+		return first, err
+	})
+	first.took = time.Since(began)
+	return first, err
 }
 
 // callRoll asks every broker. It waits only briefly for silent ones. Before Kafka 0.10 it asks none, because each
 // response would have all topics.
-func (i *Inspector) callRoll(ctx context.Context) (*rollCall, error) {
-	began := time.Now()
-	nodes, err := anyBroker(ctx, i.cluster, listBrokers)
-	if err != nil {
-		return nil, err
-	}
+func (i *Inspector) callRoll(ctx context.Context, first firstResponse) *rollCall {
+	nodes := first.nodes
 	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
-	wait := max(fairWait, slowFactor*time.Since(began))
+	wait := max(fairWait, slowFactor*first.took)
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	lists := make([][]int32, len(nodes))
+	addrs := make([]string, len(nodes))
 	errs := make([]error, len(nodes))
 	var all sync.WaitGroup
 	for n, node := range nodes {
-		all.Go(func() { lists[n], errs[n] = i.listBrokersAt(ctx, node) })
+		all.Go(func() { lists[n], addrs[n], errs[n] = i.listBrokersAt(ctx, node) })
 	}
 	all.Wait()
-	r := new(rollCall)
+	r := &rollCall{addrs: map[int32]string{}}
 	for n, node := range nodes {
 		omits := func(list []int32) bool { return list != nil && !selects(list, node) }
 		switch {
@@ -53,14 +82,19 @@ func (i *Inspector) callRoll(ctx context.Context) (*rollCall, error) {
 		case errs[n] == nil:
 			r.responded = append(r.responded, node)
 			r.sources = append(r.sources, node)
+			r.addrs[node] = addrs[n]
 		case isSilence(errs[n], wait < fairWait):
 			r.silent = append(r.silent, node)
 		default:
 			r.unreached = append(r.unreached, node)
 		}
 	}
+	if n := slices.Index(addrs, first.addr); n >= 0 && r.isSource(first.addr) && slices.Equal(lists[n], nodes) {
+		r.view = first.view
+	}
 	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
-	return r, nil
+	r.sources = rotate(r.sources, slices.Index(r.sources, first.node)+1) // it may still be listing all topics
+	return r
 }
 
 // isSilence reports whether an error is the fault of the broker, and not of its address or of coordsvc.
@@ -69,13 +103,14 @@ func isSilence(err error, excused bool) bool {
 	return finding == Unreachable && !trouble.NoAddress && trouble.Problem == nil
 }
 
-func (i *Inspector) listBrokersAt(ctx context.Context, node int32) ([]int32, error) {
+func (i *Inspector) listBrokersAt(ctx context.Context, node int32) (nodes []int32, addr string, err error) {
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	defer lease.Release()
-	return listBrokers(ctx, lease)
+	nodes, err = listBrokers(ctx, lease)
+	return nodes, lease.Addr(), err
 }
 
 // listBrokers returns sorted node ids.
@@ -102,6 +137,17 @@ func (r *rollCall) dropBehind(q *Quorum) bool {
 	before := r.sources
 	r.sources = slices.DeleteFunc(slices.Clone(before), func(node int32) bool { return slices.Contains(q.behind, node) })
 	return len(r.sources) < len(before)
+}
+
+// isSource reports whether the broker at an address may give facts.
+func (r *rollCall) isSource(addr string) bool {
+	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.addrs[node] == addr })
+}
+
+// rotate returns the nodes, beginning with the one at index n.
+func rotate(nodes []int32, n int) []int32 {
+	n = min(max(n, 0), len(nodes))
+	return slices.Concat(nodes[n:], nodes[:n])
 }
 
 type sourcesKey struct{}

@@ -147,3 +147,71 @@ func (i *Inspector) askLoading(ctx context.Context, node int32) (*keyList, error
 	}
 	return &keyList{loading: resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable}, nil
 }
+
+// A brokerDefault is the highest default of any broker for min.insync.replicas. It is zero if no broker has shown it.
+type brokerDefault struct {
+	highest int32
+	notSeen Cause
+}
+
+// internalDefault returns the default if an internal topic inherits it, so that it need not wait for the topics of users.
+func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
+	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
+	if n < 0 {
+		return brokerDefault{}
+	}
+	return i.readDefault(ctx, f, f.Topics[n].Name)
+}
+
+// readDefault needs a topic that inherits the default. It requests that topic only from the brokers that have not shown
+// their own settings, because with ZooKeeper only one broker at a time may get such a request.
+func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
+	f.ownDefaults.done.Wait()
+	var highest int32
+	var others []int32
+	for _, node := range f.Brokers {
+		if n := slices.Index(f.roll.responded, node); n >= 0 && f.ownDefaults.values[n] > 0 {
+			highest = max(highest, f.ownDefaults.values[n])
+		} else {
+			others = append(others, node)
+		}
+	}
+	ofOthers, notSeen := i.highestDefault(ctx, topic, others)
+	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
+}
+
+// ownDefaults has min.insync.replicas from the settings of each broker that has responded to a roll call.
+type ownDefaults struct {
+	values []int32 // after done
+	done   sync.WaitGroup
+}
+
+// beginOwnDefaults sends no request that Kafka has denied before.
+func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) *ownDefaults {
+	d := &ownDefaults{values: make([]int32, len(roll.responded))}
+	if i.cluster.IDsDenied() {
+		return d
+	}
+	for n, node := range roll.responded {
+		d.done.Go(func() { d.values[n] = i.ownDefault(ctx, node) })
+	}
+	return d
+}
+
+// ownDefault returns 0 if the broker does not tell.
+func (i *Inspector) ownDefault(ctx context.Context, node int32) int32 {
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+	if err != nil {
+		return 0
+	}
+	defer lease.Release()
+	broker := kafkawire.ConfigResource{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{minInSyncSetting}}
+	var resp kafkawire.DescribeConfigsResponse
+	err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{broker}}, &resp)
+	if err != nil || len(resp.Resources) != 1 {
+		return 0
+	}
+	return readSettings(&resp.Resources[0]).MinInSync
+}

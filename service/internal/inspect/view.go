@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -38,7 +39,9 @@ type View struct {
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
-	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
+	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
+	unrestricted bool
+	unclear      bool // only the settings of the Hidden topics show whether they are Missing
 }
 
 // A Topic is one internal topic.
@@ -55,6 +58,7 @@ type Topic struct {
 	Evidence  *partitions.Evidence
 
 	noMinInSync    Cause // why MinInSync is 0
+	inherited      bool  // MinInSync is the default of a broker
 	settingsDenied bool  // recently, so a Watch does not ask again
 }
 
@@ -104,24 +108,35 @@ func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View
 	if err != nil {
 		return nil, err
 	}
-	ctx = view.within(ctx)
-	if err := i.addSettings(ctx, view); err != nil {
+	if err := i.completeView(view.within(ctx), view); err != nil {
 		return nil, err
 	}
-	i.confirm(ctx, view)
 	return view, nil
+}
+
+// completeView adds the settings to a current view, and confirms it meanwhile.
+func (i *Inspector) completeView(ctx context.Context, view *View) error {
+	if view.unrestricted { // so Kafka is unlikely to deny and log the made-up keys
+		for t := range i.mayProbe {
+			i.mayProbe[t].Store(true)
+		}
+	}
+	return i.addSettings(ctx, view, func() { i.confirm(ctx, view) })
 }
 
 // currentView returns a view without settings. A topic that it calls Missing may be Unlisted.
 func (i *Inspector) currentView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
-	roll, err := i.callRoll(ctx)
+	first, err := i.askFirst(ctx, types)
 	if err != nil {
 		return nil, err
 	}
-	view, err := i.bareView(withSources(ctx, roll.sources), types)
-	if err != nil {
-		return nil, err
+	roll := i.callRoll(ctx, first)
+	view := roll.view
+	if view == nil {
+		if view, err = i.bareView(withSources(ctx, roll.sources), types); err != nil {
+			return nil, err
+		}
 	}
 	view.began = began
 	view.addRollCall(roll)
@@ -171,10 +186,14 @@ func readTopic(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType) (*To
 	return &newView(m, types).Topics[0], nil
 }
 
+// allOnCluster has every operation on a cluster: CREATE, and ALTER to IDEMPOTENT_WRITE.
+const allOnCluster kafkawire.ACLOperations = 1<<5 | 0b111111<<7
+
 func newView(m *metadata, types []kafkawire.KeyType) *View {
 	v := m.release.Metadata
 	view := &View{
 		SeesAllGroups: m.ClusterOperations&kafkawire.ACLOperationDescribe != 0,
+		unrestricted:  m.ClusterOperations&allOnCluster == allOnCluster,
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
 		ClusterID:     m.ClusterID, Brokers: m.running, addresses: m.Brokers, controller: m.ControllerID, version: v,
 	}
@@ -240,6 +259,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 		return nil
 	}
 	view.SeesAllGroups = true
+	view.unrestricted = true
 	for i := range view.Topics {
 		if view.Topics[i].State == Hidden {
 			view.Topics[i].State = Missing
@@ -254,25 +274,23 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.unclear {
 		return nil
 	}
-	settings, err := i.internalSettings(ctx, view, Hidden)
+	settings, err := i.describeAtAny(ctx, view.names(Hidden))
 	for n := range view.Topics {
 		if settings[view.Topics[n].Name].deleted {
 			view.Topics[n].State = Missing
 		}
 	}
-	return err
+	return view.noteZooKeeper(err)
 }
 
-// internalSettings returns the settings of the topics in a state. If ZooKeeper is down, that is a fact of the
-// view and not an error.
-func (i *Inspector) internalSettings(ctx context.Context, view *View, state TopicState) (map[string]Settings, error) {
-	settings, err := i.describeAtAny(ctx, view.names(state))
-	if waitsForZooKeeper(err) {
-		view.ZooKeeper = failed(err)
-		view.Evidence.Frozen = true
-		return settings, nil
+// noteZooKeeper returns err, unless it says that ZooKeeper is down. That is a fact of the view.
+func (view *View) noteZooKeeper(err error) error {
+	if !waitsForZooKeeper(err) {
+		return err
 	}
-	return settings, err
+	view.ZooKeeper = failed(err)
+	view.Evidence.Frozen = true
+	return nil
 }
 
 // names returns the names of the topics in a state.
@@ -286,22 +304,30 @@ func (view *View) names(state TopicState) (names []string) {
 }
 
 // addSettings completes a bare view. It must get the context of a call, so that the call has time to report
-// an outage of ZooKeeper.
-func (i *Inspector) addSettings(ctx context.Context, view *View) error {
+// an outage of ZooKeeper. It calls meanwhile, which may change the view, while it waits for the settings.
+func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
 	if view.Redpanda {
+		meanwhile()
 		return nil
 	}
 	if err := i.findMissing(ctx, view); err != nil {
 		return err
 	}
-	settings, err := i.internalSettings(ctx, view, Present)
-	if err != nil {
+	var settings map[string]Settings
+	var err error
+	var wait sync.WaitGroup
+	present := view.names(Present)
+	wait.Go(func() { settings, err = i.describeAtAny(ctx, present) })
+	meanwhile()
+	wait.Wait()
+	if err := view.noteZooKeeper(err); err != nil {
 		return err
 	}
 	for n := range view.Topics {
 		t := &view.Topics[n]
 		s := settings[t.Name]
 		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.ZooKeeper, *cmp.Or(s.NotSeen, notReturned))
+		t.inherited = s.inherited
 		if s.NotSeen == settingsDenied {
 			t.noMinInSync = missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
 		}

@@ -71,7 +71,7 @@ func (w *Watch) addSettings(ctx context.Context, view *View) error {
 		t := &view.Topics[n]
 		t.settingsDenied = !w.mayAsk(t.KeyType, GapMinInSync)
 	}
-	if err := w.inspector.addSettings(ctx, view); err != nil {
+	if err := w.inspector.addSettings(ctx, view, func() {}); err != nil {
 		return err
 	}
 	for _, gap := range view.Gaps {

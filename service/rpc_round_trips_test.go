@@ -1,0 +1,166 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// farAway is the time of a round trip.
+const farAway = 100 * time.Millisecond
+
+// A farConn delivers each write a round trip later. The writer does not wait, so requests can be in flight together.
+type farConn struct {
+	net.Conn
+
+	last chan struct{} // closed when the last write has arrived
+}
+
+func (c *farConn) Write(p []byte) (int, error) {
+	data := bytes.Clone(p)
+	before := c.last
+	arrived := make(chan struct{})
+	c.last = arrived
+	time.AfterFunc(farAway, func() {
+		defer close(arrived)
+		if before != nil {
+			<-before
+		}
+		_, _ = c.Conn.Write(data)
+	})
+	return len(p), nil
+}
+
+// farService has not connected yet. It knows the address of one broker.
+func farService(t *testing.T, layout democluster.Layout) *CoordinatorService {
+	network := kafkatest.NewNetwork()
+	layout.Listen = func(node int32) (net.Listener, error) {
+		return network.Listen("tcp", fmt.Sprintf("broker-%d:9092", node))
+	}
+	brokers, err := democluster.Start(layout)
+	require.NoError(t, err)
+	dial := func(ctx context.Context, kind, addr string) (net.Conn, error) {
+		select {
+		case <-time.After(farAway):
+		case <-ctx.Done():
+		}
+		conn, err := network.DialContext(ctx, kind, addr)
+		return &farConn{Conn: conn}, err
+	}
+	cluster, err := pool.NewCluster(pool.Config{Bootstrap: brokers.Addrs()[:1], DiscoverBrokers: true, Dial: dial})
+	require.NoError(t, err)
+	cluster.Start()
+	finder := NewFinder(cluster, FinderConfig{})
+	t.Cleanup(func() {
+		finder.Close(context.Background())
+		cluster.Close(t.Context())
+		brokers.Close()
+		time.Sleep(time.Minute) // until shared reads have ended
+	})
+	return NewCoordinatorService(finder, cluster, Limits{})
+}
+
+// withDefaults is Kafka without ACLs, whose topics inherit min.insync.replicas.
+func withDefaults(resp kafkawire.Response) {
+	switch resp := resp.(type) {
+	case *kafkawire.MetadataResponse:
+		resp.ClusterOperations = 0b1111110100000
+	case *kafkawire.DescribeConfigsResponse:
+		for _, resource := range resp.Resources {
+			resource.Settings[0].Inherited = true
+		}
+	}
+}
+
+// withOnlyGroups has one internal topic.
+func withOnlyGroups(resp kafkawire.Response) {
+	switch resp := resp.(type) {
+	case *kafkawire.MetadataResponse:
+		resp.Topics = slices.DeleteFunc(resp.Topics, func(t kafkawire.MetadataTopic) bool { return t.Internal && t.Name != "__consumer_offsets" })
+	case *kafkawire.DescribeTransactionsResponse:
+		resp.Transactions[0].ErrorCode = kafkawire.ErrNotCoordinator
+	}
+}
+
+// withZooKeeper returns a change that also limits the version of Metadata.
+func withZooKeeper(metadata kafkawire.Version) func(kafkawire.Response) {
+	const leaderAndIsr = 4
+	return func(resp kafkawire.Response) {
+		offered, ok := resp.(*kafkawire.APIVersionsResponse)
+		if !ok {
+			return
+		}
+		for n, api := range offered.APIs {
+			if api.Key == kafkawire.APIKeyDescribeQuorum {
+				offered.APIs[n].Key = leaderAndIsr
+			}
+			if api.Key == kafkawire.APIKeyMetadata {
+				offered.APIs[n].Max = metadata
+			}
+		}
+	}
+}
+
+// On a slow link, the default timeout of 5 seconds decides whether a healthy cluster gets its verdict. The order of
+// requests is random, so the median counts.
+func TestRoundTripsOfAVerdict(t *testing.T) {
+	type changes []func(kafkawire.Response)
+	for name, c := range map[string]struct {
+		brokers      int32
+		changes      changes
+		first, later float64 // the first verdict has to connect
+	}{
+		"KRaft":                 {3, changes{withOnlyGroups}, 15, 9},
+		"all internal topics":   {3, nil, 17, 11},
+		"ZooKeeper":             {3, changes{withOnlyGroups, withZooKeeper(12)}, 15, 9},
+		"ZooKeeper, 12 brokers": {12, changes{withOnlyGroups, withZooKeeper(12)}, 17, 9},
+		"before Kafka 2.8":      {3, changes{withOnlyGroups, withZooKeeper(9)}, 17, 13},
+	} {
+		t.Run(name, func(t *testing.T) {
+			layout := democluster.Scene("staging")
+			layout.Brokers = c.brokers
+			layout.Alter = func(_ int32, resp kafkawire.Response) {
+				withDefaults(resp)
+				for _, change := range c.changes {
+					change(resp)
+				}
+			}
+			const runs = 9
+			var first, later []float64
+			for range runs {
+				synctest.Test(t, func(t *testing.T) {
+					s := farService(t, layout)
+					first = append(first, roundTripsOfVerdict(t, s))
+					time.Sleep(10 * time.Second)
+					later = append(later, roundTripsOfVerdict(t, s))
+				})
+			}
+			slices.Sort(first)
+			slices.Sort(later)
+			t.Log(first, later)
+			require.LessOrEqual(t, first[runs/2], c.first, "the first verdict")
+			require.LessOrEqual(t, later[runs/2], c.later, "a later verdict")
+		})
+	}
+}
+
+func roundTripsOfVerdict(t *testing.T, s *CoordinatorService) float64 {
+	began := time.Now()
+	resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+	require.NoError(t, err)
+	require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetMessage())
+	return float64(time.Since(began)) / float64(farAway)
+}
