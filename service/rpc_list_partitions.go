@@ -68,7 +68,7 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 			resp.Partitions = append(resp.Partitions, row)
 		}
 	}
-	resp.Gaps, resp.NotSeen = a.gapsToProto(gaps)
+	resp.Gaps, resp.NotSeen = a.gapsToProto(slices.Concat(gaps, survey.Gaps))
 	return resp
 }
 

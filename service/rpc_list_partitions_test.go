@@ -74,8 +74,8 @@ func TestListPartitions(t *testing.T) {
 		require.NoError(t, err)
 		require.JSONEq(t, want[i], string(text))
 	}
-	// This broker does not offer the APIs that return settings and groups.
-	require.Len(t, resp.GetNotSeen(), 4, resp.GetNotSeen())
+	// This broker does not offer the APIs that return settings, groups and offsets.
+	require.Len(t, resp.GetNotSeen(), 5, resp.GetNotSeen())
 	require.False(t, resp.GetIncomplete(), "an old release is no failure")
 	require.Contains(t, resp.GetNotSeen(), "groups in 1 partition of __consumer_offsets without a leader: no broker lists them")
 

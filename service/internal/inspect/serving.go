@@ -116,6 +116,7 @@ func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32,
 	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
+		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil:
 		return failed(err), err
@@ -214,6 +215,21 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 // servingGap says that coordsvc may not ask the leaders.
 func (t *Topic) servingGap() Gap {
 	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: missing(describeAll(t.KeyType)), Topic: t}
+}
+
+// untoldGaps says that Kafka has no request that shows whether the leaders serve their partitions. A share
+// coordinator responds only to callers with CLUSTER_ACTION.
+func (t *Topic) untoldGaps() []Gap {
+	gap := t.servingGap()
+	switch {
+	case !Listable(t.KeyType) && t.Leaders() != nil:
+		gap.Cause = onlyForBrokers
+	case slices.Contains(t.Responses, partitions.CannotTell):
+		gap.Cause = cannotTell
+	default:
+		return nil
+	}
+	return []Gap{gap}
 }
 
 // FailedDisks returns the running brokers whose replicas of the topic are offline, sorted.

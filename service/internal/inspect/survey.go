@@ -21,7 +21,7 @@ type Survey struct {
 	Silent map[int32]string
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
-	// Gaps name the topics whose leaders coordsvc may not ask.
+	// Gaps name the topics whose leaders coordsvc cannot or may not ask.
 	Gaps []Gap
 }
 
@@ -71,10 +71,11 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		}
 	}
 	wait.Wait()
-	slices.SortFunc(s.Gaps, func(a, b Gap) int { return cmp.Compare(a.Topic.KeyType, b.Topic.KeyType) })
 	for t := range view.Topics {
 		s.addResponses(&view.Topics[t])
+		s.Gaps = append(s.Gaps, view.Topics[t].untoldGaps()...)
 	}
+	slices.SortStableFunc(s.Gaps, func(a, b Gap) int { return cmp.Compare(a.Topic.KeyType, b.Topic.KeyType) })
 	if nodes != nil { // they have had more time than in the roll call
 		responded := func(node int32) bool { return s.Silent[node] == "" }
 		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), responded)

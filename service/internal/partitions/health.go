@@ -29,13 +29,14 @@ type Response int
 
 // The responses.
 const (
-	NotAsked Response = iota // or it cannot or may not tell
+	NotAsked Response = iota // or it may not tell
 	Serves
 	Loads
 	Refuses
 	HasLeft // it no longer leads the partition
 	NoResponse
 	NotReached // by a fault of its address, or of coordsvc
+	CannotTell // its release has no request that shows it
 )
 
 // Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.
@@ -60,7 +61,7 @@ func (e *Evidence) silent() []int32 {
 
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health {
-	noWord := leader == NotAsked || leader == NotReached
+	noWord := leader == NotAsked || leader == NotReached || leader == CannotTell
 	leaderIsSilent := leader == NoResponse || noWord && slices.Contains(e.silent(), p.Leader)
 	leaderNotSeen := leader == HasLeft || leader == NotReached || noWord && slices.Contains(e.Unreached, p.Leader)
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
