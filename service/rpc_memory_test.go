@@ -60,9 +60,6 @@ func simulatedService(t *testing.T, brokers, connections, groupsEach int) (*Coor
 func TestStalledInspectionsLeaveConnectionsForLookups(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for connections, longest := range map[int]time.Duration{1: 600 * time.Millisecond, 2: 10 * time.Millisecond, 4: 10 * time.Millisecond} {
-			if brokers > 1 && connections == 1 {
-				longest *= 2 // a lookup sometimes waits twice until the pool takes a connection back
-			}
 			t.Run(fmt.Sprintf("%d brokers, %d connections", brokers, connections), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s, stubs := simulatedService(t, brokers, connections, 0)

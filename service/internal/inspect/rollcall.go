@@ -41,6 +41,9 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
+		if !lease.UsesZooKeeper() { // else a lookup would wait behind this call twice, the first time to learn that
+			i.kraft.Store(true)
+		}
 		first.node = lease.Node()
 		first.addr = lease.Addr()
 		if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
