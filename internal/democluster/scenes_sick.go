@@ -2,6 +2,7 @@ package democluster
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -15,6 +16,9 @@ func sickScenes() map[string]Layout {
 	return map[string]Layout{
 		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: damage(43)},
 		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
+		"failed-disks":       {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: failDiskOfTwo},
+		"cut-off":            {Brokers: 3, Unused: true, Topics: []Topic{Orders}, Voters: dedicated, Alter: cutOffOne},
+		"unheard-topic":      {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: missTopic(scratch.Name)},
 		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
 		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Alter: observe(1, false)},
 		"migration":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
@@ -43,6 +47,8 @@ func damage(partition int32) func(int32, kafkawire.Response) {
 			}
 		case *kafkawire.ListGroupsResponse:
 			resp.Groups = slices.DeleteFunc(slices.Clone(resp.Groups), func(g kafkawire.ListedGroup) bool { return lost(g.ID) })
+		case *kafkawire.ListTransactionsResponse:
+			resp.Transactions = slices.DeleteFunc(slices.Clone(resp.Transactions), func(t kafkawire.ListedTransaction) bool { return lost(t.ID) })
 		}
 	}
 }
@@ -74,6 +80,56 @@ func failDiskOfOne(_ int32, resp kafkawire.Response) {
 			p.OfflineReplicas = []int32{1}
 		}
 	})
+}
+
+// failDiskOfTwo takes partition 43 of each internal topic from broker 2, which had its only replica.
+func failDiskOfTwo(_ int32, resp kafkawire.Response) {
+	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) {
+		if two := []int32{2}; p.Partition == 43 {
+			*p = kafkawire.MetadataPartition{
+				Partition: p.Partition, Leader: kafkawire.NoNode, ErrorCode: kafkawire.ErrLeaderNotAvailable, Replicas: two, ISR: two, OfflineReplicas: two,
+			}
+		}
+	})
+	rows := coordinators(resp)
+	for i := range rows {
+		if new(Layout).partitionOf(rows[i].Key) == 43 {
+			fail(&rows[i], kafkawire.ErrCoordinatorNotAvailable)
+		}
+	}
+}
+
+// cutOffOne has a broker 1 that Kafka has fenced. It does not know that, and still describes a healthy cluster.
+func cutOffOne(node int32, resp kafkawire.Response) {
+	if node == 1 {
+		return
+	}
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.Brokers = m.Brokers[1:]
+		m.ControllerID = node
+	}
+	editPartitions(resp, func(_ string, p *kafkawire.MetadataPartition) {
+		p.ISR = slices.DeleteFunc(slices.Clone(p.ISR), func(replica int32) bool { return replica == 1 })
+		p.Leader = p.ISR[0]
+		p.OfflineReplicas = []int32{1}
+	})
+}
+
+// missTopic has brokers of which the first to get a request for the settings of a topic has not heard of it.
+func missTopic(name string) func(int32, kafkawire.Response) {
+	var requests atomic.Int32
+	return func(_ int32, resp kafkawire.Response) {
+		described, ok := resp.(*kafkawire.DescribeConfigsResponse)
+		if !ok {
+			return
+		}
+		for i := range described.Resources {
+			if d := &described.Resources[i]; d.Name == name && requests.Add(1)%2 == 1 {
+				d.ErrorCode = kafkawire.ErrUnknownTopicOrPartition
+				d.Settings = nil
+			}
+		}
+	}
 }
 
 func loseQuorum(_ int32, resp kafkawire.Response) {

@@ -1,0 +1,267 @@
+package main
+
+import (
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
+	"github.com/grpc-ecosystem/grpc-gateway/v2/utilities"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// An outage is a state in which Metadata misleads, with the right answers.
+type outage struct {
+	state, scene string
+	answers      []outageAnswer
+}
+
+// An outageAnswer has no words, so that it stays true when they change.
+type outageAnswer struct {
+	command  string
+	decision string // a regular expression
+	exit     int
+}
+
+// These keys are in partition 43 of their topics, which broker 2 leads.
+const (
+	ofGroup       = "explain billing-daily"
+	ofTransaction = "explain --type=transaction billing-daily"
+	ofShare       = "explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:31"
+)
+
+const forgetful = "a firewall has forgotten the connections"
+
+var outages = []outage{
+	{"a leader could not load a partition", "damaged", []outageAnswer{
+		{ofGroup, "NOT_SERVING", exitFailed},
+		{ofTransaction, "NOT_SERVING", exitFailed},
+		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed},
+		{"keys --timeout=2s --type=transaction", "18 keys, incomplete=true", exitFailed},
+		{"partitions --timeout=2s --type=group", "49 HEALTHY 1 NOT_SERVED", exitFailed},
+		{"partitions --timeout=2s --type=transaction", "49 HEALTHY 1 NOT_SERVED", exitFailed},
+		{"partitions --type=share", "50 HEALTHY, serving not seen", exitOK},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed},
+	}},
+	{"an internal topic has got more partitions", "resized", []outageAnswer{
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed},
+		{"explain --type=transaction orders", "PARTITIONS_CHANGED", exitFailed},
+		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "PARTITIONS_CHANGED", exitFailed},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed},
+		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK},
+	}},
+	{"a log directory has failed", "failed-disks", []outageAnswer{
+		{ofGroup, "NO_LEADER", exitFailed},
+		{ofTransaction, "NO_LEADER", exitFailed},
+		{ofShare, "NO_LEADER", exitFailed},
+		{"brokers", "DISK_FAILED", exitFailed},
+		{"partitions", "147 HEALTHY 3 NO_LEADER, serving not seen", exitFailed},
+		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING", exitFailed},
+	}},
+	{"the quorum is lost", "frozen", []outageAnswer{
+		{ofGroup, "COMMITS_FAIL", exitFailed},
+		{ofTransaction, "COMMITS_FAIL", exitFailed},
+		{ofShare, "COMMITS_FAIL", exitFailed},
+		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT, serving not seen", exitFailed},
+	}},
+	{"the bootstrap broker is cut off", "cut-off", []outageAnswer{
+		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // if it still gets requests
+		{"is-whole", "whole=false waitingHelps=true BROKER_(CUT_OFF|DOWN) REPLICAS_LAGGING", exitFailed},
+	}},
+	{"a broker has not heard of a topic", "unheard-topic", []outageAnswer{
+		{"ok-to-stop 1", "NOT_SAFE TOPICS_OFFLINE", exitFailed},
+	}},
+	{"a migration has lost its quorum", "migration-frozen", []outageAnswer{
+		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed},
+		{"partitions", "150 NOT_CHECKED, serving not seen", exitOK},
+	}},
+	{"a broker lacks the listener", "no-listener", []outageAnswer{
+		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed},
+	}},
+	{"the next leader lacks the listener", "no-listener", []outageAnswer{
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed},
+	}},
+	{"a rack may have a second voter", "racks", []outageAnswer{
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed},
+		{"ok-to-stop --rack=a 9", "SAFE", exitOK},
+	}},
+	{"the other broker is starting", "starting", []outageAnswer{
+		{"ok-to-stop 2", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage},
+	}},
+	{"a controller has no vote", "observer", []outageAnswer{
+		{"is-whole 8", "whole=true waitingHelps=false", exitOK},
+	}},
+	{"a voter has a new disk", "new-disk", []outageAnswer{
+		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed},
+	}},
+	{forgetful, "staging", []outageAnswer{
+		{ofGroup, "SERVING", exitOK},
+		{ofTransaction, "SERVING", exitOK},
+		{ofShare, "SERVING", exitOK},
+		{"keys", "20 keys, incomplete=false", exitOK},
+		{"ok-to-stop 2", "SAFE", exitOK},
+	}},
+}
+
+// TestOutages asks over gRPC, over REST and at the terminal. TestScenes has the console.
+func TestOutages(t *testing.T) {
+	t.Parallel()
+	for _, o := range outages {
+		t.Run(o.state, func(t *testing.T) {
+			t.Parallel()
+			s := startOutage(t, o.scene)
+			if o.state == forgetful {
+				require.Equal(t, exitOK, s.ask(t, "is-whole").code) // it opens connections
+				s.forgets = true
+			}
+			for _, answer := range o.answers {
+				t.Run(answer.command, func(t *testing.T) { s.check(t, answer) })
+			}
+		})
+	}
+}
+
+// An outageStage also has a client for gRPC, and a firewall.
+type outageStage struct {
+	stage
+
+	grpc    *grpc.ClientConn
+	forgets bool         // before each call
+	losses  atomic.Int32 // each one makes the brokers deaf on the connections that they have
+}
+
+// startOutage gives coordsvc only the address of the first broker that responds.
+func startOutage(t *testing.T, scene string) *outageStage {
+	s := new(outageStage)
+	layout := democluster.Scene(scene)
+	layout.Listen = func(int32) (net.Listener, error) {
+		listener, err := net.Listen("tcp", kafkatest.ReserveAddr(t))
+		return forgetfulListener{listener, &s.losses}, err
+	}
+	cluster, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	s.brokers = "--kafka-brokers=" + cluster.Addrs()[0]
+	if slices.Contains(layout.Crashed, 1) {
+		s.brokers = "--kafka-brokers=" + cluster.Addrs()[1]
+	}
+	b := start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
+	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
+	s.grpc, err = grpc.NewClient(b.waitFor(t, `protocol=gRPC address=(\S+)`)[1], grpc.WithTransportCredentials(insecure.NewCredentials()))
+	require.NoError(t, err)
+	t.Cleanup(func() { s.grpc.Close() })
+	return s
+}
+
+type forgetfulListener struct {
+	net.Listener
+
+	losses *atomic.Int32
+}
+
+func (l forgetfulListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return forgetfulConn{conn, l.losses, l.losses.Load()}, err
+}
+
+type forgetfulConn struct {
+	net.Conn
+
+	losses *atomic.Int32
+	before int32
+}
+
+func (c forgetfulConn) Write(p []byte) (int, error) {
+	if c.losses.Load() > c.before {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+// rpcs has the method and an empty request for each command.
+var rpcs = map[string]struct {
+	method  string
+	request proto.Message
+}{
+	"explain":    {coordsvcv1.CoordinatorService_FindCoordinators_FullMethodName, &coordsvcv1.FindCoordinatorsRequest{Explain: true}},
+	"keys":       {coordsvcv1.CoordinatorService_ListKeys_FullMethodName, new(coordsvcv1.ListKeysRequest)},
+	"partitions": {coordsvcv1.CoordinatorService_ListPartitions_FullMethodName, new(coordsvcv1.ListPartitionsRequest)},
+	"brokers":    {coordsvcv1.CoordinatorService_ListBrokers_FullMethodName, new(coordsvcv1.ListBrokersRequest)},
+	"ok-to-stop": {coordsvcv1.CoordinatorService_OkToStop_FullMethodName, new(coordsvcv1.OkToStopRequest)},
+	"is-whole":   {coordsvcv1.CoordinatorService_IsWhole_FullMethodName, new(coordsvcv1.IsWholeRequest)},
+}
+
+func (s *outageStage) check(t *testing.T, answer outageAnswer) {
+	words := wordsOf(answer.command)
+	want := "^" + answer.decision + "$"
+	q := questions[words[0]]
+	query := q.query(words[1:])
+	if keyType := query.Get("keyType"); keyType != "" {
+		query.Set("keyType", strings.ToUpper(keyType))
+	}
+	rpc := rpcs[words[0]]
+	request := proto.Clone(rpc.request)
+	require.NoError(t, runtime.PopulateQueryParameters(request, query, utilities.NewDoubleArray(nil)))
+
+	asks := map[string]func(proto.Message) string{
+		"gRPC": func(resp proto.Message) string {
+			return reasonOf(s.grpc.Invoke(t.Context(), rpc.method, request, resp))
+		},
+		"REST": func(resp proto.Message) string { return s.call(t, q.route+query.Encode(), resp) },
+	}
+	for _, protocol := range slices.Sorted(maps.Keys(asks)) {
+		if s.forgets {
+			s.losses.Add(1)
+		}
+		resp := q.response()
+		decision := asks[protocol](resp)
+		if decision == "" {
+			decision = decisionOf(q, resp)
+		}
+		require.Regexp(t, want, decision, protocol)
+	}
+	terminal := s.run(t, append(words, "-o", "json")...)
+	require.Equal(t, answer.exit, terminal.code, "the terminal: %v", terminal)
+	if terminal.out != "" {
+		require.Regexp(t, want, decisionOf(q, unmarshal(t, terminal.out, q.response())), "the terminal")
+	}
+}
+
+// decisionOf also says whether a list of partitions admits that it could not ask some leaders.
+func decisionOf(q question, resp proto.Message) string {
+	decision, _ := q.decide(resp)
+	list, _ := resp.(*coordsvcv1.ListPartitionsResponse)
+	if slices.ContainsFunc(list.GetGaps(), func(gap *coordsvcv1.Gap) bool { return gap.GetKind() == "SERVING" }) {
+		decision += ", serving not seen"
+	}
+	return decision
+}
+
+// reasonOf returns the reason of a status and its cause, as stage.call does, or "" for nil.
+func reasonOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	for _, detail := range status.Convert(err).Details() {
+		if info, ok := detail.(*errdetails.ErrorInfo); ok {
+			return strings.TrimSpace(info.GetReason() + " " + info.GetMetadata()["cause"])
+		}
+	}
+	return err.Error()
+}
