@@ -95,3 +95,14 @@ func TestAdmitRefusesAResponseBeforeItIsRead(t *testing.T) {
 		require.Nil(t, c.Brokers()[0].LastError)
 	})
 }
+
+func TestPrepareOpensTheShareOfYieldingCallers(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stub))
+		c.Start()
+		c.Prepare()
+		time.Sleep(time.Second)
+		require.Equal(t, 3, network.Dials(stub.Addr()))
+	})
+}

@@ -81,6 +81,9 @@ func withDefaults(resp kafkawire.Response) {
 	case *kafkawire.DescribeConfigsResponse:
 		for _, resource := range resp.Resources {
 			resource.Settings[0].Inherited = true
+			if resource.Type == kafkawire.ConfigResourceBroker {
+				resource.Settings[1] = kafkawire.ConfigSetting{Name: "broker.id", Value: resource.Name}
+			}
 		}
 	}
 }

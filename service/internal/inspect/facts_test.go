@@ -251,25 +251,32 @@ func TestNodesByName(t *testing.T) {
 
 // With ZooKeeper, the brokers get requests for a topic one after the other, but those for their own settings together.
 func TestLateDefaultIsAGap(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		s := newScriptOf(t, 30)
-		s.metadata = 9
-		s.minInSync.Settings[0].Inherited = true
-		for _, stub := range s.stubs {
-			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, s.configure))
-		}
-		require.Zero(t, factsOf(t, s.inspector(t), 1).DefaultsNotSeen)
-
-		for _, stub := range s.stubs {
-			stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, func(r *kafkatest.Request) {
-				var req kafkawire.DescribeConfigsRequest
-				if req.Decode(r.Body, r.Version) == nil && req.Resources[0].Type == kafkawire.ConfigResourceBroker {
-					r.Reply(&kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}}})
-					return
-				}
-				s.configure(r)
-			}))
-		}
-		require.Equal(t, Cause{Text: lateText, Failed: true}, factsOf(t, s.inspector(t), 1).DefaultsNotSeen)
-	})
+	for code, want := range map[kafkawire.ErrorCode]Cause{
+		kafkawire.ErrNone:                       {},
+		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true},
+	} {
+		simulate(t, func(t *testing.T) {
+			s := newScriptOf(t, 30)
+			s.metadata = 9
+			s.minInSync.Settings[0].Inherited = true
+			for n, stub := range s.stubs {
+				own := kafkawire.DescribedConfigs{ErrorCode: code, Settings: []kafkawire.ConfigSetting{
+					{Name: "broker.id", Value: decimal(int32(n + 1))}, {Name: minInSyncSetting, Value: decimal(int32(2 + n/29))},
+				}}
+				stub.On(kafkawire.APIKeyDescribeConfigs, kafkatest.After(200*time.Millisecond, func(r *kafkatest.Request) {
+					var req kafkawire.DescribeConfigsRequest
+					if req.Decode(r.Body, r.Version) == nil && req.Resources[0].Type == kafkawire.ConfigResourceBroker {
+						r.Reply(&kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{own}})
+						return
+					}
+					s.configure(r)
+				}))
+			}
+			f := factsOf(t, s.inspector(t), 1)
+			require.Equal(t, want, f.DefaultsNotSeen)
+			if code == kafkawire.ErrNone {
+				require.EqualValues(t, 3, f.Topics[0].MinInSync, "the default of the last broker")
+			}
+		})
+	}
 }

@@ -51,7 +51,8 @@ func hostsOf(m *metadata) (h Hosts) {
 	return h
 }
 
-// beginSnapshot starts a read of all topics, and does not wait for it. Its broker may turn out to be cut off.
+// beginSnapshot starts a read of all topics, and does not wait for it. Its broker may turn out to be cut off, or
+// out of reach.
 func (i *Inspector) beginSnapshot(ctx context.Context, began time.Time) {
 	ctx, cancel := context.WithCancel(reads.Optional(ctx))
 	cancel()
@@ -63,10 +64,13 @@ var errNoCurrentSnapshot = errors.New("only a broker that is not up to date has 
 // currentSnapshot returns a snapshot from a source, if there is one. Calls share snapshots, also those of beginSnapshot.
 func (i *Inspector) currentSnapshot(ctx context.Context, roll *rollCall, began time.Time) (*snapshot, error) {
 	ctx = withSources(ctx, roll.sources)
-	for range maxAttempts {
+	for attempt := range maxAttempts {
 		s, err := i.snapshot(ctx, began)
-		if err != nil || len(roll.sources) == 0 || roll.isSource(s.addr) {
-			return s, err
+		switch {
+		case err == nil && (len(roll.sources) == 0 || roll.isSource(s.addr)):
+			return s, nil
+		case err != nil && (attempt > 0 || isFinal(err) || ctx.Err() != nil):
+			return nil, err
 		}
 		began = time.Now()
 	}

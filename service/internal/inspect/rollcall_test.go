@@ -1,18 +1,23 @@
 package inspect
 
 import (
+	"context"
+	"net"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
-// believes makes a broker list only these brokers, and show only them as in sync.
+// believes makes a broker list only these brokers, and show only them as in sync. A roll call takes so long that a shared
+// read begins meanwhile.
 func (s *script) believes(node int32, brokers ...int32) {
-	s.stubs[node-1].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
+	s.stubs[node-1].On(kafkawire.APIKeyMetadata, kafkatest.After(100*time.Millisecond, func(r *kafkatest.Request) {
 		resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
 		resp.Brokers = slices.DeleteFunc(resp.Brokers, func(b kafkawire.MetadataBroker) bool { return !slices.Contains(brokers, b.NodeID) })
 		resp.ClusterOperations = s.operations
@@ -20,7 +25,7 @@ func (s *script) believes(node int32, brokers ...int32) {
 			{Leader: brokers[0], Replicas: []int32{1, 2, 3}, ISR: brokers},
 		}}}
 		r.Reply(resp)
-	})
+	}))
 }
 
 // quorumOf has a voter 9, and the brokers as observers. Those in behind last caught up 21 seconds ago.
@@ -65,6 +70,22 @@ func TestFactsComeFromABrokerThatIsUpToDate(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTopicsAreReadAlthoughNoBrokerCanBeAskedByItsID(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.stubs[0].On(kafkawire.APIKeyMetadata, kafkatest.After(100*time.Millisecond, s.describe))
+		s.offer(s.stubs[0], kafkawire.APIKeyMetadata, s.metadata)
+		dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return s.network.DialContext(ctx, network, s.stubs[0].Addr())
+		}
+		cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"balancer:9092"}, Dial: dial})
+		require.NoError(t, err)
+		cluster.Start()
+		defer cluster.Close(t.Context())
+		require.Zero(t, factsOf(t, New(cluster), 2).TopicsNotSeen)
+	})
 }
 
 func TestNoBrokerIsUpToDate(t *testing.T) {

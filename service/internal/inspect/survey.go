@@ -187,14 +187,16 @@ type ownDefaults struct {
 	done   sync.WaitGroup
 }
 
-// beginOwnDefaults sends no request that Kafka has denied before.
+// beginOwnDefaults asks only brokers that have shown their id in their settings. Other vendors may close the connection.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) *ownDefaults {
 	d := &ownDefaults{values: make([]int32, len(roll.responded))}
-	if i.cluster.IDsDenied() {
+	if i.cluster.IDsDenied() || len(roll.responded) < 2 { // a single broker counts as identified
 		return d
 	}
 	for n, node := range roll.responded {
-		d.done.Go(func() { d.values[n] = i.ownDefault(ctx, node) })
+		if i.cluster.Identified(node) {
+			d.done.Go(func() { d.values[n] = i.ownDefault(ctx, node) })
+		}
 	}
 	return d
 }
