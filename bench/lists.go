@@ -25,6 +25,7 @@ const (
 	bytesFromKafka figure = "kB"
 	programCPU     figure = "CPU" // ms
 	callsAnswered  figure = "answered"
+	callTime       figure = "ms"
 )
 
 // podHeap is the GOMEMLIMIT of a container of 256 MiB.
@@ -117,7 +118,28 @@ func (b *bench) listsOf(name string, groups int) error {
 	b.record(name, "keys", map[figure]series{bytesFromKafka: ours.bytes, programCPU: ours.cpu})
 	b.record(name, "kadm", map[figure]series{bytesFromKafka: theirs.bytes, programCPU: theirs.cpu})
 	b.record(name, "pages", map[figure]series{bytesFromKafka: pages})
+	if err := b.inPod(c, func(s *server) error { return b.verdicts(name, s) }); err != nil {
+		return err
+	}
 	return b.peaks(name, c)
+}
+
+// verdicts times the calls behind ok-to-stop and is-whole. No page shows these figures.
+func (b *bench) verdicts(name string, s *server) error {
+	for command, path := range map[string]string{"ok-to-stop": "/v1/brokers:okToStop?nodeIds=2", "is-whole": "/v1/cluster:isWhole"} {
+		var took series
+		for range b.rounds {
+			began := time.Now()
+			answered, err := atOnce(1, func() (*http.Response, error) { return http.Get("http://" + s.rest + path) })
+			if answered == 0 {
+				return errors.Join(fmt.Errorf("%s got no answer", command), err)
+			}
+			took = append(took, float64(time.Since(began))/float64(time.Millisecond))
+		}
+		b.progress("%s: %s ms", command, took)
+		b.record(name, command, map[figure]series{callTime: took})
+	}
+	return nil
 }
 
 // print runs a program that prints all groups, and records its cost.
