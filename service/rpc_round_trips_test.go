@@ -39,6 +39,7 @@ func (c *farConn) Write(p []byte) (int, error) {
 		if before != nil {
 			<-before
 		}
+		_ = c.SetWriteDeadline(time.Time{}) // the bytes have left the writer
 		_, _ = c.Conn.Write(data)
 	})
 	return len(p), nil
