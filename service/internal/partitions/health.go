@@ -29,7 +29,7 @@ type Response int
 
 // The responses.
 const (
-	NotAsked Response = iota // or it cannot or may not tell
+	NotAsked Response = iota // or it may not tell
 	Serves
 	Loads
 	Refuses
@@ -38,6 +38,7 @@ const (
 	NotReached // by a fault of its address, or of coordsvc
 	Invalid    // coordsvc cannot decode its response
 	Throttled  // the time ran out while its quota throttled coordsvc
+	CannotTell // its release has no request that shows it
 )
 
 // Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.
@@ -63,7 +64,7 @@ func (e *Evidence) silent() []int32 {
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health {
 	notReached := leader == NotReached || leader == Invalid || leader == Throttled
-	noWord := leader == NotAsked || notReached
+	noWord := leader == NotAsked || leader == CannotTell || notReached
 	leaderIsSilent := leader == NoResponse || noWord && slices.Contains(e.silent(), p.Leader)
 	leaderNotSeen := leader == HasLeft || notReached || noWord && slices.Contains(e.Unreached, p.Leader)
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
