@@ -29,7 +29,9 @@ type demoCmd struct {
 
 // Help returns the text that kong shows under the usage.
 func (demoCmd) Help() string {
-	return `The cluster is part of this process, so the settings of kafka.* have no effect. Only this machine can reach the cluster and the service, unless you set an address. If a default port is in use, the demo uses a free port and prints it. By default, the log begins at the level warn.
+	return `The cluster is part of this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log begins at the level warn.
+
+The demo also takes --config and the flags of "coordsvc serve --help", except those for Kafka, TLS, authentication and tracing.
 
 Examples:
 

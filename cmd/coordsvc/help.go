@@ -26,6 +26,11 @@ const settingsHelp = `These flags work with every question. A flag overrides the
 // printHelp is kong's help printer.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	command := ctx.Selected()
+	if command != nil && command.Name == "demo" {
+		for _, flag := range command.Flags {
+			flag.Hidden = flag.Hidden || isShared(flag) // the text of the demo names the few that matter
+		}
+	}
 	if command == nil || !isQuestion(command) {
 		return kong.DefaultHelpPrinter(options, ctx)
 	}
