@@ -120,21 +120,17 @@ func (r *release) expected() releaseRow {
 }
 
 func outcomeText(reason string) string {
-	switch reason {
-	case "":
+	if reason == "" {
 		return "yes"
-	case cannotCarry:
-		return "no: `" + reason + "`"
-	default:
-		return "`" + reason + "`, always"
 	}
+	return "`" + reason + "`"
 }
 
 func howText(batched bool) string {
 	if batched {
-		return "many keys each"
+		return "batched"
 	}
-	return "one key each, pipelined"
+	return "pipelined"
 }
 
 // The block of docs/protocol.md that holds the table.
@@ -144,11 +140,21 @@ const (
 	tableEnds   = "<!-- releases:end -->"
 )
 
+// releaseTable returns the table. Neighbors with the same results share a row.
 func releaseTable(rows []releaseRow) string {
 	var b strings.Builder
 	b.WriteString("| Kafka | FindCoordinator | GROUP | TRANSACTION | SHARE | requests |\n|---|---|---|---|---|---|\n")
-	for _, r := range rows {
-		fmt.Fprintf(&b, "| %s | v%s | %s | %s | %s | %s |\n", r.version, r.highest, r.group, r.transaction, r.share, r.how)
+	results := func(r releaseRow) string {
+		return fmt.Sprintf("v%s | %s | %s | %s | %s", r.highest, r.group, r.transaction, r.share, r.how)
+	}
+	var versions []string
+	for i, r := range rows {
+		versions = append(versions, r.version)
+		if i+1 < len(rows) && results(rows[i+1]) == results(r) {
+			continue
+		}
+		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(versions, ", "), results(r))
+		versions = nil
 	}
 	return b.String()
 }

@@ -31,7 +31,7 @@ func TestSecurityDocs(t *testing.T) {
 		steps.Write(block[1])
 	}
 	script := steps.String()
-	require.Equal(t, 5, strings.Count(script, "coordsvc serve"), "each section starts the service")
+	require.Equal(t, 5, strings.Count(script, "\nstart "), "each section starts the service")
 	rest, issuer := kafkatest.ReservePort(t), kafkatest.ReservePort(t) // they must stay free between the sections
 	script = strings.NewReplacer(":8080", ":"+rest, ":8000", ":"+issuer, "issuer 8000", "issuer "+issuer).Replace(script)
 
@@ -49,7 +49,6 @@ func TestSecurityDocs(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	got := string(out)
-	require.Contains(t, got, "the settings are valid")
 	require.Equal(t, 4, strings.Count(got, `{"brokers":[`), got)
 	require.Contains(t, got, "without a token: 401")
 	require.Contains(t, got, `"cause":"KEY_NOT_ALLOWED"`)

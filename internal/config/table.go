@@ -92,9 +92,8 @@ var table = []*Setting{
 		Aliases:  []string{"bootstrap-server", "bootstrap-servers", "broker-list", "brokers"},
 		Required: true,
 		Example:  "kafka-1.example:9092,kafka-2.example:9092",
-		Doc: "Brokers to connect to first, as host:port. Two or three are enough, because coordsvc learns the others from them. " +
-			"Put an IPv6 address in brackets: [2001:db8::1]:9092. " +
-			"An address can begin with Kafka's protocol: SASL_SSL://kafka-1.example:9093 turns on kafka.tls.enabled.",
+		Doc: "Brokers to connect to first, as host:port. " +
+			"Two or three are enough. Put an IPv6 address in brackets. A prefix such as SASL_SSL:// turns on kafka.tls.enabled.",
 		Limit: brokerAddresses(),
 		field: func(s *Settings) any { return &s.Kafka.Brokers },
 	},
@@ -102,37 +101,34 @@ var table = []*Setting{
 		Path:    "kafka.properties-file",
 		Aliases: []string{"command-config"},
 		Example: "client.properties",
-		Doc: "Settings file of a Kafka client, as Kafka's tools take it with --command-config. " +
-			"coordsvc takes the brokers, TLS, the login and the client id from it, and ignores the rest. Each setting of coordsvc itself overrides the file's.",
-		field: func(s *Settings) any { return &s.Kafka.PropertiesFile },
+		Doc:     "Settings file of a Kafka client, as Kafka's tools take it with --command-config. Every other source overrides it.",
+		field:   func(s *Settings) any { return &s.Kafka.PropertiesFile },
 	},
 	{
 		Path:    "kafka.client-id",
 		Default: "coordsvc",
-		Doc:     "Client id to send with every request. Brokers show it in their request logs and apply quotas to it.",
+		Doc:     "Client id to send with every request. Brokers apply quotas to it.",
 		Limit:   printable(255),
 		field:   func(s *Settings) any { return &s.Kafka.ClientID },
 	},
 	{
 		Path:    "kafka.discover-brokers",
 		Default: "true",
-		Doc: "Discover all brokers of the cluster and spread lookups over them. " +
-			"Set it to false if coordsvc can reach only the brokers of kafka.brokers.",
-		field: func(s *Settings) any { return &s.Kafka.DiscoverBrokers },
+		Doc:     "Discover all brokers of the cluster and spread lookups over them. If false, coordsvc uses only kafka.brokers.",
+		field:   func(s *Settings) any { return &s.Kafka.DiscoverBrokers },
 	},
 	{
 		Path:    "kafka.address-map",
 		Example: "kafka-0.kafka:9092=127.0.0.1:19092",
-		Doc: "Addresses to dial in place of those of brokers, as host:port=host:port. " +
-			"Use it behind Docker, kubectl port-forward or ssh -L. It applies to bootstrap and advertised addresses. Results and TLS checks keep the broker's own name.",
-		Limit: addressMap(),
-		field: func(s *Settings) any { return &s.Kafka.AddressMap },
+		Doc:     "Addresses to dial in place of those of brokers, as host:port=host:port. Results and TLS checks keep the broker's own name.",
+		Limit:   addressMap(),
+		field:   func(s *Settings) any { return &s.Kafka.AddressMap },
 	},
 	{
 		Path:    "kafka.proxy",
 		Example: "socks5://127.0.0.1:1080",
 		Doc: "SOCKS5 proxy for connections to brokers, such as the one of ssh -D. " +
-			"Write host:port, or a URL with socks5:// or socks5h://, which may have a user and a password. The proxy always resolves the names of brokers.",
+			"A URL may have a user and a password. The proxy resolves the names of brokers.",
 		Limit: socksProxy(),
 		field: func(s *Settings) any { return &s.Kafka.Proxy },
 	},
@@ -147,45 +143,41 @@ var table = []*Setting{
 	{
 		Path:    "kafka.dial-timeout",
 		Default: "5s",
-		Doc: "Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for versions or authentication. " +
-			"A broker that never responds to ApiVersions (Kafka 0.9) costs one such timeout.",
-		Limit: between(10*time.Millisecond, 5*time.Minute),
-		field: func(s *Settings) any { return &s.Kafka.DialTimeout },
+		Doc:     "Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for versions or authentication.",
+		Limit:   between(10*time.Millisecond, 5*time.Minute),
+		field:   func(s *Settings) any { return &s.Kafka.DialTimeout },
 	},
 	{
 		Path:    "kafka.request-timeout",
 		Default: "10s",
-		Doc: "How long to wait for a response before closing the connection. " +
-			"If the broker is silent, its keys go to another broker earlier, usually within 1s.",
-		Limit: between(10*time.Millisecond, 5*time.Minute),
-		field: func(s *Settings) any { return &s.Kafka.RequestTimeout },
+		Doc:     "How long to wait for a response before closing the connection.",
+		Limit:   between(10*time.Millisecond, 5*time.Minute),
+		field:   func(s *Settings) any { return &s.Kafka.RequestTimeout },
 	},
 	{
 		Path:    "kafka.max-api-versions",
 		Default: "3",
 		Doc: "Version of the first ApiVersions request on a connection. " +
-			"Lower it only if a proxy or broker closes the connection instead of rejecting an unknown version.",
+			"Lower it only if a proxy or broker closes the connection on this version.",
 		Limit: from(0, 4),
 		field: func(s *Settings) any { return &s.Kafka.MaxAPIVersions },
 	},
 	{
 		Path:    "kafka.tls.enabled",
 		Default: "false",
-		Doc:     "Use TLS for connections to brokers. The port must belong to a listener with the protocol SSL or SASL_SSL.",
+		Doc:     "Use TLS for connections to brokers.",
 		field:   func(s *Settings) any { return &s.Kafka.TLS.Enabled },
 	},
 	{
 		Path:    "kafka.tls.ca-file",
 		Example: "/etc/coordsvc/kafka-ca.pem",
-		Doc: "CA certificates to verify the brokers with, in PEM format. The default is the CAs of the operating system. " +
-			"coordsvc reads the files of kafka.tls.* again for each new connection. " +
-			"If a changed file is invalid, the previous content stays in use.",
-		field: func(s *Settings) any { return &s.Kafka.TLS.CAFile },
+		Doc:     "CA certificates to verify the brokers with, in PEM format. The default is the CAs of the operating system.",
+		field:   func(s *Settings) any { return &s.Kafka.TLS.CAFile },
 	},
 	{
 		Path:    "kafka.tls.cert-file",
 		Example: "/etc/coordsvc/kafka-client.pem",
-		Doc:     "Client certificate for brokers that require one, with its chain, in PEM format. It needs kafka.tls.key-file.",
+		Doc:     "Client certificate for brokers that require one, with its chain, in PEM format.",
 		field:   func(s *Settings) any { return &s.Kafka.TLS.CertFile },
 	},
 	{
@@ -198,7 +190,7 @@ var table = []*Setting{
 		Path:    "kafka.tls.crl-file",
 		Example: "/etc/coordsvc/kafka-crl.pem",
 		Doc: "Lists of revoked certificates (CRLs) to check the brokers against. " +
-			"coordsvc refuses a broker if its certificate is revoked, or if the file has no complete and current list that covers it, as with openssl verify -crl_check.",
+			"A complete and current list must cover each broker's certificate, as for openssl verify -crl_check.",
 		field: func(s *Settings) any { return &s.Kafka.TLS.CRLFile },
 	},
 	{
@@ -217,8 +209,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.tls.skip-host-name-check",
 		Default: "false",
-		Doc: "Accept broker certificates without the broker's host name. coordsvc still verifies that a trusted CA signed them. " +
-			"Use it if your own CA issues certificates without host names. Everyone who has a certificate of this CA can then pose as a broker.",
+		Doc: "Accept broker certificates without the broker's host name. " +
+			"Everyone who has a certificate of a trusted CA can then pose as a broker.",
 		field: func(s *Settings) any { return &s.Kafka.TLS.SkipHostNameCheck },
 	},
 	{
@@ -230,16 +222,15 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.mechanism",
 		Example: "SCRAM-SHA-512",
-		Doc: "SASL mechanism for connections to brokers. Without it, connections do not authenticate. " +
-			"PLAIN and OAUTHBEARER send the secret itself, so use them with TLS. " +
-			"AWS_MSK_IAM is for Amazon MSK: coordsvc finds the AWS credentials as the AWS CLI does. GSSAPI is Kerberos.",
+		Doc: "SASL mechanism for connections to brokers. Without it, they do not authenticate. " +
+			"PLAIN and OAUTHBEARER send the secret itself, so use them with TLS.",
 		Limit: oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM", "GSSAPI"),
 		field: func(s *Settings) any { return &s.Kafka.SASL.Mechanism },
 	},
 	{
 		Path:    "kafka.sasl.username",
 		Example: "coordsvc",
-		Doc:     "User name for PLAIN and SCRAM. To look up a group or a transactional id, the user needs the operation DESCRIBE on it.",
+		Doc:     "User name for PLAIN and SCRAM.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Username },
 	},
@@ -253,21 +244,20 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.password-file",
 		Example: "/run/secrets/kafka-password",
-		Doc: "File with the password for PLAIN and SCRAM. coordsvc ignores a line end after the password. " +
-			"It reads the file again for each authentication, so a new password needs no restart.",
-		field: func(s *Settings) any { return &s.Kafka.SASL.PasswordFile },
+		Doc:     "File with the password for PLAIN and SCRAM. coordsvc ignores a line end after it.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.PasswordFile },
 	},
 	{
 		Path:    "kafka.sasl.token-file",
 		Example: "/run/secrets/kafka-token",
-		Doc:     "File with the token for OAUTHBEARER. coordsvc reads it again for each authentication. Replace the token before it expires.",
+		Doc:     "File with the token for OAUTHBEARER. Replace the token before it expires.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.TokenFile },
 	},
 	{
 		Path:    "kafka.sasl.oauth.token-endpoint-url",
 		Example: "https://login.example/oauth2/token",
 		Doc: "URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. " +
-			"Without a user or a refresh token, coordsvc uses the client credentials grant. It requests a new token when a fifth of the old one's lifetime is left.",
+			"Without a user or a refresh token, coordsvc uses the client credentials grant.",
 		Limit: httpURL(),
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.TokenEndpointURL },
 	},
@@ -288,13 +278,13 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.oauth.client-secret-file",
 		Example: "/run/secrets/oauth-client-secret",
-		Doc:     "File with the client secret. coordsvc ignores a line end after the secret. It reads the file again for each new token.",
+		Doc:     "File with the client secret.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.ClientSecretFile },
 	},
 	{
 		Path:    "kafka.sasl.oauth.client-assertion-file",
 		Example: "/run/secrets/oauth-assertion",
-		Doc:     "File with a JWT that identifies the client in place of a client secret (RFC 7523). coordsvc reads it again for each new token.",
+		Doc:     "File with a JWT that identifies the client in place of a client secret (RFC 7523).",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.ClientAssertionFile },
 	},
 	{
@@ -313,9 +303,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.oauth.refresh-token-file",
 		Example: "/run/secrets/oauth-refresh-token",
-		Doc: "File with a refresh token to log in with at the token endpoint. A client secret is then optional. " +
-			"If the endpoint issues a new refresh token, the clusters of one process share it, in memory only. " +
-			"If the endpoint accepts each token only once, replicas and commands cannot share a token, and each start needs a new one.",
+		Doc: "File with a refresh token to log in with at the token endpoint. " +
+			"A client secret is then optional. coordsvc keeps new refresh tokens only in memory. If each token works only once, every process and every start needs its own.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.RefreshTokenFile },
 	},
 	{
@@ -335,9 +324,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.oauth.ca-file",
 		Example: "/etc/coordsvc/login-ca.pem",
-		Doc: "PEM file with the CAs that sign the certificate of the token endpoint. Without it, coordsvc trusts the CAs of the operating system. " +
-			"coordsvc reads the file again for each new token.",
-		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.CAFile },
+		Doc:     "PEM file with the CAs that sign the certificate of the token endpoint. The default is the CAs of the operating system.",
+		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.CAFile },
 	},
 	{
 		Path:    "kafka.sasl.oauth.extensions",
@@ -349,14 +337,14 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.jaas-file",
 		Example: "/etc/kafka/jaas.conf",
-		Doc: "JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. It implies the mechanism GSSAPI. " +
-			"Every other source overrides it, and it has no effect if kafka.properties-file has sasl.jaas.config.",
+		Doc: "JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. " +
+			"It implies GSSAPI. Every other source overrides it, and sasl.jaas.config in kafka.properties-file replaces it.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.JAASFile },
 	},
 	{
 		Path:    "kafka.sasl.kerberos.service-name",
 		Default: "kafka",
-		Doc:     "First part of the brokers' Kerberos principal, SERVICE/HOST. HOST is the name by which coordsvc knows a broker.",
+		Doc:     "First part of the brokers' Kerberos principal, SERVICE/HOST.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.ServiceName },
 	},
@@ -370,14 +358,14 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.kerberos.keytab-file",
 		Example: "/run/secrets/coordsvc.keytab",
-		Doc:     "Keytab for GSSAPI. coordsvc gets new tickets by itself, and reads the file again if it changes.",
+		Doc:     "Keytab for GSSAPI.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.KeytabFile },
 	},
 	{
 		Path:    "kafka.sasl.kerberos.ticket-cache-file",
 		Example: "/tmp/krb5cc_1000",
-		Doc: "Ticket cache for GSSAPI, as kinit -c writes it. coordsvc reads it again if it changes, but does not renew its tickets. " +
-			"Without a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.",
+		Doc: "Ticket cache for GSSAPI, as kinit -c writes it. " +
+			"coordsvc does not renew its tickets. Without a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.TicketCacheFile },
 	},
 	{
@@ -417,8 +405,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.aws.role-session-name",
 		Example: "coordsvc-prod",
-		Doc: "Session name of the IAM role that coordsvc assumes. CloudTrail shows it. The default is coordsvc. " +
-			"If the role comes from an AWS profile or from AWS_ROLE_ARN, a session name there takes precedence.",
+		Doc: "Session name of the IAM role that coordsvc assumes. " +
+			"The default is coordsvc. If the role comes from an AWS profile or from AWS_ROLE_ARN, a session name there takes precedence.",
 		Limit: oneLine(),
 		field: func(s *Settings) any { return &s.Kafka.SASL.AWS.RoleSessionName },
 	},
@@ -460,8 +448,7 @@ var table = []*Setting{
 		Path:    "pool.max-connections-per-broker",
 		Default: "4",
 		Doc: "Maximum number of connections to one broker. " +
-			"Kafka processes one request at a time on each connection, so this also limits how many requests of one instance a broker processes concurrently. " +
-			"Brokers older than Kafka 3.0 take one key per request, so up to 16 connections speed up large calls.",
+			"A broker processes one request at a time on each. Before Kafka 3.0, up to 16 connections speed up large calls.",
 		Limit: from(1, 1000),
 		field: func(s *Settings) any { return &s.Pool.MaxConnectionsPerBroker },
 	},
@@ -469,28 +456,28 @@ var table = []*Setting{
 		Path:    "pool.max-idle-time",
 		Default: "3m",
 		Doc: "Close a connection that was not used for this long. " +
-			"Keep it below connections.max.idle.ms of the brokers (10 minutes by default) and below the idle timeout of firewalls on the way.",
+			"Keep it below connections.max.idle.ms of the brokers and the idle timeout of firewalls.",
 		Limit: between(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.Pool.MaxIdleTime },
 	},
 	{
 		Path:    "pool.max-lifetime",
 		Default: "1h",
-		Doc:     "Replace a connection after this time. Each connection lives up to a tenth shorter, so that they do not all end together.",
+		Doc:     "Replace a connection after this time.",
 		Limit:   between(time.Second, 7*24*time.Hour),
 		field:   func(s *Settings) any { return &s.Pool.MaxLifetime },
 	},
 	{
 		Path:    "pool.acquire-timeout",
 		Default: "2s",
-		Doc:     "How long a batch of keys waits for a free connection. After that, coordsvc retries the keys until their callers' timeouts.",
+		Doc:     "How long a batch of keys waits for a free connection. coordsvc then retries the keys.",
 		Limit:   between(time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Pool.AcquireTimeout },
 	},
 	{
 		Path:    "pool.max-waiters",
 		Default: "1024",
-		Doc:     "Maximum number of batches in the queue for a connection, for all brokers together. If the queue is full, coordsvc retries the keys later.",
+		Doc:     "Maximum number of batches in the queue for a connection, for all brokers together.",
 		Limit:   from(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Pool.MaxWaiters },
 	},
@@ -498,7 +485,7 @@ var table = []*Setting{
 	{
 		Path:    "lookup.max-keys",
 		Default: "10000",
-		Doc:     "Maximum number of keys in one call. coordsvc refuses a larger call as a whole.",
+		Doc:     "Maximum number of keys in one call.",
 		Limit:   from(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Lookup.MaxKeys },
 	},
@@ -506,7 +493,7 @@ var table = []*Setting{
 		Path:    "lookup.chunk-keys",
 		Default: "500",
 		Doc: "Maximum number of keys in one request to Kafka 3.0 or later. " +
-			"coordsvc splits a large call into batches of this size and spreads them over brokers and connections, so that small calls do not wait for the whole large one.",
+			"coordsvc splits a large call, so that small calls do not wait for all of it.",
 		Limit: from(1, 10_000),
 		field: func(s *Settings) any { return &s.Lookup.ChunkKeys },
 	},
@@ -520,37 +507,35 @@ var table = []*Setting{
 	{
 		Path:    "lookup.default-timeout",
 		Default: "5s",
-		Doc:     "Timeout of a call that does not set one. Until then, coordsvc retries keys whose coordinator is not available yet.",
+		Doc:     "Timeout of a call that does not set one.",
 		Limit:   between(time.Millisecond, time.Hour),
 		field:   func(s *Settings) any { return &s.Lookup.DefaultTimeout },
 	},
 	{
 		Path:    "lookup.max-timeout",
 		Default: "30s",
-		Doc:     "Maximum timeout of a call. A call that sets a longer one gets this one.",
+		Doc:     "Maximum timeout of a call. coordsvc shortens a longer one.",
 		Limit:   between(time.Millisecond, time.Hour),
 		field:   func(s *Settings) any { return &s.Lookup.MaxTimeout },
 	},
 	{
 		Path:    "lookup.read-only",
 		Default: "false",
-		Doc: "Never create an internal topic of Kafka. Without this, the first lookup of a group, a transactional id or a share partition creates the topic for its type. " +
-			"With it, the lookup fails with INTERNAL_TOPIC_MISSING until a Kafka client uses the first key of the type.",
-		field: func(s *Settings) any { return &s.Lookup.ReadOnly },
+		Doc:     "Never create an internal topic of Kafka. A lookup that needs a missing one fails with INTERNAL_TOPIC_MISSING.",
+		field:   func(s *Settings) any { return &s.Lookup.ReadOnly },
 	},
 
 	{
 		Path:    "grpc.address",
 		Default: ":9090",
-		Doc: "Address of the gRPC port, as host:port. Without a host, coordsvc listens on all addresses of the machine. " +
-			"Port 0 selects a free port, which the log names.",
-		Limit: listenAddress(),
-		field: func(s *Settings) any { return &s.GRPC.Address },
+		Doc:     "Address of the gRPC port, as host:port. Without a host, coordsvc listens on all addresses. Port 0 selects a free port.",
+		Limit:   listenAddress(),
+		field:   func(s *Settings) any { return &s.GRPC.Address },
 	},
 	{
 		Path:    "grpc.reflection",
 		Default: "true",
-		Doc:     "Serve gRPC reflection, which tells tools such as grpcurl the available methods. It requires the same credentials as a call.",
+		Doc:     "Serve gRPC reflection, which tells tools such as grpcurl the available methods.",
 		field:   func(s *Settings) any { return &s.GRPC.Reflection },
 	},
 	{
@@ -563,21 +548,21 @@ var table = []*Setting{
 	{
 		Path:    "http.console",
 		Default: "true",
-		Doc:     "Serve the console for operators (/console) on the REST port. It has the same authentication, policy and limits as the API.",
+		Doc:     "Serve the console for operators (/console) on the REST port.",
 		field:   func(s *Settings) any { return &s.HTTP.Console },
 	},
 	{
 		Path:    "http.docs",
 		Default: "true",
 		Doc: "Serve the API description (/openapi3.json and /openapi.json) and a page to read and try it (/docs) on the REST port. " +
-			"They need no credentials and contain nothing about your installation.",
+			"They contain nothing about your installation.",
 		field: func(s *Settings) any { return &s.HTTP.Docs },
 	},
 	{
 		Path:    "http.idle-timeout",
 		Default: "1h5m",
-		Doc: "Close a REST connection after this time without a request. The load balancer in front must close its idle connections first. " +
-			"Otherwise it may send a request just when coordsvc closes the connection, and return a 502 to the client. Envoy closes them after 60 minutes.",
+		Doc: "Close a REST connection after this time without a request. " +
+			"A load balancer must close its idle connections earlier (Envoy: after 60 minutes), or clients may get a 502.",
 		Limit: between(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.HTTP.IdleTimeout },
 	},
@@ -592,7 +577,7 @@ var table = []*Setting{
 	{
 		Path:    "admin.pprof",
 		Default: "false",
-		Doc:     "Serve Go profiles at /debug/pprof/ on the admin port. A CPU profile costs a few percent of the CPU while it runs.",
+		Doc:     "Serve Go profiles at /debug/pprof/ on the admin port.",
 		field:   func(s *Settings) any { return &s.Admin.Pprof },
 	},
 	{
@@ -600,8 +585,7 @@ var table = []*Setting{
 		Default: "30s",
 		Doc: "How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns this off. " +
 			"The same read gives coordsvc_quorum_up and coordsvc_broker_disk_failed. " +
-			"It needs the permissions of a verdict. After a denial, coordsvc waits at least 15 minutes. " +
-			"Brokers before Kafka 2.8 send all topics for each read.",
+			"It needs the permissions of a verdict. After a denial, coordsvc waits at least 15 minutes.",
 		Limit: between(0, time.Hour),
 		field: func(s *Settings) any { return &s.Admin.KeyPartitionsInterval },
 	},
@@ -609,16 +593,14 @@ var table = []*Setting{
 	{
 		Path:    "tls.enabled",
 		Default: "false",
-		Doc:     "Serve gRPC and REST over TLS 1.2 or later. The admin port stays plain HTTP, so that probes work.",
+		Doc:     "Serve gRPC and REST over TLS 1.2 or later.",
 		field:   func(s *Settings) any { return &s.TLS.Enabled },
 	},
 	{
 		Path:    "tls.cert-file",
 		Example: "/etc/coordsvc/tls/tls.crt",
-		Doc: "Server certificate in PEM format, followed by its intermediate certificates. " +
-			"coordsvc reads the files of tls.* and auth.* again every 10 seconds, so a change needs no restart. " +
-			"If a changed file is invalid, coordsvc logs the error and keeps using the previous content.",
-		field: func(s *Settings) any { return &s.TLS.CertFile },
+		Doc:     "Server certificate in PEM format, followed by its intermediate certificates.",
+		field:   func(s *Settings) any { return &s.TLS.CertFile },
 	},
 	{
 		Path:    "tls.key-file",
@@ -637,38 +619,36 @@ var table = []*Setting{
 	{
 		Path:    "tls.client-ca-file",
 		Example: "/etc/coordsvc/tls/clients-ca.crt",
-		Doc: "CA certificates that may sign client certificates, in PEM format. " +
-			"After you remove a CA from the file, coordsvc refuses its clients within 10 seconds, on open connections too.",
-		field: func(s *Settings) any { return &s.TLS.ClientCAFile },
+		Doc:     "CA certificates that may sign client certificates, in PEM format.",
+		field:   func(s *Settings) any { return &s.TLS.ClientCAFile },
 	},
 
 	{
 		Path:    "auth.allowed-subjects",
 		Example: "orders.example,spiffe://prod.example/payments/*",
-		Doc: "Names of the client certificates that may call. Without it, every certificate that a CA of tls.client-ca-file signed may call. " +
-			"A name is a common name, a DNS name or a SPIFFE id. A star at its end matches any rest.",
+		Doc: "Names of the client certificates that may call. " +
+			"Each is a common name, a DNS name or a SPIFFE id, and a star at its end matches any rest. The default is all names.",
 		Limit: anyText(),
 		field: func(s *Settings) any { return &s.Auth.AllowedSubjects },
 	},
 	{
 		Path:    "auth.token-file",
 		Example: "/etc/coordsvc/tokens",
-		Doc: "File with bearer tokens, one name:token per line. If you set this or auth.oidc.issuer, every call needs a token. " +
-			"If you set both, either kind of token works.",
+		Doc: "File with bearer tokens, one name:token per line. " +
+			"Every call then needs a token. If auth.oidc.issuer is set too, either kind works.",
 		field: func(s *Settings) any { return &s.Auth.TokenFile },
 	},
 	{
 		Path:    "auth.oidc.issuer",
 		Example: "https://login.example/realms/prod",
-		Doc: "URL of the OpenID Connect issuer whose JWTs coordsvc accepts as bearer tokens. " +
-			"coordsvc fetches its keys in the background, so it starts even if the issuer is down.",
-		Limit: withoutUser(),
-		field: func(s *Settings) any { return &s.Auth.OIDC.Issuer },
+		Doc:     "URL of the OpenID Connect issuer whose JWTs coordsvc accepts as bearer tokens.",
+		Limit:   withoutUser(),
+		field:   func(s *Settings) any { return &s.Auth.OIDC.Issuer },
 	},
 	{
 		Path:    "auth.oidc.audience",
 		Example: "coordsvc",
-		Doc:     "Accepted audiences (aud) of a JWT. The token must contain at least one of them. It is required with auth.oidc.issuer.",
+		Doc:     "Accepted audiences (aud) of a JWT. It is required with auth.oidc.issuer.",
 		Limit:   anyText(),
 		field:   func(s *Settings) any { return &s.Auth.OIDC.Audience },
 	},
@@ -681,34 +661,30 @@ var table = []*Setting{
 	{
 		Path:    "auth.oidc.clock-skew",
 		Default: "1m",
-		Doc:     "Accepted difference between the clocks of the issuer and of this machine. A JWT stays valid for this long after it expires.",
+		Doc:     "Accepted difference between the clocks of the issuer and of this machine.",
 		Limit:   between(0, 10*time.Minute),
 		field:   func(s *Settings) any { return &s.Auth.OIDC.ClockSkew },
 	},
 	{
 		Path:    "auth.policy-file",
 		Example: "/etc/coordsvc/policy.yaml",
-		Doc: "YAML file that says which callers may look up which keys. Without it, every caller may look up every key. " +
-			"See docs/security.md for the format.",
+		Doc: "YAML file that says which callers may look up which keys. " +
+			"Without it, every caller may look up every key. See docs/security.md for the format.",
 		field: func(s *Settings) any { return &s.Auth.PolicyFile },
 	},
 
 	{
 		Path:    "limits.max-calls-in-flight",
 		Default: "2000",
-		Doc: "Maximum number of calls in flight, for all callers and both protocols together. " +
-			"coordsvc refuses more calls with OVERLOADED before it reads their body.",
-		Limit: from(1, 1_000_000),
-		field: func(s *Settings) any { return &s.Limits.MaxCallsInFlight },
+		Doc:     "Maximum number of calls in flight, for all callers and both protocols together.",
+		Limit:   from(1, 1_000_000),
+		field:   func(s *Settings) any { return &s.Limits.MaxCallsInFlight },
 	},
 	{
 		Path:    "limits.max-calls-memory",
 		Default: "0B",
 		Doc: "Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the process. " +
-			"Kafka's responses get as much again. docs/operations.md has the estimate and the shares. " +
-			"coordsvc refuses a call beyond it with OVERLOADED, and reserves a quarter for small calls. " +
-			"0B means half of GOMEMLIMIT, which coordsvc sets in a container, or 1GiB without it. " +
-			"It is never less than the largest call needs.",
+			"Kafka's responses get as much again. 0B means half of GOMEMLIMIT, or 1GiB without it, but at least as much as the largest call needs.",
 		Limit: sizes(0, 1<<40),
 		field: func(s *Settings) any { return &s.Limits.MaxCallsMemory },
 	},
@@ -722,23 +698,22 @@ var table = []*Setting{
 	{
 		Path:    "limits.max-connection-age",
 		Default: "5m",
-		Doc:     "Ask a client to reconnect after this time, without losing a call. Clients then also find new instances.",
+		Doc:     "Ask a client to reconnect after this time, without losing a call.",
 		Limit:   between(time.Second, 24*time.Hour),
 		field:   func(s *Settings) any { return &s.Limits.MaxConnectionAge },
 	},
 	{
 		Path:    "limits.max-waiting-keys",
 		Default: "1000000",
-		Doc: "Maximum number of keys that wait for Kafka, for all callers together. coordsvc refuses more keys with OVERLOADED. " +
-			"This limits the memory if Kafka stops responding.",
-		Limit: from(1, 100_000_000),
-		field: func(s *Settings) any { return &s.Limits.MaxWaitingKeys },
+		Doc:     "Maximum number of keys that wait for Kafka, for all callers together. This limits the memory if Kafka stops responding.",
+		Limit:   from(1, 100_000_000),
+		field:   func(s *Settings) any { return &s.Limits.MaxWaitingKeys },
 	},
 
 	{
 		Path:    "log.level",
 		Default: "info",
-		Doc:     "Lowest level to log. Keys and group ids appear only at debug.",
+		Doc:     "Lowest level to log. Keys appear only at debug.",
 		Limit:   oneOf("debug", "info", "warn", "error").or(map[string]string{"warning": "warn"}),
 		field:   func(s *Settings) any { return &s.Log.Level },
 	},
@@ -753,10 +728,8 @@ var table = []*Setting{
 	{
 		Path:    "tracing.endpoint",
 		Example: "http://otel-collector.example:4318",
-		Doc: "Base URL of an OpenTelemetry collector that accepts OTLP over HTTP. Without it, coordsvc creates no traces. " +
-			"With https://, it verifies the collector with the CAs of the operating system. " +
-			"A slow or missing collector never delays a call, because coordsvc drops the spans. " +
-			"It respects OTEL_EXPORTER_OTLP_HEADERS, OTEL_EXPORTER_OTLP_CERTIFICATE and OTEL_RESOURCE_ATTRIBUTES.",
+		Doc: "Base URL of an OpenTelemetry collector that accepts OTLP over HTTP. " +
+			"If it is slow or down, coordsvc drops the spans. OTEL_EXPORTER_OTLP_HEADERS, OTEL_EXPORTER_OTLP_CERTIFICATE and OTEL_RESOURCE_ATTRIBUTES apply.",
 		Limit: collectorURL(),
 		field: func(s *Settings) any { return &s.Tracing.Endpoint },
 	},
@@ -771,16 +744,15 @@ var table = []*Setting{
 	{
 		Path:    "shutdown.drain-delay",
 		Default: "5s",
-		Doc: "How long to serve calls after the signal to stop, while readiness fails. " +
-			"Load balancers need this time to send new calls elsewhere. A second signal stops the process immediately.",
-		Limit: between(0, 10*time.Minute),
-		field: func(s *Settings) any { return &s.Shutdown.DrainDelay },
+		Doc:     "How long to serve calls after the signal to stop, while readiness fails. A second signal stops the process immediately.",
+		Limit:   between(0, 10*time.Minute),
+		field:   func(s *Settings) any { return &s.Shutdown.DrainDelay },
 	},
 	{
 		Path:    "shutdown.drain-timeout",
 		Default: "35s",
-		Doc: "How long calls in flight may take after the drain delay before coordsvc cancels them. Make it longer than lookup.max-timeout. " +
-			"Make the supervisor's grace period longer than both shutdown settings together (terminationGracePeriodSeconds in Kubernetes is 30 by default).",
+		Doc: "How long calls in flight may take after the drain delay before coordsvc cancels them. " +
+			"Keep it above lookup.max-timeout, and the supervisor's grace period above both shutdown settings together.",
 		Limit: between(100*time.Millisecond, time.Hour),
 		field: func(s *Settings) any { return &s.Shutdown.DrainTimeout },
 	},

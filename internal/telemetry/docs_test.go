@@ -70,9 +70,8 @@ Callers cannot increase the number of series: no label contains a key, path, add
 value from a broker is its node id, for at most 100 brokers. Everything without a label value of its own is ` + "`other`" + `.
 If the settings have the section ` + "`clusters`" + `, all metrics about Kafka have the label ` + "`cluster`" + ` with the name of the cluster. If your targets
 have a label ` + "`cluster`" + ` of their own, set ` + "`honor_labels: true`" + ` for coordsvc, or Prometheus renames ours to ` + "`exported_cluster`" + `.
-A metric whose name ends in ` + "`_total`" + ` counts from the start of the process. A histogram has ` + "`_bucket`, `_sum` and `_count`" + `.
 
-The port also serves the ` + "`go_*`" + ` and ` + "`process_*`" + ` metrics of every Go program: memory, goroutines, CPU and open files.
+The port also serves the ` + "`go_*`" + ` and ` + "`process_*`" + ` metrics of every Go program.
 `)
 	b.WriteString("\n| metric | type | labels | meaning |\n|---|---|---|---|\n")
 	labels := map[string]map[string][]string{} // the metrics with a label, by its values

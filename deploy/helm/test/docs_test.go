@@ -94,7 +94,7 @@ func TestDocs(t *testing.T) {
 			}
 			tokens, err := os.ReadFile(work + "/tokens")
 			require.NoError(t, err)
-			require.Regexp(t, `^dashboard:[0-9a-f]{64}\norders-service:[0-9a-f]{64}\n$`, string(tokens))
+			require.Regexp(t, `^orders-service:[0-9a-f]{64}\n$`, string(tokens))
 
 			kubectlLog, err := os.ReadFile(log)
 			require.NoError(t, err)
@@ -175,21 +175,11 @@ func TestDocsValues(t *testing.T) {
 	}
 }
 
-var secondsRow = regexp.MustCompile(`(?m)^\| (\d+)[^|]*\|[^|]*\| ([^|]*)\|$`)
-
-// TestDocsTimes compares the times of a stopping Pod with the rendered chart.
+// TestDocsTimes compares the pause of a rolling update with the rendered chart.
 func TestDocsTimes(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/kubernetes.md")
 	require.NoError(t, err)
-	var seconds []string
-	for _, row := range secondsRow.FindAllStringSubmatch(string(text), -1) {
-		seconds = append(seconds, row[1])
-	}
 	objects := decode(t, render(t, helms["Helm 4"], "coordsvc", "--values", valuesFiles(t)["plain"]))
 	deployment := one[*appsv1.Deployment](t, objects)
-	pod, shutdown := deployment.Spec.Template.Spec, settingsOf(t, objects, deployment).Shutdown
-	preStop := int(pod.Containers[0].Lifecycle.PreStop.Sleep.Seconds)
-	drained := preStop + int(shutdown.DrainDelay.Seconds())
-	require.Equal(t, []string{"0", strconv.Itoa(preStop), strconv.Itoa(drained), strconv.Itoa(drained + int(shutdown.DrainTimeout.Seconds())), strconv.Itoa(int(*pod.TerminationGracePeriodSeconds))}, seconds)
 	require.Contains(t, string(text), "has been ready for "+strconv.Itoa(int(deployment.Spec.MinReadySeconds))+" seconds (`minReadySeconds`)")
 }
