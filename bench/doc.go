@@ -5,7 +5,7 @@
 //	make bench-smoke  every measurement for a moment, on stub brokers; never fails for a time
 //
 // A run saves the figures of all rounds in results.json. The templates in pages/ turn that file into
-// docs/performance.md, the table of docs/scaling.md and the figures of README.md. After you edit a
+// docs/performance.md and the figures of README.md. After you edit a
 // template, write the pages again without measuring:
 //
 //	go -C bench test . -run Pages -update

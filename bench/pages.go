@@ -16,7 +16,7 @@ const (
 )
 
 // documents maps each file with figures to whether its template fills only the space between the marks.
-var documents = map[string]bool{"../docs/performance.md": false, "../docs/scaling.md": true, "../README.md": true}
+var documents = map[string]bool{"../docs/performance.md": false, "../README.md": true}
 
 // writePages writes the saved results into the documents.
 func writePages() error {
