@@ -18,7 +18,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// TestKafkaAddedPartitions follows the steps of docs/rolling-restart.md as they are printed.
+// TestKafkaAddedPartitions follows the steps of docs/troubleshooting.md as they are printed.
 func TestKafkaAddedPartitions(t *testing.T) {
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
@@ -74,7 +74,7 @@ func (o operator) stepsOfManual() func(text string) {
 	script := "#!/bin/sh\nexec " + shell.Line(tool...) + ` "$@"`
 	require.NoError(o.t, os.WriteFile(filepath.Join(dir, "kafka-consumer-groups.sh"), []byte(script), 0o700)) //nolint:gosec // a program
 	return func(text string) {
-		step := exec.CommandContext(o.t.Context(), "sh", "-ec", blockWith(o.t, "../docs/rolling-restart.md", text))
+		step := exec.CommandContext(o.t.Context(), "sh", "-ec", blockWith(o.t, troubleshooting, text))
 		step.Dir = dir
 		step.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "BROKER="+o.cluster.Bootstrap()[0])
 		out, err := step.CombinedOutput()

@@ -60,6 +60,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu, key_type: GROUP}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionswithoutcoordinator
               summary: 16 partitions behind GROUP keys have no coordinator (cluster eu)
               description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
       - eval_time: 9m
@@ -67,6 +68,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, key_type: TRANSACTION}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccommitsfail
               summary: Commits fail in 34 partitions behind TRANSACTION keys
               description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
       - {eval_time: 20m, alertname: CoordsvcPartitionsWithoutCoordinator}
@@ -87,6 +89,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, key_type: GROUP}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionsnotserved
               summary: The leaders of 1 partitions behind GROUP keys do not serve them
               description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
       - eval_time: 9m
@@ -94,6 +97,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnoquorum
               summary: The quorum of the controllers or ZooKeeper does not respond (cluster eu)
               description: >-
                 No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
@@ -103,6 +107,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, node: "2"}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdiskfailed
               summary: A log directory of broker 2 has failed
               description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
       - {eval_time: 20m, alertname: CoordsvcPartitionsNotServed}
@@ -125,6 +130,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
               summary: No instance of c reaches the Kafka cluster eu
               description: >-
                 Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster=eu has
@@ -134,12 +140,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
               summary: No instance of c reaches the Kafka cluster eu
               description: >-
                 Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster=eu has
                 each broker's last error.
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
               summary: No instance of c reaches the Kafka cluster in kafka.brokers
               description: >-
                 Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster= has
@@ -149,6 +157,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, cluster: eu}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
               summary: Kafka has no coordinator for 600 keys that callers of c (cluster eu) looked up in ten minutes
               description: >-
                 Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
@@ -164,6 +173,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcabsent
               summary: Prometheus scrapes no instance of coordsvc
               description: >-
                 Nothing runs, or the admin port (:8081 unless set otherwise) is not scraped. Leave this rule out where coordsvc
@@ -182,6 +192,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnotready
               summary: a is not ready
               description: No broker has answered this instance for ten minutes, while others may be well. Look at the network between it and the brokers.
       - eval_time: 35m
@@ -189,6 +200,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdown
               summary: No instance of c is ready
               description: >-
                 No broker has answered any instance for two minutes, or all are stopping. Calls fail with BROKER_UNREACHABLE.
@@ -213,6 +225,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccallsfail
               summary: 10% of the calls of c fail
               description: Through no fault of the callers. The log lines of the calls carry the reason; docs/errors.md has a section for each.
       - eval_time: 15m
@@ -220,6 +233,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvckeysfail
               summary: 25% of the keys asked of c are not found
               description: >-
                 sum by (outcome) (rate(coordsvc_keys_total[10m])) says why: COORDINATOR_NOT_AVAILABLE points at the internal topics,
@@ -230,6 +244,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
               summary: Kafka has no coordinator for 250 keys that callers of c looked up in ten minutes
               description: >-
                 Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
@@ -239,6 +254,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcslow
               summary: One call of c in a hundred takes 4.75s or longer
               description: Compare how long brokers take (coordsvc_exchange_duration_seconds) with the wait for connections (coordsvc_acquire_wait_seconds).
       - {eval_time: 10m, alertname: CoordsvcOverloaded}
@@ -247,6 +263,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
               summary: c refuses 1 calls a second at a limit
               description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
 
@@ -263,6 +280,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
               summary: c refuses 2 calls a second at a limit
               description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
 
@@ -296,6 +314,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcwaitingkeysnearlimit
               summary: a has 90% of the keys waiting that it lets wait
               description: Brokers answer more slowly than callers ask. Beyond limits.max-waiting-keys calls are refused as OVERLOADED.
       - {eval_time: 9m, alertname: CoordsvcBrokerUnreachable}
@@ -304,6 +323,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, node: "2"}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcbrokerunreachable
               summary: 2 instances of c cannot reach broker 2
               description: The other brokers are asked instead. GET /v1/brokers has the broker's last error.
       - eval_time: 20m
@@ -311,6 +331,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, outcome: sasl_failed}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
               summary: Connections of c to brokers end with sasl_failed
               description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
       - eval_time: 20m
@@ -318,6 +339,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsexhausted
               summary: a has no free connection 1 times a second
               description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
       - {eval_time: 59m, alertname: CoordsvcCertificateEnds}
@@ -326,5 +348,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a, certificate: server}
             exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
               summary: The certificate server of a ends in 2d 23h 20m 0s
               description: Put a new one in place of the file; it is used without a restart.

@@ -293,6 +293,7 @@ config:
 		for _, r := range groups[0].Rules {
 			alerts = append(alerts, r.Alert)
 			require.NotEmpty(t, r.Annotations["summary"])
+			require.Contains(t, r.Annotations["runbook_url"], "/docs/troubleshooting.md#")
 		}
 		require.Contains(t, alerts, "CoordsvcDown")
 		require.NotContains(t, alerts, "CoordsvcAbsent")

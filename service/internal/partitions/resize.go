@@ -32,6 +32,6 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 
 // ResizeManual and ResizeDoubt follow ResizeAdvice.
 const (
-	ResizeManual = "docs/rolling-restart.md has the commands."
+	ResizeManual = `The section "Partitions were added to an internal topic" of docs/troubleshooting.md has the commands.`
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids looks the same to coordsvc, and needs no restart."
 )

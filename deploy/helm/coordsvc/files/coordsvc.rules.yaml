@@ -11,6 +11,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdown
           summary: No instance of {{ $labels.job }} is ready
           description: >-
             No broker has answered any instance for two minutes, or all are stopping. Calls fail with BROKER_UNREACHABLE.
@@ -21,6 +22,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcabsent
           summary: Prometheus scrapes no instance of coordsvc
           description: >-
             Nothing runs, or the admin port (:8081 unless set otherwise) is not scraped. Leave this rule out where coordsvc
@@ -31,6 +33,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnotready
           summary: "{{ $labels.instance }} is not ready"
           description: No broker has answered this instance for ten minutes, while others may be well. Look at the network between it and the brokers.
 
@@ -42,6 +45,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
           summary: No instance of {{ $labels.job }} reaches the Kafka cluster {{ or $labels.cluster "in kafka.brokers" }}
           description: >-
             Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster={{ $labels.cluster }} has
@@ -55,6 +59,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccallsfail
           summary: '{{ $value | humanizePercentage }} of the calls of {{ $labels.job }} fail'
           description: Through no fault of the callers. The log lines of the calls carry the reason; docs/errors.md has a section for each.
 
@@ -65,6 +70,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvckeysfail
           summary: '{{ $value | humanizePercentage }} of the keys asked of {{ $labels.job }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} are not found'
           description: >-
             sum by (outcome) (rate(coordsvc_keys_total[10m])) says why: COORDINATOR_NOT_AVAILABLE points at the internal topics,
@@ -75,6 +81,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
           summary: Kafka has no coordinator for {{ $value | humanize }} keys that callers of {{ $labels.job }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} looked up in ten minutes
           description: >-
             Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
@@ -85,6 +92,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionswithoutcoordinator
           summary: "{{ $value }} partitions behind {{ $labels.key_type }} keys have no coordinator{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
 
@@ -93,6 +101,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccommitsfail
           summary: "Commits fail in {{ $value }} partitions behind {{ $labels.key_type }} keys{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
 
@@ -101,6 +110,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionsnotserved
           summary: "The leaders of {{ $value }} partitions behind {{ $labels.key_type }} keys do not serve them{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
 
@@ -109,6 +119,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnoquorum
           summary: "The quorum of the controllers or ZooKeeper does not respond{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
             No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
@@ -119,6 +130,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdiskfailed
           summary: "A log directory of broker {{ $labels.node }} has failed{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
 
@@ -129,6 +141,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcslow
           summary: One call of {{ $labels.job }} in a hundred takes {{ $value | humanizeDuration }} or longer
           description: Compare how long brokers take (coordsvc_exchange_duration_seconds) with the wait for connections (coordsvc_acquire_wait_seconds).
 
@@ -141,6 +154,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
           summary: "{{ $labels.job }} refuses {{ $value | humanize }} calls a second at a limit"
           description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
 
@@ -149,6 +163,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcwaitingkeysnearlimit
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the keys waiting that it lets wait{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: Brokers answer more slowly than callers ask. Beyond limits.max-waiting-keys calls are refused as OVERLOADED.
 
@@ -157,6 +172,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcbrokerunreachable
           summary: "{{ $value }} instances of {{ $labels.job }} cannot reach broker {{ $labels.node }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: The other brokers are asked instead. GET /v1/brokers has the broker's last error.
 
@@ -166,6 +182,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
           summary: "Connections of {{ $labels.job }} to brokers end with {{ $labels.outcome }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
 
@@ -174,6 +191,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsexhausted
           summary: "{{ $labels.instance }} has no free connection{{ with $labels.cluster }} (cluster {{ . }}){{ end }} {{ $value | humanize }} times a second"
           description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
 
@@ -182,5 +200,6 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
           summary: "The certificate {{ $labels.certificate }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
           description: Put a new one in place of the file; it is used without a restart.
