@@ -26,7 +26,7 @@ var ruleMeanings = map[string]string{
 	"NO_COORDINATOR":       "Keys would have no coordinator.",
 	"COMMITS_FAIL":         "An internal topic would have too few in-sync replicas for commits.",
 	"NO_MAJORITY":          "The KRaft quorum would have no majority.",
-	"PARTITIONS_CHANGED":   "The number of partitions of an internal topic has probably changed, so [a restart loses offsets](rolling-restart.md#if-partitions-were-added-to-an-internal-topic).",
+	"PARTITIONS_CHANGED":   "The number of partitions of an internal topic has probably changed, so [a restart loses offsets](troubleshooting.md#partitions-were-added-to-an-internal-topic).",
 	"MIN_IN_SYNC_NOT_SEEN": "`min.insync.replicas` of an internal topic is not visible.",
 	"RACK_MAY_HAVE_VOTER":  "A voter is missing, and the rack may have another one that the question does not name.",
 	"METADATA_OUTDATED":    "No broker that responds is up to date.",
