@@ -310,12 +310,12 @@ func TestLastResort(t *testing.T) {
 	s.SetLogin(Login{Secured: true})
 	all := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily", "orders")
 	last := all[0].GetLastResort()
-	require.Equal(t, "If broker 2 will not return", last.GetCondition())
+	require.Equal(t, "If broker 2 is gone for good", last.GetCondition())
 	require.Regexp(t, `^Rescue its disk first.* can lose committed offsets`, last.GetAdvice())
 	require.Regexp(t, `^kafka-leader-election.sh --bootstrap-server 127\S+ --admin.config admin.properties --election-type unclean --topic __consumer_offsets --partition 43$`, last.GetCommand())
 	require.Nil(t, all[1].GetLastResort())
 
 	allDown := explainInLayout(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")
-	require.Equal(t, "If brokers 2, 3 and 4 will not return", allDown.GetLastResort().GetCondition())
+	require.Equal(t, "If brokers 2, 3 and 4 are gone for good", allDown.GetLastResort().GetCondition())
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica runs that Kafka could elect")
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,42 +8,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // serveLayout returns a stage with a service, for a cluster that is not a scene.
 func serveLayout(t *testing.T, layout democluster.Layout) *stage {
 	t.Helper()
-	var addrs []string
-	for range layout.Brokers {
-		addrs = append(addrs, kafkatest.ReserveAddr(t))
-	}
-	layout.Listen = func(node int32) (net.Listener, error) { return net.Listen("tcp", addrs[node-1]) }
-	cluster, err := democluster.Start(layout)
-	require.NoError(t, err)
-	t.Cleanup(cluster.Close)
-	s := &stage{brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
+	s := startLayout(t, layout)
 	s.serve(t)
 	return s
-}
-
-// keepOnlyLeaders leaves each partition one replica. A partition without a leader keeps the one that is down.
-func keepOnlyLeaders(_ int32, resp kafkawire.Response) {
-	m, ok := resp.(*kafkawire.MetadataResponse)
-	if !ok {
-		return
-	}
-	for i := range m.Topics {
-		m.Topics[i].Partitions = slices.Clone(m.Topics[i].Partitions)
-		for j := range m.Topics[i].Partitions {
-			p := &m.Topics[i].Partitions[j]
-			p.Replicas, p.ISR = p.ISR[:1], p.ISR[:1]
-			if p.Leader != kafkawire.NoNode {
-				p.OfflineReplicas = nil
-			}
-		}
-	}
 }
 
 // stallSecondMember lets the second member of the group "stuck" keep its partitions.
@@ -85,17 +56,17 @@ func TestScenesOfExplain(t *testing.T) {
 				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and responds", "coordinates"},
 			},
 		},
-		"leaders only": {
-			democluster.Layout{Brokers: 3, Groups: groups, Alter: keepOnlyLeaders},
+		"one replica": {
+			democluster.Layout{Brokers: 3, Groups: groups, OneReplica: true},
 			[]sceneRow{
 				{"explain billing-daily", "SERVING", exitOK, repair, repair},
 				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair, repair}, //nolint:dupword // one for each key
 			},
 		},
-		"leaders only, one down": {
-			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}, Alter: keepOnlyLeaders},
+		"one replica, one down": {
+			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 will not return: Rescue its disk", "its only replica"},
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is gone for good: Rescue its disk", "its only replica"},
 			},
 		},
 	} {
@@ -122,12 +93,12 @@ func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
 
 func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	t.Parallel()
-	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, Alter: keepOnlyLeaders})
+	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, OneReplica: true})
 	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"coordinates orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
 	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 	outage := serveLayout(t, democluster.Scene("outage"))
-	want := []string{"If broker 2 will not return", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+	want := []string{"If broker 2 is gone for good", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
 	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
 	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
 }

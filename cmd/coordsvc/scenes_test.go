@@ -116,6 +116,9 @@ Start broker 1.
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is gone for good: Rescue its disk", "its only replica on broker 2"},
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
+	"refused-quorum": {
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "does not describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
+	},
 	"no-quorum-api": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, "is whole as far as coordsvc can see", ""},
 		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers do not offer DescribeQuorum", ""},

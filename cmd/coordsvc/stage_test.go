@@ -25,7 +25,11 @@ type stage struct {
 
 func startStage(t *testing.T, scene string) *stage {
 	t.Helper()
-	layout := democluster.Scene(scene)
+	return startLayout(t, democluster.Scene(scene))
+}
+
+func startLayout(t *testing.T, layout democluster.Layout) *stage {
+	t.Helper()
 	var addrs []string // no other test gets the port of a broker that is down
 	for range layout.Brokers {
 		addrs = append(addrs, kafkatest.ReserveAddr(t))

@@ -47,7 +47,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {
-			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 will not return Rescue its disk first",
+			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is gone for good Rescue its disk first",
 			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down In sync", "Up Out of sync: cannot lead"},
 		"explain?cluster=staging&key=billing-daily": {
 			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2"},

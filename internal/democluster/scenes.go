@@ -49,6 +49,7 @@ func Scene(name string) Layout {
 		"one-down":         {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}, Down: []int32{1}},
 		"one-replica":      {Brokers: 3, Groups: Names(20), OneReplica: true},
 		"one-replica-down": {Brokers: 3, Groups: Names(20), OneReplica: true, Down: []int32{2}},
+		"refused-quorum":   {Brokers: 3, Groups: Names(20), Alter: refuseQuorum},
 		"no-quorum-api":    {Brokers: 3, Groups: Names(20), Alter: dropQuorumAPI},
 		"poisoned":         {Brokers: 3, Groups: Names(20), Alter: failRequestsWithPoison},
 	}[name]
@@ -131,7 +132,16 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
-func denyQuorum(_ int32, resp kafkawire.Response) {
+// denyQuorum takes DESCRIBE on CLUSTER away.
+func denyQuorum(node int32, resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.ClusterOperations = 0
+	}
+	refuseQuorum(node, resp)
+}
+
+// refuseQuorum plays a server that refuses the request whatever the permissions are.
+func refuseQuorum(_ int32, resp kafkawire.Response) {
 	if quorum, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
 		*quorum = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed}
 	}

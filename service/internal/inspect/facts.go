@@ -76,7 +76,7 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 			return nil, err
 		}
 	}
-	f.Quorum = quorum
+	f.Quorum = quorum.seenWith(f.View)
 	f.ownDefaults = defaults
 	f.addRollCall(roll)
 	f.addQuorum(quorum)

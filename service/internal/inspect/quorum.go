@@ -44,6 +44,14 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.silent || q.Voters != nil
 }
 
+// seenWith returns a quorum that asks for no permission that the view shows. Calls share q, so it does not change.
+func (q *Quorum) seenWith(view *View) *Quorum {
+	if q.NotSeen != missing(describeCluster) {
+		return q
+	}
+	return &Quorum{NotSeen: view.refusal("describe the quorum")}
+}
+
 // AddQuorum completes the evidence of a view. It sends no request that Kafka would deny, and returns nil then.
 func (i *Inspector) AddQuorum(ctx context.Context, view *View) *Quorum {
 	if !view.SeesAllGroups || view.Redpanda || view.ZooKeeper.Failed { // lists and the quorum need the same permission
