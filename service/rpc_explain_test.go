@@ -83,11 +83,11 @@ func TestExplainMissingTopic(t *testing.T) {
 }
 
 func TestCommitsFailAdvice(t *testing.T) {
-	require.Equal(t, "Start broker 3.", tooFewAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
+	require.Equal(t, "Start broker 3.", tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
 	require.Equal(t, "Wait until brokers 1 and 3 are back in sync, or start them if they are down.",
-		tooFewAdvice(&partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
-	require.Equal(t, "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
-		tooFewAdvice(&partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
+		tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
+	require.Equal(t, "Give __consumer_offsets more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
+		tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 
 func TestNoLeaderAdvice(t *testing.T) {

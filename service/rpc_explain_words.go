@@ -76,8 +76,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if e.Found.ErrorCode != kafkawire.ErrNone {
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
-		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
-			"Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
 		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
@@ -88,6 +87,14 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
+}
+
+func refusedAdvice(e *inspect.Explanation) string {
+	advice := "Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+	if e.Partition != nil {
+		advice += " The partition is " + e.Topic.Names([]int32{e.Partition.Index}) + "."
+	}
+	return advice
 }
 
 func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
@@ -103,7 +110,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	}
 	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
+	return message, strings.Join([]string{"Restart no broker yet.", partitions.ResizeDoubt, partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.

@@ -74,7 +74,7 @@ func silentAdvice(e *partitions.Evidence) string {
 func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advice string) {
 	blocking := slices.Sorted(slices.Values(p.Blocking(t.Evidence)))
 	if blocking == nil {
-		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(p)
+		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t.Name, p)
 	}
 	problem = "Commits wait for " + english.Brokers(blocking) + english.Form(len(blocking), ", which is in sync but does", ", which are in sync but do") + " not respond."
 	advice = "Start " + english.Brokers(blocking) + "."
@@ -98,10 +98,10 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 	}
 }
 
-func tooFewAdvice(p *partitions.Partition) string {
+func tooFewAdvice(topic string, p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
+		return "Give " + topic + " more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
 	}
 	lagging = without(lagging, p.OnFailedDisk)
 	if len(lagging) == 0 {

@@ -114,6 +114,7 @@ Start broker 1.
 	},
 	"one-replica-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is gone for good: Rescue its disk", "its only replica on broker 2"},
+		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "because broker 2 is down.", "Start broker 2."},
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
 	"refused-quorum": {
@@ -198,7 +199,7 @@ Start broker 1.
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "may be a broker without the listener", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 is also a broker", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "name the controllers of the rack"},

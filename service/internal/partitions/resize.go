@@ -25,12 +25,12 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	case kafkawire.KeyTypeShare:
 		return "Before you restart a broker, stop the consumers of share groups, and save their offsets. Restore these after all brokers have restarted."
 	default:
-		return "Before you restart a broker, stop the consumers, and save the offsets of all groups. Delete the saved groups, " +
-			"or Kafka may later return to their old offsets. Restore the offsets after all brokers have restarted."
+		return "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete these groups in Kafka, " +
+			"or it may later return to their old offsets. Restore the offsets after all brokers have restarted."
 	}
 }
 
-// ResizeManual and ResizeDoubt follow ResizeAdvice.
+// ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = `The section "Partitions were added to an internal topic" of docs/troubleshooting.md has the commands.`
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids looks the same to coordsvc, and needs no restart."

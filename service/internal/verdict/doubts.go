@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+" may be a broker without the listener of coordsvc", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "the topics that show whether "+english.Nodes(observers, observers)+" is also a broker", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts

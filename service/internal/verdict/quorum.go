@@ -59,7 +59,8 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
-		const repair = "With kafka-metadata-quorum.sh, run remove-controller for the old directory id, and then add-controller."
+		const repair = "With kafka-metadata-quorum.sh, read its old directory id from describe --status. " +
+			"Run remove-controller for that id, and then add-controller."
 		names := english.Nodes(replaced, replaced)
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
@@ -72,8 +73,14 @@ func (s *Stop) waitForVoters(message string) *Reason {
 		cause:  names + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
 		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
 	}
-	r.blameDown(filter(nodes, func(node int32) bool { return slices.Contains(s.down, node) }))
+	r.blameDown(filter(nodes, s.isDownBroker))
 	return r
+}
+
+// isDownBroker is also true if the broker shares no partition with the nodes that stop.
+func (s *Stop) isDownBroker(node int32) bool {
+	absent := !s.runs(node) && !slices.Contains(s.facts.CutOff, node)
+	return slices.Contains(s.down, node) || absent && s.facts.HasReplica(node)
 }
 
 func votersLagging(s *Stop) *Reason {
@@ -124,7 +131,7 @@ func quorumSilent(s *Stop) *Reason {
 		Advice:       "Check that a majority of the controllers runs, and wait until they have elected a leader.",
 		WaitingHelps: true,
 		cause:        "the quorum of the controllers does not respond",
-		effects:      []string{"without a quorum, no leader can move, and no replica can leave or join the in-sync replicas"},
+		effects:      append(s.failingCommits(), "without a quorum, no leader can move, and no replica can leave or join the in-sync replicas"),
 		action:       "Check that a majority of the controllers runs.",
 	}
 }

@@ -14,7 +14,6 @@ const NoBrokerRemains = "NO_BROKER_REMAINS"
 
 const (
 	partitionsChangedName = "PARTITIONS_CHANGED"
-	brokerDownName        = "BROKER_DOWN"
 	votersLaggingName     = "VOTERS_LAGGING"
 )
 
@@ -47,7 +46,7 @@ var stopRules = slices.Concat([]rule{
 
 // wholeRules has everything that keeps a cluster from being whole.
 var wholeRules = slices.Concat([]rule{
-	{brokerDownName, Wait, brokerDown},
+	{"BROKER_DOWN", Wait, brokerDown},
 	{votersLaggingName, Wait, votersLagging},
 	{partitionsChangedName, Wait, partitionsChanged},
 }, commonRules)
@@ -87,7 +86,12 @@ func recordsLost(s *Stop) *Reason {
 }
 
 func topicsOffline(s *Stop) *Reason {
-	return s.topicFailure(&s.Topics.tallies[Offline], "would go offline")
+	t := &s.Topics.tallies[Offline]
+	r := s.topicFailure(t, "would go offline")
+	if r != nil && t.obstacle == noListener {
+		r.effects = []string{t.String() + " would have no leader for the clients of this listener"}
+	}
+	return r
 }
 
 func writesFail(s *Stop) *Reason {
@@ -135,6 +139,7 @@ func noController(s *Stop) *Reason {
 		WaitingHelps: true,
 		cause:        "the cluster has no controller",
 		effects:      []string{"no leader can move"},
+		action:       "Wait until the cluster has elected a controller. If this takes a minute, check the controllers or ZooKeeper.",
 	}
 }
 
@@ -225,11 +230,17 @@ func brokerSilent(s *Stop) *Reason {
 		cause:  english.Brokers(nodes) + english.Form(len(nodes), " does", " do") + " not respond",
 		action: "Check that " + english.Brokers(nodes) + english.Form(len(nodes), " runs, and that coordsvc can reach it.", " run, and that coordsvc can reach them."),
 	}
-	r.effects = []string{r.Message}
-	if n := len(s.Partitions.withHealth(partitions.CannotCommit)); n > 0 {
-		r.effects = append(r.effects, "commits fail in "+english.Count(n, "partition")+" of the internal topics")
-	}
+	r.effects = append(s.failingCommits(), r.Message)
 	return r
+}
+
+// failingCommits returns a clause, or none if no partition of an internal topic is known to refuse commits.
+func (s *Stop) failingCommits() []string {
+	n := len(s.Partitions.withHealth(partitions.CannotCommit))
+	if n == 0 {
+		return nil
+	}
+	return []string{"commits fail in " + english.Count(n, "partition") + " of the internal topics"}
 }
 
 // brokerUnusable is for brokers that respond, but not in a way that shows their state.

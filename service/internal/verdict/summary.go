@@ -138,7 +138,7 @@ func (r Reason) urgency() int {
 	switch {
 	case r.Name == partitionsChangedName: // any other action may restart a broker
 		return 0
-	case r.stopsTooMany(), r.Name == brokerDownName:
+	case r.stopsTooMany(), r.toStart != nil:
 		return 1
 	case !r.WaitingHelps:
 		return 2

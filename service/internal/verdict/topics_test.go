@@ -195,8 +195,8 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 func TestRuleForChangedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so a restart makes groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
-	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Delete the saved groups, " +
-		"or Kafka may later return to their old offsets. Restore the offsets after all brokers have restarted. " +
+	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete these groups in Kafka, " +
+		"or it may later return to their old offsets. Restore the offsets after all brokers have restarted. " +
 		partitions.ResizeManual + " " + partitions.ResizeDoubt + " When you are ready to restart, or behind such a proxy, add --ignore-partition-count."
 	resize := func(r inspect.Resize) change {
 		return func(c *cluster) {
