@@ -169,8 +169,8 @@ Start broker 1.
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
-		{"brokers", "DISK_FAILED", exitFailed, "Repair the disk", "Repair the disk"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 1 runs, but one of its log directories has failed", "log directories has failed"},
+		{"brokers", "DISK_FAILED", exitFailed, "Repair the disk", "Repair the disk"}, // not the first call: ListBrokers does not wait for a first connection
 		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nRepair the disk", "Repair the disk"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
