@@ -19,7 +19,7 @@ func (x *explanations) lastResort(p *partitions.Partition) *coordsvcv1.LastResor
 		return known
 	}
 	down := slices.Sorted(slices.Values(p.Offline))
-	m := &coordsvcv1.LastResort{Condition: partitions.GoneCondition(down), Advice: partitions.GoneAdvice(down)}
+	m := &coordsvcv1.LastResort{Condition: partitions.GoneCondition(down), Advice: partitions.GoneAdvice(down, true)}
 	if len(without(down, p.OnFailedDisk)) == 0 {
 		m.Condition = "If the " + english.Form(len(down), "disk", "disks") + " of " + english.Brokers(down) + " cannot be repaired"
 	}

@@ -34,7 +34,7 @@ func (partitionsCmd) Help() string {
 
 Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - is not known, and 15+ may be too low. The command never creates an internal topic.
 
-Exit codes: 0 every listed partition has a leader; 1 some have none, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 every listed partition has a leader; 1 some have none, a leader does not serve one, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run lists the partitions.

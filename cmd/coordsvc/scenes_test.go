@@ -99,7 +99,8 @@ var scenes = map[string][]sceneRow{
   - 162 partitions of 4 topics lack a replica on broker 1.
   - The quorum has 2 of its 3 voters.
 Start broker 1. If it will not return, add --ignore-broker 1.
-`, "is not whole"},
+
+If broker 1 is gone for good: --ignore-broker restores no replica. See "Replace a broker that is gone for good"`, "is not whole"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `Not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
   - 20 groups in 150 partitions could not commit.

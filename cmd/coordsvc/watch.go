@@ -42,11 +42,11 @@ Exit codes: 0 stable, or without --until-stable every key has a coordinator at t
 func (c *watchCmd) Run(inv *invocation) error {
 	switch {
 	case c.UntilStable < 0:
-		return failf(exitUsage, "--until-stable is %s; it must be greater than zero", c.UntilStable)
+		return failf(exitUsage, "--stable-for (--until-stable) is %s; it must be greater than zero", c.UntilStable)
 	case c.Wait < 0:
 		return failf(exitUsage, "--wait is %s; it must be greater than zero", c.Wait)
 	case c.Wait > 0 && c.Wait <= c.UntilStable:
-		return failf(exitUsage, "--wait %s is not longer than --until-stable %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
+		return failf(exitUsage, "--wait %s is not longer than --stable-for (--until-stable) %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
 	}
 	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {

@@ -19,9 +19,12 @@ func GoneCondition(nodes []int32) string {
 	return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " gone for good"
 }
 
-// GoneAdvice returns the remedy if brokers are gone for good, and a partition has no leader without them. An empty
-// broker with the same id could become its leader, and erase the other replicas.
-func GoneAdvice(nodes []int32) string {
-	return "Rescue " + english.Form(len(nodes), "its disk", "their disks") + " first, because a partition without a leader has no other complete copy. " +
-		`See "Replace a broker that is gone for good" in docs/troubleshooting.md.`
+// GoneAdvice returns the remedy for brokers that are gone for good. If a partition has no leader, an empty broker with
+// the same id could become its leader, and erase the other replicas.
+func GoneAdvice(nodes []int32, leaderless bool) string {
+	const manual = `See "Replace a broker that is gone for good" in docs/troubleshooting.md.`
+	if leaderless {
+		return "Rescue " + english.Form(len(nodes), "its disk", "their disks") + " first, because a partition without a leader has no other complete copy. " + manual
+	}
+	return "--ignore-broker restores no replica. " + manual
 }

@@ -15,8 +15,9 @@ type Summary struct {
 	Headline, Cause string
 	Effects         []string
 	Action          string
-	// GoneWithData are the brokers that are down, if a partition has no leader without them.
-	GoneWithData []int32
+	// Down are the brokers that the last resort is for. Leaderless reports that a partition has no leader.
+	Down       []int32
+	Leaderless bool
 }
 
 // maxHeadline is the length of a line that an operator reads at a glance.
@@ -40,9 +41,8 @@ func (r *Report) Summary() Summary {
 	}
 	s.addNotChecked(r.NotChecked)
 	s.Action = r.action(lead)
-	if r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless() {
-		s.GoneWithData = r.down
-	}
+	s.Down = r.down
+	s.Leaderless = r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless()
 	return s
 }
 

@@ -47,7 +47,7 @@ func TestSummaries(t *testing.T) {
 				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
 				"1 partition of topic __consumer_offsets lacks a replica on broker 3.",
 			},
-			Action: "Start broker 3. If it will not return, add --ignore-broker 3.", GoneWithData: []int32{3},
+			Action: "Start broker 3. If it will not return, add --ignore-broker 3.", Down: []int32{3}, Leaderless: true,
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "Not safe to stop brokers 1 and 2 together.",
