@@ -27,6 +27,7 @@ const (
 	APIKeyListTransactions           APIKey = 66
 	APIKeyConsumerGroupDescribe      APIKey = 69
 	APIKeyShareGroupDescribe         APIKey = 77
+	APIKeyReadShareGroupStateSummary APIKey = 87
 	APIKeyStreamsGroupDescribe       APIKey = 89
 )
 
@@ -71,6 +72,9 @@ type api struct {
 // OffsetFetch starts at v2, the first version that returns an error code without a
 // topic. Later versions of OffsetFetch, ListTransactions and DescribeConfigs only add
 // fields that we do not need, and every broker still speaks the versions here.
+//
+// ReadShareGroupStateSummary starts at v1, which came with Kafka 4.2. Kafka 4.1 logs an
+// error for each partition that it has loaded since its metadata last changed.
 var apis = [...]api{
 	{APIKeyMetadata, "Metadata", VersionRange{0, 12}, 9},
 	{APIKeyOffsetFetch, "OffsetFetch", VersionRange{2, 8}, 6},
@@ -90,6 +94,7 @@ var apis = [...]api{
 	{APIKeyListTransactions, "ListTransactions", VersionRange{0, 0}, 0},
 	{APIKeyConsumerGroupDescribe, "ConsumerGroupDescribe", VersionRange{0, 1}, 0},
 	{APIKeyShareGroupDescribe, "ShareGroupDescribe", VersionRange{0, 1}, 0},
+	{APIKeyReadShareGroupStateSummary, "ReadShareGroupStateSummary", VersionRange{1, 1}, 0},
 	{APIKeyStreamsGroupDescribe, "StreamsGroupDescribe", VersionRange{0, 1}, 0},
 }
 

@@ -89,6 +89,12 @@ func random(rng *rand.Rand, m message, v Version) Request {
 		return new(DescribeQuorumRequest)
 	case *DescribeQuorumResponse:
 		return g.describeQuorumResponse(v)
+	case *ReadShareGroupStateSummaryRequest:
+		return &ReadShareGroupStateSummaryRequest{g.string(), [16]byte{7: byte(g.int16())}, g.int32s()}
+	case *ReadShareGroupStateSummaryResponse:
+		return &ReadShareGroupStateSummaryResponse{[16]byte{7: byte(g.int16())}, few(g, func() ShareStateSummary {
+			return ShareStateSummary{g.int32(), ErrorCode(g.int16())}
+		})}
 	case *DescribeTransactionsRequest:
 		return &DescribeTransactionsRequest{TransactionalIDs: g.strings()}
 	case *DescribeTransactionsResponse:
@@ -468,6 +474,18 @@ func toKmsg(m Request, v Version) kmsgMessage {
 		return k
 	case *DescribeQuorumResponse:
 		return describeQuorumResponseToKmsg(m)
+	case *ReadShareGroupStateSummaryRequest:
+		topic := kmsg.ReadShareGroupStateSummaryRequestTopic{TopicID: m.TopicID}
+		for _, p := range m.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.ReadShareGroupStateSummaryRequestTopicPartition{Partition: p})
+		}
+		return &kmsg.ReadShareGroupStateSummaryRequest{GroupID: m.GroupID, Topics: []kmsg.ReadShareGroupStateSummaryRequestTopic{topic}}
+	case *ReadShareGroupStateSummaryResponse:
+		topic := kmsg.ReadShareGroupStateSummaryResponseTopic{TopicID: m.TopicID}
+		for _, p := range m.Partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.ReadShareGroupStateSummaryResponseTopicPartition{Partition: p.Partition, ErrorCode: int16(p.ErrorCode)})
+		}
+		return &kmsg.ReadShareGroupStateSummaryResponse{Topics: []kmsg.ReadShareGroupStateSummaryResponseTopic{topic}}
 	case *DescribeTransactionsRequest:
 		k := kmsg.NewPtrDescribeTransactionsRequest()
 		k.TransactionalIDs = m.TransactionalIDs

@@ -7,7 +7,8 @@
 //   - FindCoordinator returns the broker that coordinates a key.
 //   - Metadata lists brokers, and the partitions of internal topics.
 //   - ListGroups and ListTransactions list the keys that a broker coordinates.
-//   - OffsetFetch and DescribeTransactions show whether a broker serves a key.
+//   - OffsetFetch, DescribeTransactions and ReadShareGroupStateSummary show whether a broker
+//     serves a key.
 //   - DescribeGroups, ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe
 //     show the state and the members of a group.
 //   - DescribeCluster, DescribeConfigs and DescribeAcls show whether the cluster can create

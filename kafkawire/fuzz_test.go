@@ -51,6 +51,8 @@ func FuzzConsumerGroupRequest(f *testing.F)         { fuzzMessage(f, "ConsumerGr
 func FuzzConsumerGroupResponse(f *testing.F)        { fuzzMessage(f, "ConsumerGroupDescribeResponse") }
 func FuzzShareGroupRequest(f *testing.F)            { fuzzMessage(f, "ShareGroupDescribeRequest") }
 func FuzzShareGroupResponse(f *testing.F)           { fuzzMessage(f, "ShareGroupDescribeResponse") }
+func FuzzShareStateRequest(f *testing.F)            { fuzzMessage(f, "ReadShareGroupStateSummaryRequest") }
+func FuzzShareStateResponse(f *testing.F)           { fuzzMessage(f, "ReadShareGroupStateSummaryResponse") }
 func FuzzStreamsGroupRequest(f *testing.F)          { fuzzMessage(f, "StreamsGroupDescribeRequest") }
 func FuzzStreamsGroupResponse(f *testing.F)         { fuzzMessage(f, "StreamsGroupDescribeResponse") }
 

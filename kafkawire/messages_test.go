@@ -44,6 +44,8 @@ var messages = []message{
 	{"MetadataResponse", APIKeyMetadata, true, func() Request { return new(MetadataResponse) }},
 	{"OffsetFetchRequest", APIKeyOffsetFetch, false, func() Request { return new(OffsetFetchRequest) }},
 	{"OffsetFetchResponse", APIKeyOffsetFetch, true, func() Request { return new(OffsetFetchResponse) }},
+	{"ReadShareGroupStateSummaryRequest", APIKeyReadShareGroupStateSummary, false, func() Request { return new(ReadShareGroupStateSummaryRequest) }},
+	{"ReadShareGroupStateSummaryResponse", APIKeyReadShareGroupStateSummary, true, func() Request { return new(ReadShareGroupStateSummaryResponse) }},
 	{"SaslAuthenticateRequest", APIKeySaslAuthenticate, false, func() Request { return new(SaslAuthenticateRequest) }},
 	{"SaslAuthenticateResponse", APIKeySaslAuthenticate, true, func() Request { return new(SaslAuthenticateResponse) }},
 	{"SaslHandshakeRequest", APIKeySaslHandshake, false, func() Request { return new(SaslHandshakeRequest) }},
@@ -146,6 +148,12 @@ var samples = map[string]func(v Version) Request{
 	},
 	"DescribeQuorumRequest":  func(Version) Request { return new(DescribeQuorumRequest) },
 	"DescribeQuorumResponse": func(v Version) Request { return sampleQuorum(v) },
+	"ReadShareGroupStateSummaryRequest": func(Version) Request {
+		return &ReadShareGroupStateSummaryRequest{GroupID: "billing", TopicID: [16]byte{1, 15: 2}, Partitions: []int32{3, 40}}
+	},
+	"ReadShareGroupStateSummaryResponse": func(Version) Request {
+		return &ReadShareGroupStateSummaryResponse{TopicID: [16]byte{1, 15: 2}, Partitions: []ShareStateSummary{{40, ErrNotCoordinator}, {3, ErrNone}}}
+	},
 	"DescribeTransactionsRequest": func(Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: []string{"billing", ""}}
 	},

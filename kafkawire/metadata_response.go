@@ -63,6 +63,9 @@ type ACLOperations int32
 // ACLOperationDescribe allows to see all groups of the cluster, if it concerns the cluster.
 const ACLOperationDescribe ACLOperations = 1 << 8
 
+// ACLOperationClusterAction allows the requests that brokers send to each other.
+const ACLOperationClusterAction ACLOperations = 1 << 9
+
 // A MetadataBroker is one broker of the cluster.
 type MetadataBroker struct {
 	NodeID int32

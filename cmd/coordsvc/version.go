@@ -123,5 +123,6 @@ func usedAPIs() []kafkawire.APIKey {
 		kafkawire.APIKeyConsumerGroupDescribe,
 		kafkawire.APIKeyShareGroupDescribe,
 		kafkawire.APIKeyStreamsGroupDescribe,
+		kafkawire.APIKeyReadShareGroupStateSummary,
 	}
 }
