@@ -128,7 +128,7 @@ func TestRoundTripsOfAVerdict(t *testing.T) {
 		first, later float64 // the first verdict has to connect
 	}{
 		"KRaft":                 {3, changes{withOnlyGroups}, 15, 9},
-		"all internal topics":   {3, nil, 17, 11},
+		"all internal topics":   {3, nil, 16, 10},
 		"ZooKeeper":             {3, changes{withOnlyGroups, withZooKeeper(12)}, 15, 9},
 		"ZooKeeper, 12 brokers": {12, changes{withOnlyGroups, withZooKeeper(12)}, 17, 9},
 		"before Kafka 2.8":      {3, changes{withOnlyGroups, withZooKeeper(9)}, 17, 13},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -48,11 +49,12 @@ var outages = []outage{
 	{"a leader could not load a partition", "damaged", []outageAnswer{
 		{ofGroup, "NOT_SERVING", exitFailed},
 		{ofTransaction, "NOT_SERVING", exitFailed},
+		{ofShare, "NOT_SERVING", exitFailed},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed},
 		{"keys --timeout=2s --type=transaction", "18 keys, incomplete=true", exitFailed},
 		{"partitions --timeout=2s --type=group", "49 HEALTHY 1 NOT_SERVED", exitFailed},
 		{"partitions --timeout=2s --type=transaction", "49 HEALTHY 1 NOT_SERVED", exitFailed},
-		{"partitions --type=share", "50 HEALTHY, serving not seen", exitOK},
+		{"partitions --timeout=2s --type=share", "49 HEALTHY 1 NOT_SERVED", exitFailed},
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed},
 	}},
@@ -68,14 +70,14 @@ var outages = []outage{
 		{ofTransaction, "NO_LEADER", exitFailed},
 		{ofShare, "NO_LEADER", exitFailed},
 		{"brokers", "DISK_FAILED", exitFailed},
-		{"partitions", "147 HEALTHY 3 NO_LEADER, serving not seen", exitFailed},
+		{"partitions", "147 HEALTHY 3 NO_LEADER", exitFailed},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING", exitFailed},
 	}},
 	{"the quorum is lost", "frozen", []outageAnswer{
 		{ofGroup, "COMMITS_FAIL", exitFailed},
 		{ofTransaction, "COMMITS_FAIL", exitFailed},
 		{ofShare, "COMMITS_FAIL", exitFailed},
-		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT, serving not seen", exitFailed},
+		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed},
 	}},
 	{"the bootstrap broker is cut off", "cut-off", []outageAnswer{
 		{"ok-to-stop 2 --strict", "NOT_SAFE WRITES_FAIL( BROKER_CUT_OFF)?", exitFailed}, // if it still gets requests
@@ -87,7 +89,7 @@ var outages = []outage{
 	{"a migration has lost its quorum", "migration-frozen", []outageAnswer{
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed},
 		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed},
-		{"partitions", "150 NOT_CHECKED, serving not seen", exitOK},
+		{"partitions", "150 NOT_CHECKED", exitOK},
 	}},
 	{"a broker lacks the listener", "no-listener", []outageAnswer{
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed},
@@ -118,7 +120,7 @@ var outages = []outage{
 	}},
 }
 
-// TestOutages asks over gRPC, over REST and at the terminal. TestScenes has the console.
+// TestOutages asks over gRPC, over REST, at the terminal and in the console.
 func TestOutages(t *testing.T) {
 	t.Parallel()
 	for _, o := range outages {
@@ -225,22 +227,83 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 		},
 		"REST": func(resp proto.Message) string { return s.call(t, q.route+query.Encode(), resp) },
 	}
+	var texts []string // of the last response
 	for _, protocol := range slices.Sorted(maps.Keys(asks)) {
 		if s.forgets {
 			s.losses.Add(1)
 		}
 		resp := q.response()
 		decision := asks[protocol](resp)
+		texts = []string{consoleWords[decision]}
 		if decision == "" {
 			decision = decisionOf(q, resp)
+			texts = consoleTexts(q, resp)
 		}
 		require.Regexp(t, want, decision, protocol)
 	}
+	if s.forgets {
+		s.losses.Add(1)
+	}
+	if words[0] == "partitions" { // the page has all types
+		query.Del("keyType")
+	}
+	page := s.page(t, q.screen+query.Encode())
+	require.NotEmpty(t, texts[0], "consoleWords lacks the decision")
+	require.Contains(t, page, texts[0], "the console")
+	shows(t, "the console", page, texts)
+	if answer.decision == "SAFE" {
+		require.NotContains(t, page, consoleWords["NOT_SAFE"], "the console")
+	}
+
 	terminal := s.run(t, append(words, "-o", "json")...)
 	require.Equal(t, answer.exit, terminal.code, "the terminal: %v", terminal)
 	if terminal.out != "" {
 		require.Regexp(t, want, decisionOf(q, unmarshal(t, terminal.out, q.response())), "the terminal")
 	}
+}
+
+// consoleWords has the words of the console for verdicts, findings, the health of partitions, and errors.
+var consoleWords = map[string]string{
+	"SAFE":               "SAFE to stop",
+	"NOT_SAFE":           "NOT SAFE to stop",
+	"WAIT":               "WAIT before you stop",
+	"UNKNOWN":            "UNKNOWN whether",
+	"SERVING":            " coordinates ",
+	"NOT_SERVING":        " is not served",
+	"PARTITIONS_CHANGED": "Kafka names an unexpected coordinator",
+	"NO_LEADER":          " no coordinator",
+	"COMMITS_FAIL":       " cannot commit",
+	"NOT_SERVED":         " are not served",
+	"LEADER_SILENT":      " have a coordinator that does not respond",
+	"NOT_CHECKED":        " may be unable to commit",
+
+	"INVALID_ARGUMENT NO_BROKER_REMAINS": "No broker would remain",
+}
+
+// consoleTexts returns what the console must show for a response. The first text is the decision.
+func consoleTexts(q question, resp proto.Message) (texts []string) {
+	switch resp := resp.(type) {
+	case *coordsvcv1.OkToStopResponse:
+		texts = []string{consoleWords[resp.GetVerdict().String()]}
+	case *coordsvcv1.IsWholeResponse:
+		texts = []string{strings.TrimSuffix(resp.GetSummary().GetHeadline(), ".")}
+	case *coordsvcv1.FindCoordinatorsResponse:
+		e := resp.GetResults()[0].GetExplanation()
+		texts = []string{consoleWords[e.GetFinding()], e.GetAdvice()}
+	case *coordsvcv1.ListKeysResponse:
+		texts = []string{fmt.Sprintf(" %d ", resp.GetTotalSize())}
+		for _, gap := range resp.GetGaps() {
+			texts = append(texts, gap.GetCause())
+		}
+	case *coordsvcv1.ListPartitionsResponse:
+		for _, p := range resp.GetPartitions() {
+			if words := consoleWords[p.GetHealth()]; p.GetHealth() != "HEALTHY" && !slices.Contains(texts, words) {
+				texts = append(texts, words, p.GetAdvice())
+			}
+		}
+	}
+	_, reasons := q.decide(resp)
+	return append(texts, reasons...)
 }
 
 // decisionOf also says whether a list of partitions admits that it could not ask some leaders.

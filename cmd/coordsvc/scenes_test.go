@@ -160,8 +160,8 @@ Start broker 1.
 	"damaged": {
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
-		{"partitions --timeout=2s", "148 HEALTHY 2 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 2 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "keys in __consumer_offsets-43 and __transaction_state-43", "__consumer_offsets-43"},
+		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 3 partitions are not served"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "keys in __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {

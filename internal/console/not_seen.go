@@ -32,9 +32,19 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 		if n.Command != "" {
 			n.Tone = locked
 		}
+		if !slices.ContainsFunc(same, needsAttention) {
+			n.Tone = up
+		}
 		notices = append(notices, n)
 	}
 	return notices
+}
+
+// needsAttention is false for facts that many healthy clusters never show. If trouble hides such a fact, the trouble
+// has a notice of its own.
+func needsAttention(gap *coordsvcv1.Gap) bool {
+	oftenHidden := gap.GetKind() == "SERVING" || gap.GetKind() == "PARTITION_COUNT"
+	return !oftenHidden || gap.GetMissingAcl() != nil
 }
 
 func needsWildcard(gap *coordsvcv1.Gap) bool { return gap.GetMissingAcl().GetResourceName() == "*" }

@@ -20,10 +20,16 @@ func (c *Cluster) placeKeys() {
 	}
 	slices.SortFunc(groups, func(a, b kafkawire.ListedGroup) int { return strings.Compare(a.ID, b.ID) })
 	for _, group := range groups {
+		if c.isLost(group.ID) {
+			continue
+		}
 		node := c.leader(kafkawire.KeyTypeGroup, group.ID)
 		c.groups[node] = append(c.groups[node], group)
 	}
 	for _, id := range slices.Sorted(slices.Values(c.layout.TransactionalIDs)) {
+		if c.isLost(id) {
+			continue
+		}
 		node, state := c.leader(kafkawire.KeyTypeTransaction, id), "CompleteCommit"
 		if _, open := c.layout.OpenSince[id]; open {
 			state = "Ongoing"
@@ -32,9 +38,14 @@ func (c *Cluster) placeKeys() {
 	}
 }
 
+// isLost reports whether the leader could not load the partition of a key.
+func (c *Cluster) isLost(key string) bool {
+	return slices.Contains(c.layout.Damaged, c.layout.partitionOf(key))
+}
+
 // refusal returns the error with which a broker refuses a key that it does not coordinate.
 func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
-	if c.layout.Unused || c.leader(t, key) != node {
+	if c.layout.Unused || c.leader(t, key) != node || c.isLost(key) {
 		return kafkawire.ErrNotCoordinator
 	}
 	return kafkawire.ErrNone
@@ -121,6 +132,19 @@ func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Respo
 			}
 		}
 		resp.Transactions = append(resp.Transactions, row)
+	}
+	return resp
+}
+
+func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupStateSummaryRequest) kafkawire.Response {
+	resp := &kafkawire.ReadShareGroupStateSummaryResponse{TopicID: req.TopicID}
+	for _, partition := range req.Partitions {
+		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
+		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // no other topic has an id
+			code = kafkawire.ErrUnknownTopicOrPartition
+		}
+		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})
 	}
 	return resp
 }

@@ -27,6 +27,8 @@ type Layout struct {
 	OldPartitions int32
 	// OneReplica gives each partition of the internal topics one replica.
 	OneReplica bool
+	// Damaged are the partitions of each internal topic whose leaders refuse their keys, and do not list them.
+	Damaged []int32
 	// Down are the brokers and controllers that do not run.
 	Down []int32
 	// Crashed are the brokers that refuse connections, although the others still list them.
@@ -81,6 +83,7 @@ func (l *Layout) topics() []kafkawire.MetadataTopic {
 
 func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
 	topic := kafkawire.MetadataTopic{Name: name, Internal: true}
+	copy(topic.TopicID[:], name)
 	for index := range int32(partitionCount) {
 		topic.Partitions = append(topic.Partitions, l.partition(index, lagging[index]))
 	}
@@ -103,7 +106,7 @@ func (l *Layout) partition(index int32, lagging []int32) kafkawire.MetadataParti
 
 // elect returns a partition whose first in-sync replica leads.
 func (l *Layout) elect(index int32, replicas, lagging []int32) kafkawire.MetadataPartition {
-	p := kafkawire.MetadataPartition{Partition: index, Replicas: replicas}
+	p := kafkawire.MetadataPartition{Partition: index, LeaderEpoch: 1, Replicas: replicas}
 	for _, node := range p.Replicas {
 		if slices.Contains(l.Down, node) {
 			p.OfflineReplicas = append(p.OfflineReplicas, node)

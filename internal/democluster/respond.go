@@ -45,6 +45,10 @@ func (c *Cluster) respond(node int32, key kafkawire.APIKey, v kafkawire.Version,
 		return decoded(body, v, new(kafkawire.DescribeTransactionsRequest), func(req *kafkawire.DescribeTransactionsRequest) kafkawire.Response {
 			return c.describeTransactions(node, req.TransactionalIDs)
 		})
+	case kafkawire.APIKeyReadShareGroupStateSummary:
+		return decoded(body, v, new(kafkawire.ReadShareGroupStateSummaryRequest), func(req *kafkawire.ReadShareGroupStateSummaryRequest) kafkawire.Response {
+			return c.readShareStates(node, req)
+		})
 	case kafkawire.APIKeyDescribeGroups:
 		return decoded(body, v, new(kafkawire.DescribeGroupsRequest), func(req *kafkawire.DescribeGroupsRequest) kafkawire.Response {
 			return &kafkawire.DescribeGroupsResponse{Groups: c.describeGroups(node, req.GroupIDs, "classic")}
@@ -81,6 +85,7 @@ func apiVersions() kafkawire.Response {
 		kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyListTransactions,
 		kafkawire.APIKeyDescribeCluster, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyListPartitionReassignments, kafkawire.APIKeyDescribeLogDirs,
 		kafkawire.APIKeyDescribeGroups, kafkawire.APIKeyConsumerGroupDescribe, kafkawire.APIKeyShareGroupDescribe, kafkawire.APIKeyStreamsGroupDescribe,
+		kafkawire.APIKeyReadShareGroupStateSummary,
 	} {
 		versions := kafkawire.Supported(key)
 		resp.APIs = append(resp.APIs, kafkawire.APIVersionRange{Key: key, Min: versions.Min, Max: versions.Max})

@@ -14,7 +14,7 @@ func sickScenes() map[string]Layout {
 	scratch := Topic{Name: "scratch", Replicas: []int32{1}, MinInSync: 1}
 	aroundFour := []Topic{{Name: "ledger", Replicas: []int32{1, 4}, MinInSync: 2}, {Name: "logs", Replicas: []int32{2, 4, 3}, MinInSync: 1}}
 	return map[string]Layout{
-		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: damage(43)},
+		"damaged":            {Brokers: 3, Groups: groups, TransactionalIDs: groups, Damaged: []int32{43}},
 		"failed-disk":        {Brokers: 3, Groups: groups, Topics: []Topic{scratch}, Alter: failDiskOfOne},
 		"failed-disks":       {Brokers: 3, Groups: groups, TransactionalIDs: groups, Alter: failDiskOfTwo},
 		"cut-off":            {Brokers: 3, Unused: true, Topics: []Topic{Orders}, Voters: dedicated, Alter: cutOffOne},
@@ -29,27 +29,6 @@ func sickScenes() map[string]Layout {
 		"starting":           {Brokers: 2, Groups: groups, Voters: dedicated, Down: []int32{1}},
 		"observer":           {Brokers: 3, Groups: groups, Alter: observe(8, true)},
 		"new-disk":           {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}, Alter: observe(9, true)},
-	}
-}
-
-// damage makes the leaders of one partition of each internal topic refuse its keys, and leave them out of their lists.
-func damage(partition int32) func(int32, kafkawire.Response) {
-	lost := func(key string) bool { return new(Layout).partitionOf(key) == partition }
-	return func(_ int32, resp kafkawire.Response) {
-		switch resp := resp.(type) {
-		case *kafkawire.OffsetFetchResponse:
-			if lost(resp.GroupID) {
-				resp.ErrorCode = kafkawire.ErrNotCoordinator
-			}
-		case *kafkawire.DescribeTransactionsResponse:
-			if lost(resp.Transactions[0].ID) {
-				resp.Transactions[0].ErrorCode = kafkawire.ErrNotCoordinator
-			}
-		case *kafkawire.ListGroupsResponse:
-			resp.Groups = slices.DeleteFunc(slices.Clone(resp.Groups), func(g kafkawire.ListedGroup) bool { return lost(g.ID) })
-		case *kafkawire.ListTransactionsResponse:
-			resp.Transactions = slices.DeleteFunc(slices.Clone(resp.Transactions), func(t kafkawire.ListedTransaction) bool { return lost(t.ID) })
-		}
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 
 func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	resp := &kafkawire.MetadataResponse{
-		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID, ClusterOperations: kafkawire.ACLOperationDescribe,
+		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID,
+		ClusterOperations: kafkawire.ACLOperationDescribe | kafkawire.ACLOperationClusterAction,
 	}
 	for _, topic := range c.topics {
 		switch named, hidden := slices.Contains(req.Topics, topic.Name), c.byName[topic.Name].Hidden; {

@@ -59,7 +59,11 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
+	// Other goroutines may still be writing the responses of the other leaders.
+	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
+	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
+		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
+	}
 	for _, of := range all {
 		if of.Incomplete == (Cause{}) {
 			continue
@@ -100,7 +104,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 	}
 	if slices.ContainsFunc(all, func(k Keys) bool { return k.notAsked }) {
-		gaps = append(gaps, t.servingGap())
+		gaps = append(gaps, t.servingGap(missing(describeAll(t.KeyType))))
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
 		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))

@@ -65,6 +65,9 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 		}
 	}
 	if !Listable(t) {
+		if err == nil {
+			i.askShareCoordinator(ctx, lease, node, all)
+		}
 		return
 	}
 	serving := withFinding(all, Serving)
@@ -77,6 +80,30 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 			if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
 				e.DescriptionNotSeen = gap
 			}
+		}
+	}
+}
+
+// askShareCoordinator is for keys whose lookup has just succeeded, so coordsvc has CLUSTER_ACTION. It sends made-up keys
+// of the same partitions, because the topics of the keys may not exist.
+func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) {
+	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
+	if len(all) == 0 {
+		return
+	}
+	var indexes []int32
+	for _, e := range all {
+		indexes = append(indexes, e.Partition.Index)
+	}
+	slices.Sort(indexes)
+	indexes = slices.Compact(indexes)
+	topic := all[0].Topic
+	_, _ = i.askLeaderOn(ctx, lease, topic, node, indexes) // without a response, the keys stay OnlyPinged
+	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
+	for _, e := range all {
+		if response := topic.Responses.Of(e.Partition.Index); findings[response] != "" {
+			e.Finding, e.response = findings[response], response
+			e.OnlyPinged = false
 		}
 	}
 }
@@ -110,7 +137,7 @@ func timedOut(err error) bool {
 // probeAll asks a coordinator whether it serves the keys. It loads and serves whole partitions, so one key of
 // each is enough, unless its code concerns only that key.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	if !Listable(t) { // Kafka has no request that checks a share partition
+	if !Listable(t) { // the probe of a share partition cannot tell a silent broker from a waiting commit
 		return ping(ctx, lease, all)
 	}
 	var first []*Explanation

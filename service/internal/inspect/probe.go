@@ -3,7 +3,9 @@ package inspect
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -32,6 +34,66 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 		}
 	}
 	return lease.Probe(ctx, t, keys)
+}
+
+// shareTimeout limits the wait for a share coordinator. It refuses a key immediately. But if it serves the key, it
+// responds only after the earlier writes to the partition, and these may wait for a dead replica.
+const shareTimeout = time.Second
+
+// probeShares is [pool.Lease.Probe] for share partitions of one topic, which must exist. An error says nothing
+// about the broker. The request holds no thread of the broker, and its lane keeps it from piling up.
+func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafkawire.ErrorCode, error) {
+	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
+	if err != nil {
+		return nil, err
+	}
+	shares := make([]kafkawire.SharePartition, len(keys))
+	var reqs []kafkawire.Request
+	var resps []kafkawire.Response
+	byGroup := map[string]int{} // the index of its request
+	for n, key := range keys {
+		if shares[n], err = kafkawire.ParseSharePartition(key); err != nil {
+			return nil, err
+		}
+		group := shares[n].GroupID
+		if _, ok := byGroup[group]; !ok {
+			byGroup[group] = len(reqs)
+			reqs = append(reqs, &kafkawire.ReadShareGroupStateSummaryRequest{GroupID: group, TopicID: shares[n].TopicID})
+			resps = append(resps, new(kafkawire.ReadShareGroupStateSummaryResponse))
+		}
+		req := reqs[byGroup[group]].(*kafkawire.ReadShareGroupStateSummaryRequest)
+		req.Partitions = append(req.Partitions, shares[n].Partition)
+	}
+	half, cancelHalf := halfOf(ctx)
+	defer cancelHalf()
+	ctx, cancel := context.WithTimeout(half, shareTimeout)
+	defer cancel()
+	lease.ExpectSlow()
+	if _, err := lease.Exchange(ctx, reqs, resps, v, len(reqs)); err != nil {
+		return nil, err
+	}
+	codes := make([]kafkawire.ErrorCode, len(keys))
+	for n, share := range shares {
+		resp := resps[byGroup[share.GroupID]].(*kafkawire.ReadShareGroupStateSummaryResponse)
+		if codes[n], err = shareCode(resp, share.Partition); err != nil {
+			return nil, err
+		}
+	}
+	return codes, nil
+}
+
+// shareCode returns an error for a code that shows nothing. COORDINATOR_NOT_AVAILABLE may be a write that timed out.
+func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
+	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
+	if n < 0 {
+		return 0, fmt.Errorf("the response lacks partition %d", partition)
+	}
+	switch code := resp.Partitions[n].ErrorCode; code {
+	case kafkawire.ErrNone, kafkawire.ErrCoordinatorLoadInProgress, kafkawire.ErrNotCoordinator, kafkawire.ErrClusterAuthorizationFailed:
+		return code, nil
+	default:
+		return 0, fmt.Errorf("the broker returned %s", code.Name())
+	}
 }
 
 // likeEmpty has the same hash as the empty transactional id, so it is in the same partition.

@@ -73,8 +73,11 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 			led = append(led, p.Index)
 		}
 	}
-	if led == nil || !Listable(topic.KeyType) {
+	if led == nil {
 		return Cause{}, false
+	}
+	if topic.KeyType == kafkawire.KeyTypeShare && !topic.clusterAction && !i.mayProbe[topic.KeyType].Load() {
+		return onlyForBrokers, false
 	}
 	began := time.Now()
 	patience, cancel := halfOf(ctx)
@@ -118,14 +121,23 @@ func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32,
 		return failed(err), err
 	}
 	defer lease.Release()
+	return i.askLeaderOn(ctx, lease, topic, node, indexes)
+}
+
+func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	keys := topic.madeUpKeys(indexes)
 	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
 	switch {
 	case pool.KindOf(err) == pool.Unsupported:
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
+	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may work, see shareTimeout
+		topic.Responses.set(indexes, partitions.CannotTell)
+		return Cause{Text: "broker " + decimal(node) + " did not tell, perhaps because its commits are waiting: " + reason(err)}, nil
 	case err != nil:
 		return failed(err), err
+	case codes[0] == kafkawire.ErrClusterAuthorizationFailed:
+		return onlyForBrokers, nil
 	case denied(codes[0]):
 		return missing(describeAll(topic.KeyType)), nil
 	}
@@ -137,11 +149,33 @@ func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32,
 		}
 	}
 	topic.excuse(ctx, lease, node, elsewhere)
-	return Cause{}, nil
+	return topic.excuseNew(node), nil
+}
+
+// excuseNew is for share partitions that a broker does not serve yet, because it is still creating them. That can take
+// seconds. A partition in its first leader epoch was empty when its leader got it, so its load cannot have failed.
+func (t *Topic) excuseNew(node int32) Cause {
+	if t.KeyType != kafkawire.KeyTypeShare {
+		return Cause{}
+	}
+	unserved := slices.Concat(t.ledWith(node, partitions.Refuses), t.ledWith(node, partitions.Loads))
+	isOld := func(index int32) bool { return !slices.Contains(t.inFirstEpoch, index) }
+	if unserved == nil || slices.ContainsFunc(unserved, isOld) {
+		return Cause{}
+	}
+	t.Responses.set(unserved, partitions.CannotTell)
+	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
 // probeIfAllowed sends one key first, unless Kafka allowed the last probe, because Kafka logs each key that it denies.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
+	if t == kafkawire.KeyTypeShare { // the caller has seen the permission
+		codes, err := probeShares(ctx, lease, keys)
+		if slices.Contains(codes, kafkawire.ErrClusterAuthorizationFailed) {
+			i.mayProbe[t].Store(false)
+		}
+		return codes, err
+	}
 	first := 1
 	if i.mayProbe[t].Load() {
 		first = len(keys)
@@ -208,7 +242,7 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
 	for n, missing := 0, len(keys); missing > 0 && n < perPartition*int(t.Size()); n++ {
-		key := probeKey + "-" + strconv.Itoa(n)
+		key := t.madeUpKey(n)
 		at, wanted := slices.BinarySearch(indexes, partitions.Of(t.KeyType, key, t.Size()))
 		if wanted && keys[at] == probeKey {
 			keys[at] = key
@@ -218,24 +252,19 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 	return keys
 }
 
-// servingGap says that coordsvc may not ask the leaders.
-func (t *Topic) servingGap() Gap {
-	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: missing(describeAll(t.KeyType)), Topic: t}
+// madeUpKey returns another key for each n. A share partition names a partition of the internal topic itself, because
+// Kafka logs an error for a partition that does not exist. Many have the same group, so they fit into one request.
+func (t *Topic) madeUpKey(n int) string {
+	if t.KeyType != kafkawire.KeyTypeShare {
+		return probeKey + "-" + strconv.Itoa(n)
+	}
+	size := len(t.Partitions)
+	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 
-// untoldGaps says that Kafka has no request that shows whether the leaders serve their partitions. A share
-// coordinator responds only to callers with CLUSTER_ACTION.
-func (t *Topic) untoldGaps() []Gap {
-	gap := t.servingGap()
-	switch {
-	case !Listable(t.KeyType) && t.Leaders() != nil:
-		gap.Cause = onlyForBrokers
-	case slices.Contains(t.Responses, partitions.CannotTell):
-		gap.Cause = cannotTell
-	default:
-		return nil
-	}
-	return []Gap{gap}
+// servingGap says why coordsvc has no word from some leaders.
+func (t *Topic) servingGap(why Cause) Gap {
+	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: why, Topic: t}
 }
 
 // FailedDisks returns the running brokers whose replicas of the topic are offline, sorted.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -56,15 +55,14 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			wait.Go(func() { check(node) })
 		}
 	}
+	untold := make([]Cause, len(view.Topics))
 	for t := range view.Topics {
 		topic := &view.Topics[t]
-		wait.Go(func() {
-			if denied := i.askLeaders(ctx, topic, leaders(topic)); denied {
-				mu.Lock()
-				defer mu.Unlock()
-				s.Gaps = append(s.Gaps, topic.servingGap())
-			}
-		})
+		var asked []int32 // together with their lists
+		if Listable(topic.KeyType) {
+			asked = leaders(topic)
+		}
+		wait.Go(func() { untold[t] = i.askLeaders(ctx, topic, asked) })
 	}
 	s.Counts = i.count(ctx, view, leaders)
 	for _, node := range listing {
@@ -75,10 +73,15 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	}
 	wait.Wait()
 	for t := range view.Topics {
-		s.addResponses(&view.Topics[t])
-		s.Gaps = append(s.Gaps, view.Topics[t].untoldGaps()...)
+		topic := &view.Topics[t]
+		s.addResponses(topic)
+		if slices.Contains(topic.Responses, partitions.CannotTell) {
+			untold[t] = cmp.Or(untold[t], cannotTell)
+		}
+		if untold[t] != (Cause{}) {
+			s.Gaps = append(s.Gaps, topic.servingGap(untold[t]))
+		}
 	}
-	slices.SortStableFunc(s.Gaps, func(a, b Gap) int { return cmp.Compare(a.Topic.KeyType, b.Topic.KeyType) })
 	if nodes != nil { // they have had more time than in the roll call
 		responded := func(node int32) bool { return s.Silent[node] == "" }
 		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), responded)
@@ -94,21 +97,23 @@ func (s *Survey) addSilent(node int32, why Cause) {
 	}
 }
 
-// askLeaders asks the leaders of a topic at the same time, except some. It reports whether Kafka denies this.
-func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) bool {
-	var denied atomic.Bool
+// askLeaders asks the leaders of a topic at the same time, except some. If a leader may not or cannot tell, the
+// cause says why. A leader whose request failed shows in the responses of the topic.
+func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) Cause {
+	leaders := topic.Leaders()
+	causes := make([]Cause, len(leaders))
 	var wait sync.WaitGroup
-	for _, node := range topic.Leaders() {
+	for n, node := range leaders {
 		if !slices.Contains(except, node) {
 			wait.Go(func() {
-				if why, _ := i.askLeader(ctx, topic, node); why.MissingACL != (ACL{}) {
-					denied.Store(true)
+				if why, _ := i.askLeader(ctx, topic, node); !why.Failed {
+					causes[n] = why
 				}
 			})
 		}
 	}
 	wait.Wait()
-	return denied.Load()
+	return cmp.Or(causes...)
 }
 
 // addResponses adds the leaders that load a partition of the topic, or that did not say whether they serve it.

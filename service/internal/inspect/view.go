@@ -60,9 +60,12 @@ type Topic struct {
 	Responses Responses
 	Evidence  *partitions.Evidence
 
-	noMinInSync    Cause // why MinInSync is 0
-	inherited      bool  // MinInSync is the default of a broker
-	settingsDenied bool  // recently, so a Watch does not ask again
+	id             [16]byte
+	inFirstEpoch   []int32 // partitions that still have their first leader
+	clusterAction  bool    // coordsvc has this permission on the cluster
+	noMinInSync    Cause   // why MinInSync is 0
+	inherited      bool    // MinInSync is the default of a broker
+	settingsDenied bool    // recently, so a Watch does not ask again
 }
 
 // Size returns the number of partitions.
@@ -214,6 +217,8 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	}
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
+		topic.clusterAction = m.ClusterOperations&kafkawire.ACLOperationClusterAction != 0
+		topic.readIdentity(m)
 		var code kafkawire.ErrorCode
 		topic.Partitions, code = partitions.Read(&m.MetadataResponse, m.release, topic.Name)
 		topic.SeveralBrokers = partitions.SeveralBrokers(view.Brokers, topic.Partitions)
@@ -236,6 +241,20 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	}
 	view.forgetEvidence()
 	return view
+}
+
+// readIdentity sets id and inFirstEpoch.
+func (t *Topic) readIdentity(m *metadata) {
+	n := slices.IndexFunc(m.Topics, func(listed kafkawire.MetadataTopic) bool { return listed.Name == t.Name })
+	if n < 0 {
+		return
+	}
+	t.id = m.Topics[n].TopicID
+	for _, p := range m.Topics[n].Partitions {
+		if p.LeaderEpoch == 0 {
+			t.inFirstEpoch = append(t.inFirstEpoch, p.Partition)
+		}
+	}
 }
 
 // forgetEvidence gives the view and its topics evidence of their own, which is empty.

@@ -49,17 +49,17 @@ func (w *Watch) Read(ctx context.Context) (*View, *Quorum, error) {
 	if err := w.addSettings(ctx, view); err != nil {
 		return nil, nil, err
 	}
-	denied := make([]bool, len(view.Topics))
+	untold := make([]Cause, len(view.Topics))
 	var wait sync.WaitGroup
 	for n := range view.Topics {
 		if topic := &view.Topics[n]; w.mayAsk(topic.KeyType, GapServing) {
-			wait.Go(func() { denied[n] = i.askLeaders(ctx, topic, slices.Concat(view.roll.silent, view.roll.unreached)) })
+			wait.Go(func() { untold[n] = i.askLeaders(ctx, topic, slices.Concat(view.roll.silent, view.roll.unreached)) })
 		}
 	}
 	quorum := i.AddQuorum(ctx, view)
 	wait.Wait()
 	for n := range view.Topics {
-		if denied[n] {
+		if untold[n].MissingACL != (ACL{}) || untold[n] == onlyForBrokers {
 			w.deny(view.Topics[n].KeyType, GapServing)
 		}
 	}

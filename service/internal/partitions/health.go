@@ -38,7 +38,7 @@ const (
 	NotReached // by a fault of its address, or of coordsvc
 	Invalid    // coordsvc cannot decode its response
 	Throttled  // the time ran out while its quota throttled coordsvc
-	CannotTell // its release has no request that shows it
+	CannotTell // its release has no request that shows it, or the request waits for a commit
 )
 
 // Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.

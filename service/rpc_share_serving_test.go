@@ -1,0 +1,124 @@
+package service
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// withShareCode gives each probe of a share partition the same code.
+func withShareCode(code kafkawire.ErrorCode) func(kafkawire.Response) {
+	return func(resp kafkawire.Response) {
+		if states, ok := resp.(*kafkawire.ReadShareGroupStateSummaryResponse); ok {
+			for n := range states.Partitions {
+				states.Partitions[n].ErrorCode = code
+			}
+		}
+	}
+}
+
+func withFirstEpochs(resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		for n := range m.Topics {
+			m.Topics[n].Partitions = slices.Clone(m.Topics[n].Partitions)
+			for p := range m.Topics[n].Partitions {
+				m.Topics[n].Partitions[p].LeaderEpoch = 0
+			}
+		}
+	}
+}
+
+func withoutClusterAction(resp kafkawire.Response) {
+	switch resp := resp.(type) {
+	case *kafkawire.MetadataResponse:
+		resp.ClusterOperations = kafkawire.ACLOperationDescribe
+	case *kafkawire.FindCoordinatorResponse:
+		for n, row := range resp.Coordinators {
+			if _, err := kafkawire.ParseSharePartition(row.Key); err == nil {
+				resp.Coordinators[n].ErrorCode = kafkawire.ErrClusterAuthorizationFailed
+			}
+		}
+	}
+}
+
+func withKafka41(resp kafkawire.Response) {
+	if offered, ok := resp.(*kafkawire.APIVersionsResponse); ok {
+		for n, api := range offered.APIs {
+			if api.Key == kafkawire.APIKeyReadShareGroupStateSummary {
+				offered.APIs[n] = kafkawire.APIVersionRange{Key: api.Key}
+			}
+		}
+	}
+}
+
+func withWaitingCommits(resp kafkawire.Response) {
+	if _, ok := resp.(*kafkawire.ReadShareGroupStateSummaryResponse); ok {
+		time.Sleep(20 * time.Second)
+	}
+}
+
+func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
+	type changes []func(kafkawire.Response)
+	const calls, brokers = 3, 3
+	for name, c := range map[string]struct {
+		changes   changes
+		cause     string // of the gap
+		maxProbes int32  // or -1
+	}{
+		"they serve":        {nil, "", -1},
+		"no permission":     {changes{withoutClusterAction}, "only to brokers", 0},
+		"denied after all":  {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1},
+		"Kafka 4.1":         {changes{withKafka41}, "offers no request", 0},
+		"commits wait":      {changes{withWaitingCommits}, "commits are waiting", brokers},
+		"a write timed out": {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1},
+		"a new topic":       {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1},
+		"a new topic loads": {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var probes atomic.Int32
+				layout := democluster.Scene("staging")
+				layout.Alter = func(_ int32, resp kafkawire.Response) {
+					if resp.APIKey() == kafkawire.APIKeyReadShareGroupStateSummary {
+						probes.Add(1)
+					}
+					for _, change := range c.changes {
+						change(resp)
+					}
+				}
+				s := farService(t, layout)
+				for range calls {
+					began := time.Now()
+					resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: true}, (*CoordinatorService).OkToStop)
+					require.NoError(t, err)
+					require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetMessage())
+					require.Less(t, time.Since(began), 3*time.Second)
+
+					list, err := Call(t.Context(), s, &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_SHARE}, (*CoordinatorService).ListPartitions)
+					require.NoError(t, err)
+					for _, p := range list.GetPartitions() {
+						require.Equal(t, "HEALTHY", p.GetHealth())
+					}
+					if c.cause == "" {
+						require.Empty(t, list.GetGaps())
+						continue
+					}
+					require.Len(t, list.GetGaps(), 1)
+					require.Contains(t, list.GetGaps()[0].GetCause(), c.cause)
+					require.Nil(t, list.GetGaps()[0].GetMissingAcl())
+				}
+				if c.maxProbes >= 0 {
+					require.LessOrEqual(t, probes.Load(), c.maxProbes)
+				}
+			})
+		})
+	}
+}
