@@ -54,7 +54,7 @@ var outages = []outage{
 		{"keys --timeout=2s --type=transaction", "18 keys, incomplete=true", exitFailed},
 		{"partitions --timeout=2s --type=group", "49 HEALTHY 1 NOT_SERVED", exitFailed},
 		{"partitions --timeout=2s --type=transaction", "49 HEALTHY 1 NOT_SERVED", exitFailed},
-		{"partitions --timeout=2s --type=share", "49 HEALTHY 1 NOT_SERVED", exitFailed},
+		{"partitions --timeout=2s --type=share", "49 HEALTHY 1 NOT_SERVED", exitOK}, // no count of keys is cut short,
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed},
 	}},
@@ -290,6 +290,9 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	case *coordsvcv1.FindCoordinatorsResponse:
 		e := resp.GetResults()[0].GetExplanation()
 		texts = []string{consoleWords[e.GetFinding()], e.GetAdvice()}
+		if d := e.GetDescription(); e.GetFinding() == "SERVING" && d != nil && !d.GetExists() {
+			texts[0] = " does not exist"
+		}
 	case *coordsvcv1.ListKeysResponse:
 		texts = []string{fmt.Sprintf(" %d ", resp.GetTotalSize())}
 		for _, gap := range resp.GetGaps() {

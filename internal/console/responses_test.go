@@ -148,3 +148,17 @@ func TestCopiedCommandKeepsDashesAndCommas(t *testing.T) {
 	console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/ok-to-stop", nil))
 	reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
 }
+
+func TestOnlyGapsThatNeedAttentionHaveAColor(t *testing.T) {
+	for gap, colored := range map[string]bool{
+		`"kind":"SERVING"`:         false,
+		`"kind":"PARTITION_COUNT"`: false,
+		`"kind":"SERVING","missingAcl":{"resourceType":"GROUP"}`: true,
+		`"kind":"KEYS"`: true,
+	} {
+		api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"a cause",` + gap + `}]}`}
+		page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
+		page.says(t, http.StatusOK, "Not seen: a fact. A cause.")
+		require.Equal(t, colored, strings.Contains(page.html, "tint-warn"), gap)
+	}
+}

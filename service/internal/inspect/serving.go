@@ -124,6 +124,7 @@ func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32,
 	return i.askLeaderOn(ctx, lease, topic, node, indexes)
 }
 
+// askLeaderOn is askLeaderOnce on a connection to the broker.
 func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	keys := topic.madeUpKeys(indexes)
 	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
@@ -141,15 +142,20 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	case denied(codes[0]):
 		return missing(describeAll(topic.KeyType)), nil
 	}
-	var elsewhere []int32
 	for n, code := range codes {
 		topic.Responses.set(indexes[n:n+1], responseOf(code))
+	}
+	if why := topic.excuseNew(node); why != (Cause{}) {
+		return why, nil
+	}
+	var elsewhere []int32
+	for n, code := range codes {
 		if responseOf(code) == partitions.Refuses && namesAnother(ctx, lease, topic.KeyType, keys[n], node) {
 			elsewhere = append(elsewhere, indexes[n])
 		}
 	}
 	topic.excuse(ctx, lease, node, elsewhere)
-	return topic.excuseNew(node), nil
+	return Cause{}, nil
 }
 
 // excuseNew is for share partitions that a broker does not serve yet, because it is still creating them. That can take
