@@ -4311,8 +4311,9 @@ type KeyPartition struct {
 	//   - `COMMITS_FAIL`: too few replicas are in sync, or one of them is dead and still counts.
 	//   - `NOT_CHECKED`: commits may fail. The quorum or an in-sync replica does not respond,
 	//     coordsvc could not ask the leader, or `min.insync.replicas` is not known.
-	//   - `HEALTHY`: coordsvc found nothing wrong. Kafka does not show `LOADING` and `NOT_SERVED` for
-	//     SHARE, for TRANSACTION before 3.0, for GROUP before 0.10.2, or with the gap `SERVING`.
+	//   - `HEALTHY`: coordsvc found nothing wrong. It cannot see `LOADING` and `NOT_SERVED` with the
+	//     gap `SERVING`: for SHARE before Kafka 4.2 or without CLUSTER_ACTION, for TRANSACTION before
+	//     3.0, and for GROUP before 0.10.2.
 	Health string `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"`
 	// What is wrong, without the name of the partition. Empty if nothing is. A HEALTHY partition
 	// has a problem if a replica is on a failed disk.

@@ -169,6 +169,7 @@ DescribeGroups              15   0-6
 ConsumerGroupDescribe       69   0-1
 ShareGroupDescribe          77   0-1
 StreamsGroupDescribe        89   0-1
+ReadShareGroupStateSummary  87   1-1
 `, rest)
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "--version"))
 	require.Equal(t, outcome{exitOK, first + "\n", ""}, coordsvc(t, "serve", "--version"))
