@@ -36,7 +36,7 @@ func TestListsAndFilters(t *testing.T) {
 	for command, want := range map[string]string{
 		"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
 		"brokers -o name":                  `^1\n2\n3\n$`,
-		"partitions --problems -o name":    `^__consumer_offsets-0\nnot seen: .*__share_group_state.*\n$`,
+		"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
 		"partitions --problems -b 2":       `^No partition matches`,
 		"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
 		"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,

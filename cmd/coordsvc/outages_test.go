@@ -291,7 +291,7 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 		e := resp.GetResults()[0].GetExplanation()
 		texts = []string{consoleWords[e.GetFinding()], e.GetAdvice()}
 		if d := e.GetDescription(); e.GetFinding() == "SERVING" && d != nil && !d.GetExists() {
-			texts[0] = " does not exist"
+			texts = []string{" does not exist"}
 		}
 	case *coordsvcv1.ListKeysResponse:
 		texts = []string{fmt.Sprintf(" %d ", resp.GetTotalSize())}

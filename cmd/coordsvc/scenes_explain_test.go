@@ -82,7 +82,7 @@ func TestScenesOfExplain(t *testing.T) {
 				{"explain nobody", "SERVING", exitOK, "may also have expired", "Unused keys also expire"},
 				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
 				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "A key of the other type has this name"},
-				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and responds", "coordinates"},
+				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and serves it", "coordinates"},
 			},
 		},
 		"leaders only": {

@@ -141,7 +141,7 @@ func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupState
 	for _, partition := range req.Partitions {
 		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
 		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
-		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // no other topic has an id
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // the topics of users have no id
 			code = kafkawire.ErrUnknownTopicOrPartition
 		}
 		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})

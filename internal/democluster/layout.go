@@ -2,6 +2,8 @@ package democluster
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -83,7 +85,8 @@ func (l *Layout) topics() []kafkawire.MetadataTopic {
 
 func (l *Layout) topic(name string, lagging map[int32][]int32) kafkawire.MetadataTopic {
 	topic := kafkawire.MetadataTopic{Name: name, Internal: true}
-	copy(topic.TopicID[:], name)
+	id := sha256.Sum256(fmt.Append(nil, name, l.Topics)) // a common id would show that two clusters are one
+	copy(topic.TopicID[:], id[:])
 	for index := range int32(partitionCount) {
 		topic.Partitions = append(topic.Partitions, l.partition(index, lagging[index]))
 	}
