@@ -122,3 +122,11 @@ func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
 		})
 	}
 }
+
+func TestTheWatchNoticesADamagedSharePartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := watchScene(t, democluster.Scene("damaged")).KeyPartitions()[kafkawire.KeyTypeShare]
+		require.EqualValues(t, 1, k.NotServed)
+		require.EqualValues(t, 49, k.Healthy)
+	})
+}
