@@ -3094,7 +3094,7 @@ type Summary struct {
 	Effects []string `protobuf:"bytes,3,rep,name=effects,proto3" json:"effects,omitempty"`
 	// The next thing to do. Empty if the answer is good.
 	Action string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"`
-	// What to do if a broker is gone for good. Absent unless a partition has no leader without it.
+	// What to do if a broker is gone for good. Absent if no broker is down.
 	LastResort    *LastResort `protobuf:"bytes,5,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

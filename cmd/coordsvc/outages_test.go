@@ -54,7 +54,7 @@ var outages = []outage{
 		{"keys --timeout=2s --type=transaction", "18 keys, incomplete=true", exitFailed},
 		{"partitions --timeout=2s --type=group", "49 HEALTHY 1 NOT_SERVED", exitFailed},
 		{"partitions --timeout=2s --type=transaction", "49 HEALTHY 1 NOT_SERVED", exitFailed},
-		{"partitions --timeout=2s --type=share", "49 HEALTHY 1 NOT_SERVED", exitOK}, // no count of keys is cut short,
+		{"partitions --timeout=2s --type=share", "49 HEALTHY 1 NOT_SERVED", exitFailed},
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed},
 	}},

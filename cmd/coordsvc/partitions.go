@@ -56,11 +56,15 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 	switch {
 	case resp.GetIncomplete():
 		return failf(exitFailed, "the numbers of keys are incomplete")
-	case slices.ContainsFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.Leader == nil }):
+	case slices.ContainsFunc(resp.GetPartitions(), isUnserved):
 		return &failure{code: exitFailed} // the output shows which
 	default:
 		return nil
 	}
+}
+
+func isUnserved(p *coordsvcv1.KeyPartition) bool {
+	return p.Leader == nil || p.GetHealth() == "NOT_SERVED"
 }
 
 // checkBrokers refuses a --broker that the cluster does not have, because an empty list would look healthy.
