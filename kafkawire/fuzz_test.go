@@ -51,6 +51,8 @@ func FuzzConsumerGroupRequest(f *testing.F)         { fuzzMessage(f, "ConsumerGr
 func FuzzConsumerGroupResponse(f *testing.F)        { fuzzMessage(f, "ConsumerGroupDescribeResponse") }
 func FuzzShareGroupRequest(f *testing.F)            { fuzzMessage(f, "ShareGroupDescribeRequest") }
 func FuzzShareGroupResponse(f *testing.F)           { fuzzMessage(f, "ShareGroupDescribeResponse") }
+func FuzzShareStateRequest(f *testing.F)            { fuzzMessage(f, "ReadShareGroupStateSummaryRequest") }
+func FuzzShareStateResponse(f *testing.F)           { fuzzMessage(f, "ReadShareGroupStateSummaryResponse") }
 func FuzzStreamsGroupRequest(f *testing.F)          { fuzzMessage(f, "StreamsGroupDescribeRequest") }
 func FuzzStreamsGroupResponse(f *testing.F)         { fuzzMessage(f, "StreamsGroupDescribeResponse") }
 
@@ -91,14 +93,14 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 		checkDecodeError(t, err, m.name, v, len(src))
 		return
 	}
-	encoded, err := first.Encode(nil, v)
+	encoded, err := withoutSums(first).Encode(nil, v)
 	if errors.Is(err, ErrKeyType) || errors.Is(err, ErrNotExpressible) {
 		return // read for a broker to refuse, never sent
 	}
 	require.NoError(t, err)
 	second, _ := sample(t, m, v) // what it held must not shine through
 	require.NoError(t, second.Decode(encoded, v))
-	require.Equal(t, first, second)
+	require.Equal(t, first, withoutSums(second))
 	again, err := second.Encode(nil, v)
 	require.NoError(t, err)
 	require.Equal(t, encoded, again)

@@ -44,6 +44,8 @@ var messages = []message{
 	{"MetadataResponse", APIKeyMetadata, true, func() Request { return new(MetadataResponse) }},
 	{"OffsetFetchRequest", APIKeyOffsetFetch, false, func() Request { return new(OffsetFetchRequest) }},
 	{"OffsetFetchResponse", APIKeyOffsetFetch, true, func() Request { return new(OffsetFetchResponse) }},
+	{"ReadShareGroupStateSummaryRequest", APIKeyReadShareGroupStateSummary, false, func() Request { return new(ReadShareGroupStateSummaryRequest) }},
+	{"ReadShareGroupStateSummaryResponse", APIKeyReadShareGroupStateSummary, true, func() Request { return new(ReadShareGroupStateSummaryResponse) }},
 	{"SaslAuthenticateRequest", APIKeySaslAuthenticate, false, func() Request { return new(SaslAuthenticateRequest) }},
 	{"SaslAuthenticateResponse", APIKeySaslAuthenticate, true, func() Request { return new(SaslAuthenticateResponse) }},
 	{"SaslHandshakeRequest", APIKeySaslHandshake, false, func() Request { return new(SaslHandshakeRequest) }},
@@ -146,12 +148,19 @@ var samples = map[string]func(v Version) Request{
 	},
 	"DescribeQuorumRequest":  func(Version) Request { return new(DescribeQuorumRequest) },
 	"DescribeQuorumResponse": func(v Version) Request { return sampleQuorum(v) },
+	"ReadShareGroupStateSummaryRequest": func(Version) Request {
+		return &ReadShareGroupStateSummaryRequest{GroupID: "billing", TopicID: [16]byte{1, 15: 2}, Partitions: []int32{3, 40}}
+	},
+	"ReadShareGroupStateSummaryResponse": func(Version) Request {
+		return &ReadShareGroupStateSummaryResponse{TopicID: [16]byte{1, 15: 2}, Partitions: []ShareStateSummary{{40, ErrNotCoordinator}, {3, ErrNone}}}
+	},
 	"DescribeTransactionsRequest": func(Version) Request {
 		return &DescribeTransactionsRequest{TransactionalIDs: []string{"billing", ""}}
 	},
 	"DescribeTransactionsResponse": func(Version) Request {
 		return &DescribeTransactionsResponse{ThrottleMillis: 25, Transactions: []DescribedTransaction{
-			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000}, {ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
+			{ID: "billing", State: "Ongoing", StartMillis: 1_700_000_000_000, TimeoutMillis: 60_000, Topics: ListOf([]string{"orders"})},
+			{ErrorCode: ErrTransactionalIDNotFound, ID: "other"},
 		}}
 	},
 	"FindCoordinatorRequest": func(v Version) Request {
@@ -212,10 +221,12 @@ var samples = map[string]func(v Version) Request{
 	"MetadataRequest": func(v Version) Request {
 		return &MetadataRequest{Topics: []string{"__consumer_offsets", "orders"}, AllowAutoTopicCreation: v < 4, ClusterOperations: v >= 8 && v <= 10}
 	},
-	"MetadataResponse":   func(v Version) Request { return sampleMetadata(v) },
-	"OffsetFetchRequest": func(Version) Request { return &OffsetFetchRequest{GroupID: "orders"} },
+	"MetadataResponse": func(v Version) Request { return sampleMetadata(v) },
+	"OffsetFetchRequest": func(v Version) Request {
+		return &OffsetFetchRequest{GroupID: "orders", Topics: ListOf([]OffsetFetchTopic{{"sales", []int32{0, 2}}}), RequireStable: v >= 7}
+	},
 	"OffsetFetchResponse": func(v Version) Request {
-		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator}
+		m := &OffsetFetchResponse{ErrorCode: ErrNotCoordinator, Topics: ListOf([]FetchedTopic{{"sales", []FetchedOffset{{2, ErrUnstableOffsetCommit, -1}}}})}
 		if v >= 3 {
 			m.ThrottleMillis = 25
 		}

@@ -29,13 +29,13 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		remedy := fmt.Sprintf("more brokers. Only if the cluster is meant to be this small, set %s to %d on every broker and restart them, "+
 			"because the topic keeps its number of replicas.", setting, e.Brokers)
 		if e.StoppedNotSeen {
-			return cause + ", unless others are stopped. Stopped brokers count too, but Kafka before 4.0 does not list them.",
+			return cause + ", unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
 				"If enough brokers are only stopped, start a client that uses the key. Otherwise start " + remedy
 		}
 		return cause + ".", "Start " + remedy
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
-			return topic + " does not exist, or an ACL hides it. Kafka before 0.11 does not show which is true.",
+			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
 				"Start a client that uses the key. If one runs already, let coordsvc describe the topic."
 		}
 		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),
@@ -55,12 +55,20 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if p := e.Trouble.Problem; p != nil {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, p.Message), p.Advice
 		}
+		if e.Trouble.Invalid {
+			return fmt.Sprintf("%s coordinates %s, but its response is invalid: %s.", broker, name, e.Trouble.Text),
+				"Try again. If this persists, check the broker and any proxy in front of it."
+		}
 		if e.Trouble.NoAddress {
 			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
 				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
 		}
 		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text), silentAdvice(e.Topic.Evidence)
 	case inspect.NotChecked:
+		if quota := e.Trouble.Text; quota != "" {
+			return fmt.Sprintf("the call ran out of time before coordsvc could check %s, because %s.", name, quota),
+				"Ask again with a longer timeout, or raise the quota if the broker has spare capacity."
+		}
 		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer timeout, or with fewer keys."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
@@ -68,8 +76,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if e.Found.ErrorCode != kafkawire.ErrNone {
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
-		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name),
-			"Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
 		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
@@ -80,6 +87,14 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
+}
+
+func refusedAdvice(e *inspect.Explanation) string {
+	advice := "Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+	if e.Partition != nil {
+		advice += " The partition is " + e.Topic.Names([]int32{e.Partition.Index}) + "."
+	}
+	return advice
 }
 
 func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
@@ -95,7 +110,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	}
 	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
+	return message, strings.Join([]string{"Restart no broker yet.", partitions.ResizeDoubt, partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.

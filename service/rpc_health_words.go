@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -26,6 +27,14 @@ func healthWords(t *inspect.Topic, p *partitions.Partition, health partitions.He
 	return strings.TrimSpace(problem), strings.TrimSpace(advice)
 }
 
+// replicaWarning returns "" once the outage has begun. The problem of the partition then names the only replica.
+func replicaWarning(t *inspect.Topic, p *partitions.Partition) string {
+	if !t.LacksReplicas(p) || p.Leader == kafkawire.NoNode {
+		return ""
+	}
+	return "The partition has only one replica, so its keys have no coordinator while that broker is down. " + partitions.OneReplicaAdvice
+}
+
 // stateWords leaves failed disks to healthWords.
 func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Health) (problem, advice string) {
 	leader := english.Brokers([]int32{p.Leader})
@@ -38,7 +47,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 		if start == nil {
 			return "", ""
 		}
-		return whyNoLeader(start, p.InSync), noLeaderAdvice(start, p.InSync)
+		return whyNoLeader(start, p), noLeaderAdvice(start, p.InSync)
 	case partitions.LeaderSilent:
 		return "The leader, " + leader + ", does not respond.", silentAdvice(t.Evidence)
 	case partitions.Loading:
@@ -65,7 +74,7 @@ func silentAdvice(e *partitions.Evidence) string {
 func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advice string) {
 	blocking := slices.Sorted(slices.Values(p.Blocking(t.Evidence)))
 	if blocking == nil {
-		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(p)
+		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t.Name, p)
 	}
 	problem = "Commits wait for " + english.Brokers(blocking) + english.Form(len(blocking), ", which is in sync but does", ", which are in sync but do") + " not respond."
 	advice = "Start " + english.Brokers(blocking) + "."
@@ -89,10 +98,10 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 	}
 }
 
-func tooFewAdvice(p *partitions.Partition) string {
+func tooFewAdvice(topic string, p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give the topic more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
+		return "Give " + topic + " more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
 	}
 	lagging = without(lagging, p.OnFailedDisk)
 	if len(lagging) == 0 {
@@ -115,14 +124,16 @@ func noLeaderAdvice(start, inSync []int32) string {
 }
 
 // whyNoLeader says what the partition waits for.
-func whyNoLeader(start, inSync []int32) string {
+func whyNoLeader(start []int32, p *partitions.Partition) string {
 	who := english.Capitalized(english.Brokers(start))
 	switch {
-	case len(start) > 1 && len(inSync) > 0:
+	case len(p.Replicas) == 1:
+		return who + " has its only replica and is down."
+	case len(start) > 1 && len(p.InSync) > 0:
 		return who + " have the only in-sync replicas and are down."
 	case len(start) > 1:
 		return who + " are down, and no other replica is complete."
-	case len(inSync) > 0:
+	case len(p.InSync) > 0:
 		return who + " has the only in-sync replica and is down."
 	default:
 		return who + " is down, and no other replica is complete."

@@ -36,7 +36,7 @@ func TestListsAndFilters(t *testing.T) {
 	for command, want := range map[string]string{
 		"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
 		"brokers -o name":                  `^1\n2\n3\n$`,
-		"partitions --problems -o name":    `^__consumer_offsets-0\nnot seen: .*__share_group_state.*\n$`,
+		"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
 		"partitions --problems -b 2":       `^No partition matches`,
 		"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
 		"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,
@@ -78,7 +78,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"explain k", group, 0, `(?s)^Served.\n\nState: Stable, 3 members\nOpen since: 2026-01-0.*"c\\x1b" +10.0.3.7.*and 2 more.*members: denied\n\n    kafka-acls.sh --add\nwarning: mixed\n$`},
+		{"explain k", group, 0, `(?s)^Served.\n\nState: Stable, 3 members\n.*"c\\x1b" +10.0.3.7.*and 2 more.*members: denied\n\n    kafka-acls.sh --add\nwarning: mixed\n$`},
 		{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
 		{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
 		{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},

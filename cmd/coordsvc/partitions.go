@@ -18,7 +18,7 @@ import (
 type partitionsCmd struct {
 	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
-	Problems bool    `help:"List only partitions that have a problem, or a replica that is not in sync."`
+	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
 	lookupSettings
@@ -34,7 +34,7 @@ func (partitionsCmd) Help() string {
 
 Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - is not known, and 15+ may be too low. The command never creates an internal topic.
 
-Exit codes: 0 every listed partition has a leader; 1 some have none, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 every listed partition has a leader; 1 some have none, a leader does not serve one, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
 // Run lists the partitions.
@@ -56,11 +56,15 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 	switch {
 	case resp.GetIncomplete():
 		return failf(exitFailed, "the numbers of keys are incomplete")
-	case slices.ContainsFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.Leader == nil }):
+	case slices.ContainsFunc(resp.GetPartitions(), isUnserved):
 		return &failure{code: exitFailed} // the output shows which
 	default:
 		return nil
 	}
+}
+
+func isUnserved(p *coordsvcv1.KeyPartition) bool {
+	return p.Leader == nil || p.GetHealth() == "NOT_SERVED"
 }
 
 // checkBrokers refuses a --broker that the cluster does not have, because an empty list would look healthy.
@@ -116,7 +120,7 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 		return p.GetLeader() == node
 	}
 	complete := p.Leader != nil && len(p.GetOffline()) == 0 && len(p.GetInSync()) >= max(len(p.GetReplicas()), int(p.GetRequiredInSync()))
-	healthy := complete && p.GetProblem() == "" // an older service sends no problem
+	healthy := complete && p.GetProblem() == "" && p.GetWarning() == "" // an older service sends no problem
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
@@ -139,7 +143,7 @@ func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
 	var texts []string
 	names := map[string][]string{}
 	for _, p := range list {
-		text := strings.TrimSpace(p.GetProblem() + " " + p.GetAdvice())
+		text := strings.TrimSpace(strings.TrimSpace(p.GetProblem()+" "+p.GetAdvice()) + " " + p.GetWarning())
 		if text != "" && names[text] == nil {
 			texts = append(texts, text)
 		}

@@ -16,7 +16,7 @@ import (
 
 type watchCmd struct {
 	Type        keyType       `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
-	UntilStable time.Duration `placeholder:"TIME" help:"End when every key has had the same coordinator for this time."`
+	UntilStable time.Duration `aliases:"stable-for" placeholder:"TIME" help:"End when every key has had the same coordinator for this time. --stable-for is the same."`
 	Wait        time.Duration `aliases:"for" placeholder:"TIME" help:"End after this time at the latest, even if Kafka is down. Default: no limit."`
 	Output      string        `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json: one object per line."`
 
@@ -42,11 +42,11 @@ Exit codes: 0 stable, or without --until-stable every key has a coordinator at t
 func (c *watchCmd) Run(inv *invocation) error {
 	switch {
 	case c.UntilStable < 0:
-		return failf(exitUsage, "--until-stable is %s; it must be greater than zero", c.UntilStable)
+		return failf(exitUsage, "--stable-for (--until-stable) is %s; it must be greater than zero", c.UntilStable)
 	case c.Wait < 0:
 		return failf(exitUsage, "--wait is %s; it must be greater than zero", c.Wait)
 	case c.Wait > 0 && c.Wait <= c.UntilStable:
-		return failf(exitUsage, "--wait %s is not longer than --until-stable %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
+		return failf(exitUsage, "--wait %s is not longer than --stable-for (--until-stable) %s, so it cannot succeed; wait longer", c.Wait, c.UntilStable)
 	}
 	keys, err := inv.inputKeys(c.Type, c.Keys)
 	if err != nil {

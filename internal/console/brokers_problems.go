@@ -31,10 +31,14 @@ var troubles = []struct {
 // problems returns one line for each current problem of a cluster, worst first.
 func (t *brokerTable) problems(all partitions) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
-		list = append(list, notice{
+		n := notice{
 			Tone: bad, Lead: "The keys in " + english.Count(len(lost), "partition") + " have no coordinator.",
 			Text: lost.names() + english.Form(len(lost), " has", " have") + " no leader.",
-		})
+		}
+		if lost[0].GetProblem() != "" {
+			n.Text = lost.causes() + " " + lost[0].GetAdvice()
+		}
+		list = append(list, n)
 	}
 	for _, row := range t.Rows {
 		if row.State != stateUp {
@@ -59,7 +63,24 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 	if behind != nil {
 		list = append(list, notice{Tone: warn, Lead: brokersAre(behind.collect(catchingUp), "out of sync"), Text: "This affects " + behind.names() + "."})
 	}
+	list = append(list, partitionWarnings(all)...)
 	slices.SortStableFunc(list, func(a, b notice) int { return severity[b.Tone] - severity[a.Tone] })
+	return list
+}
+
+// partitionWarnings returns one line for all partitions with the same warning.
+func partitionWarnings(all partitions) (list []notice) {
+	var warnings []string
+	for _, p := range all {
+		if p.GetWarning() != "" {
+			warnings = appendNew(warnings, p.GetWarning())
+		}
+	}
+	for _, warning := range warnings {
+		same := all.where(func(p *partition) bool { return p.GetWarning() == warning })
+		lead := "The keys in " + english.Count(len(same), "partition") + " are at risk."
+		list = append(list, notice{Tone: warn, Lead: lead, Text: same.names() + ": " + warning})
+	}
 	return list
 }
 

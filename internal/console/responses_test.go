@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -74,7 +75,7 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		want         []string
 	}{
 		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders?", "Explain orders"}},
-		{"explain?key=k", results(rebalancing), []string{"but also a problem It is rebalancing.", "Group PreparingRebalance, 3 members Open since 12:00:00", "orders-7 10.0.3.7", "and 2 more"}},
+		{"explain?key=k", results(rebalancing), []string{"but also a problem It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
 		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc had no time to check k", "Not seen: its members. Denied. kafka-acls.sh User:team Copy"}},
 		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "in doubt. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
@@ -89,6 +90,39 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, c.want...)
 		require.NotContains(t, page.Body.String(), "User:coordsvc")
 	}
+}
+
+// A runningAPI lists all its brokers as running.
+type runningAPI struct{ scriptedAPI }
+
+func (r runningAPI) ListPartitions(context.Context, *coordsvcv1.ListPartitionsRequest) (*coordsvcv1.ListPartitionsResponse, error) {
+	resp := new(coordsvcv1.ListPartitionsResponse)
+	return resp, r.fill(resp)
+}
+
+// brokersPage shows three brokers with these partitions.
+func brokersPage(partitions ...string) reply {
+	json := `{"brokers":[{"nodeId":1},{"nodeId":2},{"nodeId":3}],"partitions":[{` + strings.Join(partitions, "},{") + `}]}`
+	return record(console.New(runningAPI{scriptedAPI{json: json}}, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/brokers")
+}
+
+func TestEvenShare(t *testing.T) {
+	for keys, want := range map[[2]int]string{
+		{4, 0}:   "Broker 1 coordinates 4 of 4 groups. Checked",
+		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share is 11.",
+		{31, 0}:  "Broker 1 coordinates 31 groups, 3.0 times an even share.",
+		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share is 33.",
+	} {
+		const format = `"keyType":"GROUP","leader":%d,"keys":%d`
+		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).says(t, http.StatusOK, want)
+	}
+}
+
+func TestWarningOfPartitionsAppearsOnce(t *testing.T) {
+	const fields = `"topic":"t","leader":1,"warning":"It has one replica."`
+	page := brokersPage(fields, `"partition":1,"leader":1`, `"partition":2,`+fields)
+	page.says(t, http.StatusOK, "The keys in 2 partitions are at risk. t-0, -2: It has one replica.")
+	require.Equal(t, 1, strings.Count(page.html, "It has one replica."))
 }
 
 // A stopAPI reads every query as the same request.
@@ -113,4 +147,18 @@ func TestCopiedCommandKeepsDashesAndCommas(t *testing.T) {
 	page := httptest.NewRecorder()
 	console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/console/ok-to-stop", nil))
 	reply{status: page.Code, html: page.Body.String()}.says(t, http.StatusOK, `--strict '--ignore-topic=-d*' --rack 'a\,b' --rack=-c --server`)
+}
+
+func TestOnlyGapsThatNeedAttentionHaveAColor(t *testing.T) {
+	for gap, colored := range map[string]bool{
+		`"kind":"SERVING"`:         false,
+		`"kind":"PARTITION_COUNT"`: false,
+		`"kind":"SERVING","missingAcl":{"resourceType":"GROUP"}`: true,
+		`"kind":"KEYS"`: true,
+	} {
+		api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"a cause",` + gap + `}]}`}
+		page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
+		page.says(t, http.StatusOK, "Not seen: a fact. A cause.")
+		require.Equal(t, colored, strings.Contains(page.html, "tint-warn"), gap)
+	}
 }

@@ -20,10 +20,16 @@ func (c *Cluster) placeKeys() {
 	}
 	slices.SortFunc(groups, func(a, b kafkawire.ListedGroup) int { return strings.Compare(a.ID, b.ID) })
 	for _, group := range groups {
+		if c.isLost(group.ID) {
+			continue
+		}
 		node := c.leader(kafkawire.KeyTypeGroup, group.ID)
 		c.groups[node] = append(c.groups[node], group)
 	}
 	for _, id := range slices.Sorted(slices.Values(c.layout.TransactionalIDs)) {
+		if c.isLost(id) {
+			continue
+		}
 		node, state := c.leader(kafkawire.KeyTypeTransaction, id), "CompleteCommit"
 		if _, open := c.layout.OpenSince[id]; open {
 			state = "Ongoing"
@@ -32,9 +38,14 @@ func (c *Cluster) placeKeys() {
 	}
 }
 
+// isLost reports whether the leader could not load the partition of a key.
+func (c *Cluster) isLost(key string) bool {
+	return slices.Contains(c.layout.Damaged, c.layout.partitionOf(key))
+}
+
 // refusal returns the error with which a broker refuses a key that it does not coordinate.
 func (c *Cluster) refusal(node int32, t kafkawire.KeyType, key string) kafkawire.ErrorCode {
-	if c.layout.Unused || c.leader(t, key) != node {
+	if c.layout.Unused || c.leader(t, key) != node || c.isLost(key) {
 		return kafkawire.ErrNotCoordinator
 	}
 	return kafkawire.ErrNone
@@ -52,6 +63,7 @@ func (c *Cluster) describeGroups(node int32, ids []string, groupType string) []k
 		default:
 			group := c.groups[node][at]
 			rows[n].State, rows[n].ProtocolType, rows[n].Members = group.State, group.ProtocolType, members(group)
+			rows[n].Assignment = assignment(group, len(rows[n].Members))
 		}
 	}
 	return rows
@@ -64,6 +76,43 @@ func members(group kafkawire.ListedGroup) (list []kafkawire.GroupMember) {
 		list = append(list, kafkawire.GroupMember{MemberID: client + "-demo", ClientID: client, ClientHost: fmt.Sprintf("/192.0.2.%d", n)})
 	}
 	return list
+}
+
+// Each member of a group has partitionsPerMember partitions of the topic demoTopic, which transactions write to.
+const (
+	demoTopic           = "orders"
+	partitionsPerMember = 6
+)
+
+// assignment returns nil for a classic group that rebalances, as Kafka does.
+func assignment(group kafkawire.ListedGroup, members int) *kafkawire.GroupAssignment {
+	if group.Type == "classic" && group.State != "Stable" {
+		return nil
+	}
+	member := kafkawire.MemberAssignment{Epoch: 1, Partitions: partitionsPerMember, Target: partitionsPerMember}
+	return &kafkawire.GroupAssignment{Epoch: 1, Members: slices.Repeat([]kafkawire.MemberAssignment{member}, members), Topics: []kafkawire.GroupTopic{{Name: demoTopic}}}
+}
+
+// fetchOffsets responds as if each group had committed only the offset 0 of the first partition of demoTopic.
+func (c *Cluster) fetchOffsets(node int32, req *kafkawire.OffsetFetchRequest) kafkawire.Response {
+	resp := &kafkawire.OffsetFetchResponse{GroupID: req.GroupID, ErrorCode: c.refusal(node, kafkawire.KeyTypeGroup, req.GroupID)}
+	if resp.ErrorCode != kafkawire.ErrNone {
+		return resp
+	}
+	topics := req.Topics.Items()
+	if req.AllTopics {
+		topics = []kafkawire.OffsetFetchTopic{{Name: demoTopic, Partitions: []int32{0}}}
+	}
+	var rows []kafkawire.FetchedTopic
+	for _, topic := range topics {
+		fetched := kafkawire.FetchedTopic{Name: topic.Name}
+		for _, p := range topic.Partitions {
+			fetched.Partitions = append(fetched.Partitions, kafkawire.FetchedOffset{Partition: p, Offset: -int64(min(p, 1))})
+		}
+		rows = append(rows, fetched)
+	}
+	resp.Topics = kafkawire.ListOf(rows)
+	return resp
 }
 
 func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Response {
@@ -79,9 +128,23 @@ func (c *Cluster) describeTransactions(node int32, ids []string) kafkawire.Respo
 			row.State = c.transactions[node][at].State
 			if since, open := c.layout.OpenSince[id]; open {
 				row.StartMillis = since.UnixMilli()
+				row.Topics = kafkawire.ListOf([]string{demoTopic})
 			}
 		}
 		resp.Transactions = append(resp.Transactions, row)
+	}
+	return resp
+}
+
+func (c *Cluster) readShareStates(node int32, req *kafkawire.ReadShareGroupStateSummaryRequest) kafkawire.Response {
+	resp := &kafkawire.ReadShareGroupStateSummaryResponse{TopicID: req.TopicID}
+	for _, partition := range req.Partitions {
+		key := kafkawire.SharePartition{GroupID: req.GroupID, TopicID: req.TopicID, Partition: partition}
+		code := c.refusal(node, kafkawire.KeyTypeShare, key.String())
+		if topic := c.topics[kafkawire.KeyTypeShare]; code == kafkawire.ErrNone && req.TopicID != topic.TopicID { // the topics of users have no id
+			code = kafkawire.ErrUnknownTopicOrPartition
+		}
+		resp.Partitions = append(resp.Partitions, kafkawire.ShareStateSummary{Partition: partition, ErrorCode: code})
 	}
 	return resp
 }

@@ -41,7 +41,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			b.follow(`.clusters [href*=outage]`, "billing-daily has no coordinator")
 			b.do(click(".box summary"))
 			require.Contains(t, b.text(".box details"), "This can lose committed offsets")
-			b.follow(`nav [href*=lookup]`, "Which broker coordinates a key?")
+			b.follow(`nav [href*=lookup]`, "The cluster coordsvc-demo is not whole, because broker 2 is down")
 			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
 			b.follow(`#question button`, "1 of 2 groups has no known coordinator")
 			require.Equal(t, b.root+"/console/lookup?cluster=outage&keyType=GROUP&keys=orders&keys=billing-daily#answer", run(b, chromedp.Location()))
@@ -101,6 +101,28 @@ func TestSlowAnswer(t *testing.T) {
 	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
 	answer()
 	b.await(`document.title === "Broker 2 coordinates billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
+}
+
+func TestStartPageStaysStillOnAPhone(t *testing.T) {
+	b := signedIn(t, "/console")
+	b.do(chromedp.EmulateViewport(390, 800))
+	b.site.Hung.Lock()
+	answer := sync.OnceFunc(b.site.Hung.Unlock)
+	defer answer()
+	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/lookup?cluster=staging"})
+	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
+	const place = `document.querySelector("#keys").getBoundingClientRect().top`
+	eval[bool](b, `document.querySelector(".change").open = true`)
+	eval[string](b, `document.querySelector("#keys").value = "orders"`)
+	before := eval[float64](b, place)
+	answer()
+	b.await(`document.querySelector(".tiles")?.checkVisibility()`)
+	require.InDelta(t, before, eval[float64](b, place), 0)
+
+	b.do(click(".change summary"))
+	require.Less(t, eval[float64](b, `document.querySelector("h1").getBoundingClientRect().top`), 200.0, "the answer comes first")
+	b.do(click(".change summary"))
+	b.follow("#question button", "orders does not exist")
 }
 
 // await waits for a condition, also while a page is loading.

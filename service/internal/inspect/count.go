@@ -21,7 +21,7 @@ type Count struct {
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a broker did not return its whole list: the request failed or ran out of time, or
-	// the broker is still loading. Keys that ACLs hide, or that its release never lists, do not count.
+	// the broker is still loading. Keys that ACLs hide, or that the broker never lists, do not count.
 	Cut bool
 
 	loading []int32
@@ -59,13 +59,17 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
+	// Other goroutines may still be writing the responses of the other leaders.
+	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
+	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
+		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
+	}
 	for _, of := range all {
 		if of.Incomplete == (Cause{}) {
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
-		c.Cut = c.Cut || of.cut() && !of.Incomplete.tooOld
+		c.Cut = c.Cut || of.cut() && !of.Incomplete.unlisted
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}
@@ -100,7 +104,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		}
 	}
 	if slices.ContainsFunc(all, func(k Keys) bool { return k.notAsked }) {
-		gaps = append(gaps, t.servingGap())
+		gaps = append(gaps, t.servingGap(missing(describeAll(t.KeyType))))
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
 		gaps = append(gaps, t.keysGap("of "+english.Brokers(incomplete[why]), why, incomplete[why]...))
@@ -136,9 +140,9 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
 		return nil
 	case topic.KeyType == kafkawire.KeyTypeGroup && view.version < sinceKafka0101:
-		return []Gap{topic.keysGap("without members", Cause{Text: "Kafka before 0.10.1 does not list them"}), topic.keysGap("that ACLs may hide", missing(describeCluster))}
+		return []Gap{topic.keysGap("without members", Cause{Text: "a broker that does not offer Metadata v2 may not list them"}), i.hiddenGroups(topic)}
 	case topic.KeyType == kafkawire.KeyTypeGroup:
-		return []Gap{topic.keysGap("that ACLs may hide", missing(describeCluster))}
+		return []Gap{i.hiddenGroups(topic)}
 	}
 	// No permission on the cluster shows all transactional ids. But if coordsvc may
 	// describe an id that nobody has heard of, it may describe all. Every broker checks
@@ -148,6 +152,14 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 		return nil
 	}
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
+}
+
+// hiddenGroups is for a view that does not show the permission to see all groups.
+func (i *Inspector) hiddenGroups(topic *Topic) Gap {
+	if i.cluster.OffersNoACLs() {
+		return topic.keysGap("that the brokers may hide", noPermissionsShown)
+	}
+	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
 // keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.

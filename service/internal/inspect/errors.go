@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // ErrNoTopic means that the cluster has no internal topic yet, so no broker coordinates
@@ -21,14 +22,13 @@ type WrongBrokersError struct{ Problem string }
 
 func (e *WrongBrokersError) Error() string { return e.Problem }
 
+func isInvalid(err error) bool { return pool.KindOf(err) == pool.InvalidAnswer }
+
+func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) }
+
 // codeError is an error code in a response.
 type codeError kafkawire.ErrorCode
 
 func (e codeError) Error() string {
 	return fmt.Sprintf("the broker returned %s: %s", kafkawire.ErrorCode(e).Name(), kafkawire.ErrorCode(e).Meaning())
 }
-
-// A tooOldError says what the release of a broker cannot do.
-type tooOldError string
-
-func (e tooOldError) Error() string { return string(e) }

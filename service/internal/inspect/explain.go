@@ -80,7 +80,7 @@ type Explanation struct {
 	Brokers int
 	// StoppedNotSeen says that Brokers lacks stopped brokers, although they can get a replica.
 	StoppedNotSeen bool
-	// Trouble says why the coordinator is Unreachable.
+	// Trouble says why the coordinator is Unreachable, or names the quota if it is NotChecked.
 	Trouble Trouble
 
 	response partitions.Response // of the leader, about the whole partition
@@ -91,6 +91,8 @@ type Trouble struct {
 	Text string
 	// NoAddress means that the pool has no address for the broker. The broker itself may work.
 	NoAddress bool
+	// Invalid means that the broker has responded, but coordsvc cannot decode the response.
+	Invalid bool
 	// Problem is not nil if the address of the broker is at fault.
 	Problem *AddressProblem
 }
@@ -111,6 +113,16 @@ type Question struct {
 	MaySee func(key string) bool
 	// Caller is the same for all questions with the same MaySee. It may be "".
 	Caller string
+	// MaySeeTopic reports whether the caller may see the name of a user's topic. Nil allows all names.
+	MaySeeTopic func(topic string) bool
+}
+
+func (q *Question) detail() detail {
+	how := detail{full: len(q.Keys) <= MaxDetailed, maySeeTopic: q.MaySeeTopic}
+	if how.maySeeTopic == nil {
+		how.maySeeTopic = anyName
+	}
+	return how
 }
 
 // MaxDetailed is the maximum number of keys in a Question whose descriptions have members and similar keys.
@@ -138,7 +150,7 @@ func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, err
 			continue
 		}
 		if attempt > 1 {
-			i.askOtherCoordinators(ctx, view, all)
+			i.askOtherCoordinators(ctx, view, all, q.detail())
 			return all, nil
 		}
 		for n := range all { // a leader may only be moving
@@ -156,7 +168,9 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		return nil, err
 	}
 	if absence != nil {
-		return i.explainAbsent(ctx, view, absence, q.Keys), nil
+		all := i.explainAbsent(ctx, view, absence, q.Keys)
+		i.checkOtherType(ctx, view, all, q)
+		return all, nil
 	}
 	var quorum sync.WaitGroup
 	defer quorum.Wait()
@@ -170,12 +184,14 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		all[n] = Explanation{Key: key, Topic: topic, Partition: topic.Of(key), Found: &found[n]}
 		all[n].setFinding(compare(all[n].Partition, &found[n]))
 	}
-	i.askCoordinators(ctx, view, all)
+	i.askCoordinators(ctx, view, all, q.detail())
 	quorum.Wait()
 	for n := range all {
 		all[n].addHealth(view)
 	}
 	i.checkShareGroups(ctx, all)
+	i.checkTransactions(ctx, view, all)
+	i.checkOtherType(ctx, view, all, q)
 	if len(all) <= MaxDetailed {
 		i.suggest(ctx, view, all, q)
 	}

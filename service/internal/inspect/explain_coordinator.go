@@ -14,7 +14,7 @@ import (
 
 // askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
 // connection for each coordinator.
-func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation) {
+func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
 		if e := &all[n]; e.Finding == "" {
@@ -24,7 +24,7 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	var wait sync.WaitGroup
 	for node, open := range byNode {
 		wait.Go(func() {
-			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, len(all) <= MaxDetailed)
+			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, how)
 			i.checkRefusals(ctx, view, node, withFinding(open, NotServing))
 		})
 	}
@@ -32,7 +32,7 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 }
 
 // askOtherCoordinators asks the coordinators that do not lead the partitions of their keys. The findings remain.
-func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation) {
+func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
@@ -40,7 +40,7 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // the coordinator has it in another partition
 		}
 	}
-	i.askCoordinators(ctx, view, asked)
+	i.askCoordinators(ctx, view, asked, how)
 	for n, e := range asked {
 		if e.Found != nil {
 			all[n].AtCoordinator, all[n].OnlyPinged, all[n].Description = e.Finding, e.OnlyPinged, e.Description
@@ -48,7 +48,7 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, withMembers bool) {
+func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, how detail) {
 	began := time.Now()
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
 	if err == nil {
@@ -65,21 +65,45 @@ func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, nod
 		}
 	}
 	if !Listable(t) {
+		if err == nil {
+			i.askShareCoordinator(ctx, lease, node, all)
+		}
 		return
 	}
 	serving := withFinding(all, Serving)
 	if err == nil {
-		err = describe(ctx, lease, t, serving, withMembers)
+		err = describe(ctx, lease, t, serving, how)
 	}
 	if err != nil {
-		gap := descriptionGap(failed(err))
-		if timedOut(err) && !gap.Cause.Overdue {
-			gap.Cause.Text = "the call ran out of time"
-		}
+		gap := descriptionGap(whyNotDescribed(err))
 		for _, e := range serving {
 			if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
 				e.DescriptionNotSeen = gap
 			}
+		}
+	}
+}
+
+// askShareCoordinator is for keys whose lookup has just succeeded, so coordsvc has CLUSTER_ACTION. It sends made-up keys
+// of the same partitions, because the topics of the keys may not exist.
+func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) {
+	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
+	if len(all) == 0 {
+		return
+	}
+	var indexes []int32
+	for _, e := range all {
+		indexes = append(indexes, e.Partition.Index)
+	}
+	slices.Sort(indexes)
+	indexes = slices.Compact(indexes)
+	topic := all[0].Topic
+	_, _ = i.askLeaderOn(ctx, lease, topic, node, indexes) // without a response, the keys stay OnlyPinged
+	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
+	for _, e := range all {
+		if response := topic.Responses.Of(e.Partition.Index); findings[response] != "" {
+			e.Finding, e.response = findings[response], response
+			e.OnlyPinged = false
 		}
 	}
 }
@@ -94,11 +118,14 @@ const fairWait = time.Second
 // blame returns the finding for keys whose request failed. A timeout is not the fault of a broker
 // that is excused: it answered other requests, or had too little time.
 func blame(err error, excused bool) (Finding, Trouble) {
+	if isThrottled(err) {
+		return NotChecked, Trouble{Text: reason(err)}
+	}
 	ranOutOfTime := excused && timedOut(err) && !failed(err).Overdue
 	if pool.KindOf(err) == pool.Exhausted || ranOutOfTime {
 		return NotChecked, Trouble{}
 	}
-	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker)}
+	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker), Invalid: isInvalid(err)}
 	errors.As(err, &trouble.Problem)
 	return Unreachable, trouble
 }
@@ -110,7 +137,7 @@ func timedOut(err error) bool {
 // probeAll asks a coordinator whether it serves the keys. It loads and serves whole partitions, so one key of
 // each is enough, unless its code concerns only that key.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	if !Listable(t) { // Kafka has no request that checks a share partition
+	if !Listable(t) { // the probe of a share partition cannot tell a silent broker from a waiting commit
 		return ping(ctx, lease, all)
 	}
 	var first []*Explanation

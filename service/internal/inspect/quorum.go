@@ -44,6 +44,14 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.silent || q.Voters != nil
 }
 
+// seenWith returns a quorum that asks for no permission that the view shows. Calls share q, so it does not change.
+func (q *Quorum) seenWith(view *View) *Quorum {
+	if q.NotSeen != missing(describeCluster) {
+		return q
+	}
+	return &Quorum{NotSeen: view.refusal("describe the quorum")}
+}
+
 // AddQuorum completes the evidence of a view. It sends no request that Kafka would deny, and returns nil then.
 func (i *Inspector) AddQuorum(ctx context.Context, view *View) *Quorum {
 	if !view.SeesAllGroups || view.Redpanda || view.ZooKeeper.Failed { // lists and the quorum need the same permission
@@ -75,6 +83,7 @@ func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
 		return anyBroker(ctx, i.cluster, readQuorum)
 	})
 	if err != nil {
+		err = i.cluster.NameQuota(err, pool.Want{})
 		return &Quorum{NotSeen: failed(err), silent: isSilence(err, time.Since(asked) < fairWait)}
 	}
 	return q
@@ -86,10 +95,10 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	lease.ExpectSlow()
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
-	case pool.KindOf(err) == pool.Unsupported && lease.UsesZooKeeper():
+	case pool.KindOf(err) == pool.Unsupported && showsZooKeeper(lease):
 		return &Quorum{ZooKeeper: true}, checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
-		return &Quorum{NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
+		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
 	case err != nil:
 		return nil, err
 	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
@@ -98,6 +107,13 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		return nil, codeError(resp.ErrorCode)
 	}
 	return NewQuorum(&resp)
+}
+
+// showsZooKeeper is stricter than [pool.Lease.UsesZooKeeper], which assumes ZooKeeper behind every old version of
+// Metadata. Other servers speak these versions too. Kafka with ZooKeeper offers LeaderAndIsr, or it has no ApiVersions.
+func showsZooKeeper(lease *pool.Lease) bool {
+	const leaderAndIsr = 4
+	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)
 }
 
 // checkMigration returns an error if the cluster is on its way to KRaft, and its quorum is down. A broker with ZooKeeper

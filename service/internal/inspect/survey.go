@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -17,8 +16,10 @@ import (
 // a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Silent has the error of each broker that did not respond.
-	Silent map[int32]string
+	// Silent has the error of each broker that gave no usable response. Those in Responding are not really silent,
+	// see [Cause.Responds].
+	Silent     map[int32]string
+	Responding []int32
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
 	// Gaps name the topics whose leaders coordsvc cannot or may not ask.
@@ -36,10 +37,11 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		l, err := i.lists.Get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
 			return i.askLoading(ctx, node)
 		})
+		err = i.cluster.NameQuota(err, pool.Want{Node: &node})
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
-			s.Silent[node] = reason(err)
+			s.addSilent(node, failed(err))
 		} else if l.loading {
 			s.Loading = append(s.Loading, node)
 		}
@@ -53,15 +55,14 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			wait.Go(func() { check(node) })
 		}
 	}
+	untold := make([]Cause, len(view.Topics))
 	for t := range view.Topics {
 		topic := &view.Topics[t]
-		wait.Go(func() {
-			if denied := i.askLeaders(ctx, topic, leaders(topic)); denied {
-				mu.Lock()
-				defer mu.Unlock()
-				s.Gaps = append(s.Gaps, topic.servingGap())
-			}
-		})
+		var asked []int32 // together with their lists
+		if Listable(topic.KeyType) {
+			asked = leaders(topic)
+		}
+		wait.Go(func() { untold[t] = i.askLeaders(ctx, topic, asked) })
 	}
 	s.Counts = i.count(ctx, view, leaders)
 	for _, node := range listing {
@@ -72,10 +73,15 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	}
 	wait.Wait()
 	for t := range view.Topics {
-		s.addResponses(&view.Topics[t])
-		s.Gaps = append(s.Gaps, view.Topics[t].untoldGaps()...)
+		topic := &view.Topics[t]
+		s.addResponses(topic)
+		if slices.Contains(topic.Responses, partitions.CannotTell) {
+			untold[t] = cmp.Or(untold[t], cannotTell)
+		}
+		if untold[t] != (Cause{}) {
+			s.Gaps = append(s.Gaps, topic.servingGap(untold[t]))
+		}
 	}
-	slices.SortStableFunc(s.Gaps, func(a, b Gap) int { return cmp.Compare(a.Topic.KeyType, b.Topic.KeyType) })
 	if nodes != nil { // they have had more time than in the roll call
 		responded := func(node int32) bool { return s.Silent[node] == "" }
 		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), responded)
@@ -84,21 +90,30 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of a topic at the same time, except some. It reports whether Kafka denies this.
-func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) bool {
-	var denied atomic.Bool
+func (s *Survey) addSilent(node int32, why Cause) {
+	s.Silent[node] = why.Text
+	if why.Responds {
+		s.Responding = append(s.Responding, node)
+	}
+}
+
+// askLeaders asks the leaders of a topic at the same time, except some. If a leader may not or cannot tell, the
+// cause says why. A leader whose request failed shows in the responses of the topic.
+func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) Cause {
+	leaders := topic.Leaders()
+	causes := make([]Cause, len(leaders))
 	var wait sync.WaitGroup
-	for _, node := range topic.Leaders() {
+	for n, node := range leaders {
 		if !slices.Contains(except, node) {
 			wait.Go(func() {
-				if why, _ := i.askLeader(ctx, topic, node); why.MissingACL != (ACL{}) {
-					denied.Store(true)
+				if why, _ := i.askLeader(ctx, topic, node); !why.Failed {
+					causes[n] = why
 				}
 			})
 		}
 	}
 	wait.Wait()
-	return denied.Load()
+	return cmp.Or(causes...)
 }
 
 // addResponses adds the leaders that load a partition of the topic, or that did not say whether they serve it.
@@ -108,8 +123,15 @@ func (s *Survey) addResponses(topic *Topic) {
 		if topic.ledWith(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
 			count.loading = append(count.loading, node)
 		}
-		if topic.ledWith(node, partitions.NoResponse) != nil && s.Silent[node] == "" {
-			s.Silent[node] = "it did not say whether it serves its partitions of " + topic.Name
+		question := "whether it serves its partitions of " + topic.Name
+		switch {
+		case s.Silent[node] != "":
+		case topic.ledWith(node, partitions.NoResponse) != nil:
+			s.addSilent(node, Cause{Text: "it did not say " + question})
+		case topic.ledWith(node, partitions.Invalid) != nil:
+			s.addSilent(node, Cause{Text: "it sent an invalid response when coordsvc asked " + question, Responds: true})
+		case topic.ledWith(node, partitions.Throttled) != nil:
+			s.addSilent(node, Cause{Text: "a quota throttled coordsvc when it asked " + question, Responds: true})
 		}
 	}
 	s.Loading = append(s.Loading, count.loading...)

@@ -39,9 +39,10 @@ type View struct {
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
+	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
+	unknowable bool  // nothing shows whether the Hidden topics are Missing
 	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
 	unrestricted bool
-	unclear      bool // only the settings of the Hidden topics show whether they are Missing
 }
 
 // A Topic is one internal topic.
@@ -53,17 +54,27 @@ type Topic struct {
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
 	MinInSync int32
+	// SeveralBrokers reports that the cluster has brokers for more than one replica.
+	SeveralBrokers bool
 	// Responses and Evidence are for Health.
 	Responses Responses
 	Evidence  *partitions.Evidence
 
-	noMinInSync    Cause // why MinInSync is 0
-	inherited      bool  // MinInSync is the default of a broker
-	settingsDenied bool  // recently, so a Watch does not ask again
+	id             [16]byte
+	inFirstEpoch   []int32 // partitions that still have their first leader
+	clusterAction  bool    // coordsvc has this permission on the cluster
+	noMinInSync    Cause   // why MinInSync is 0
+	inherited      bool    // MinInSync is the default of a broker
+	settingsDenied bool    // recently, so a Watch does not ask again
 }
 
 // Size returns the number of partitions.
 func (t *Topic) Size() int32 { return int32(len(t.Partitions)) }
+
+// LacksReplicas reports whether a partition has one replica, although it could have more.
+func (t *Topic) LacksReplicas(p *partitions.Partition) bool {
+	return len(p.Replicas) == 1 && t.SeveralBrokers
+}
 
 // Of returns the partition of a key, or nil.
 func (t *Topic) Of(key string) *partitions.Partition {
@@ -206,8 +217,11 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	}
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
+		topic.clusterAction = m.ClusterOperations&kafkawire.ACLOperationClusterAction != 0
+		topic.readIdentity(m)
 		var code kafkawire.ErrorCode
 		topic.Partitions, code = partitions.Read(&m.MetadataResponse, m.release, topic.Name)
+		topic.SeveralBrokers = partitions.SeveralBrokers(view.Brokers, topic.Partitions)
 		switch {
 		case len(topic.Partitions) > 0:
 			topic.State = Present
@@ -227,6 +241,20 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	}
 	view.forgetEvidence()
 	return view
+}
+
+// readIdentity sets id and inFirstEpoch.
+func (t *Topic) readIdentity(m *metadata) {
+	n := slices.IndexFunc(m.Topics, func(listed kafkawire.MetadataTopic) bool { return listed.Name == t.Name })
+	if n < 0 {
+		return
+	}
+	t.id = m.Topics[n].TopicID
+	for _, p := range m.Topics[n].Partitions {
+		if p.LeaderEpoch == 0 {
+			t.inFirstEpoch = append(t.inFirstEpoch, p.Partition)
+		}
+	}
 }
 
 // forgetEvidence gives the view and its topics evidence of their own, which is empty.
@@ -249,6 +277,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	var acls kafkawire.DescribeACLsResponse
 	err := lease.Do(ctx, new(kafkawire.DescribeACLsRequest), &acls)
 	if pool.KindOf(err) == pool.Unsupported {
+		view.unknowable = unclear
 		return nil
 	}
 	if err != nil {
@@ -345,6 +374,9 @@ func (view *View) reportHidden() {
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.unclear && view.ZooKeeper.Failed { // the topic may only be missing
 				cause = view.ZooKeeper
+			}
+			if view.unknowable {
+				cause = Cause{Text: "the brokers do not list it, and do not show whether it is missing or hidden"}
 			}
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})
 		case t.State == Present && t.MinInSync == 0:

@@ -23,6 +23,8 @@ type Visibility struct {
 	// Likely reports that an Unlisted broker probably hides nothing, because coordsvc may describe
 	// a topic of a random name. Only an ACL that denies single topics can then hide some.
 	Likely bool
+	// NoACLs reports that the brokers offer no API for ACLs, so ACLs are only one way in which they may hide topics.
+	NoACLs bool
 }
 
 // DescribeTopics is the cause of topics that ACLs hide.
@@ -46,6 +48,7 @@ func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time
 			v := i.hiddenOn(ctx, s, began, node)
 			if v.Unlisted != (Cause{}) {
 				v = v.guess(wildcard())
+				v.NoACLs = i.cluster.OffersNoACLs()
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -60,7 +63,7 @@ func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time
 func (v Visibility) guess(wildcard bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
-		return Visibility{Unlisted: Cause{Text: "Kafka before 0.11 does not show whether ACLs hide topics"}}
+		return Visibility{Unlisted: Cause{Text: "the broker does not offer Metadata v4, so a check could create a topic"}}
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	case !wildcard:
@@ -76,11 +79,11 @@ func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, 
 	stored, err := i.stored.Get(soon, node, began, func(ctx context.Context, _ *reads.Account) ([]string, error) { return i.readStored(ctx, node) })
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
-		return Visibility{Unlisted: missing(describeCluster)}
+		return Visibility{Unlisted: s.view.refusal("list its log directories")}
 	case pool.KindOf(err) == pool.Unsupported:
-		return Visibility{Unlisted: Cause{Text: "the broker does not list its log directories"}}
+		return Visibility{Unlisted: Cause{Text: reason(err)}}
 	case err != nil:
-		return Visibility{Unlisted: failed(err)}
+		return Visibility{Unlisted: failed(i.cluster.NameQuota(err, pool.Want{Node: &node}))}
 	}
 	// A topic is also missing if somebody has just created or deleted it. So we ask again, by name.
 	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })

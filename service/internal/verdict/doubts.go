@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+" may be a broker without the listener of coordsvc", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "the topics that show whether "+english.Nodes(observers, observers)+" is also a broker", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -77,7 +77,9 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" that ACLs hide", inspect.DescribeTopics, s.Strict)
 	}
 	for _, node := range s.concerned() {
-		if v := s.facts.Visibility[node]; v.Likely {
+		if v := s.facts.Visibility[node]; v.NoACLs {
+			add(inspect.GapTopics, "topics that the brokers may hide", v.Unlisted, s.Strict && !v.Likely)
+		} else if v.Likely {
 			add(inspect.GapTopics, "topics that a DENY ACL may hide", v.Unlisted, false)
 		} else if v.Unlisted != (inspect.Cause{}) {
 			add(inspect.GapTopics, "topics that ACLs may hide", v.Unlisted, s.Strict)
@@ -109,10 +111,15 @@ func topicsNotSeen(s *Stop) *Reason {
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}
 	}
+	r.action = advice[0]
 	if !r.WaitingHelps {
-		advice = append(advice, "To accept the risk, name the topics with --ignore-topic, or omit --strict.")
+		const accept = "To accept the risk, name the topics with --ignore-topic, or omit --strict."
+		advice = append(advice, accept)
+		r.action += " " + accept
 	}
 	r.Message, r.Advice = "it cannot see "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
+	r.cause = "it cannot see all facts about the topics"
+	r.effects = []string{"coordsvc cannot see " + english.And(slices.Compact(facts))}
 	return r
 }
 
@@ -157,7 +164,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	}
 	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
 	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
-		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "Kafka 0.10 does not show the order of replicas, so they are a guess"}})
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess"}})
 	}
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]
