@@ -29,6 +29,7 @@
 //	survey.go               which brokers respond, and which are loading
 //	topics.go               the partitions of users' topics, and their reassignments
 //	settings.go             min.insync.replicas of these topics
+//	defaults.go             the brokers' defaults for it
 //	resized.go              internal topics whose number of partitions has changed
 //	visibility.go           topics that ACLs hide
 //	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them

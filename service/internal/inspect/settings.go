@@ -190,34 +190,3 @@ func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[st
 		}
 	}
 }
-
-// highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
-// a value of its own. The leader's value counts, and brokers disagree while a rolling restart changes
-// it. A broker that does not respond at all is left to the survey. If another one times out, notSeen says so.
-func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen Cause) {
-	ctx, cancel := halfOf(ctx)
-	defer cancel()
-	var mu sync.Mutex
-	var wait sync.WaitGroup
-	for _, node := range brokers {
-		wait.Go(func() {
-			lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-			if err != nil {
-				return
-			}
-			defer lease.Release()
-			if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
-				return
-			}
-			settings, err := describeSettings(ctx, lease, []string{topic})
-			mu.Lock()
-			defer mu.Unlock()
-			highest = max(highest, settings[topic].MinInSync)
-			if timedOut(err) && !notSeen.ZooKeeper {
-				notSeen = failed(err)
-			}
-		})
-	}
-	wait.Wait()
-	return highest, notSeen
-}
