@@ -143,13 +143,14 @@ type outageStage struct {
 	stage
 
 	grpc    *grpc.ClientConn
+	cutOff  bool
 	forgets bool         // before each call
 	losses  atomic.Int32 // each one makes the brokers deaf on the connections that they have
 }
 
 // startOutage gives coordsvc only the address of the first broker that responds.
 func startOutage(t *testing.T, scene string) *outageStage {
-	s := new(outageStage)
+	s := &outageStage{cutOff: scene == "cut-off"}
 	layout := democluster.Scene(scene)
 	layout.Listen = func(int32) (net.Listener, error) {
 		listener, err := net.Listen("tcp", kafkatest.ReserveAddr(t))
@@ -246,6 +247,9 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	}
 	if words[0] == "partitions" { // the page has all types
 		query.Del("keyType")
+	}
+	if s.cutOff { // the words depend on whether the call has asked that broker, but the decision does not
+		texts = map[string][]string{"ok-to-stop": texts[:1], "is-whole": {" is not whole, because broker 1 is "}}[words[0]]
 	}
 	page := s.page(t, q.screen+query.Encode())
 	require.NotEmpty(t, texts[0], "consoleWords lacks the decision")
