@@ -70,7 +70,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
 	},
 	"resized": {
-		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "Restart no broker before", "no longer fences old producers"},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "groups lose their offsets; a restart leaves open transactions hanging", "no longer fences old producers"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
 		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "A proxy that adds a prefix"},
 	},

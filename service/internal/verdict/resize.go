@@ -3,6 +3,7 @@ package verdict
 import (
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -17,10 +18,12 @@ func (s *Stop) resizes() []inspect.Resize {
 }
 
 func partitionsChanged(s *Stop) *Reason {
-	var clauses, advice []string
+	var clauses, advice, topics, costs []string
 	for _, r := range s.resizes() {
 		if r.Changed {
 			clauses = append(clauses, "the number of partitions of "+r.Topic.Name+" has probably changed, so "+partitions.RestartCost(r.Topic.KeyType))
+			topics = append(topics, r.Topic.Name)
+			costs = append(costs, partitions.RestartCost(r.Topic.KeyType))
 			advice = append(advice, partitions.ResizeAdvice(r.Topic.KeyType))
 		}
 	}
@@ -31,7 +34,7 @@ func partitionsChanged(s *Stop) *Reason {
 	return &Reason{
 		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
 		cause:   "an internal topic seems to have new partitions",
-		effects: clauses,
+		effects: []string{"the number of partitions of " + english.And(topics) + " has probably changed, so " + strings.Join(costs, "; ")},
 		action: `Restart no broker before you have followed "Partitions were added to an internal topic" in docs/troubleshooting.md. ` +
 			"After that, or behind a proxy that adds a prefix to keys, add --ignore-partition-count.",
 	}
