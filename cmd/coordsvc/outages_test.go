@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/grpc-ecosystem/grpc-gateway/v2/runtime"
 	"github.com/grpc-ecosystem/grpc-gateway/v2/utilities"
@@ -142,10 +143,10 @@ func TestOutages(t *testing.T) {
 type outageStage struct {
 	stage
 
-	grpc    *grpc.ClientConn
-	cutOff  bool
-	forgets bool         // before each call
-	losses  atomic.Int32 // each one makes the brokers deaf on the connections that they have
+	grpc     *grpc.ClientConn
+	cutOff   bool
+	forgets  bool // before each call
+	firewall firewall
 }
 
 // startOutage gives coordsvc only the address of the first broker that responds.
@@ -154,7 +155,7 @@ func startOutage(t *testing.T, scene string) *outageStage {
 	layout := democluster.Scene(scene)
 	layout.Listen = func(int32) (net.Listener, error) {
 		listener, err := net.Listen("tcp", kafkatest.ReserveAddr(t))
-		return forgetfulListener{listener, &s.losses}, err
+		return forgetfulListener{listener, &s.firewall}, err
 	}
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
@@ -172,28 +173,42 @@ func startOutage(t *testing.T, scene string) *outageStage {
 	return s
 }
 
+// A firewall makes the brokers deaf on connections that have been idle. Like a real one, it leaves busy ones alone.
+type firewall struct {
+	forgottenUntil atomic.Int64 // connections whose last response is older are deaf; in nanoseconds
+}
+
+// forgetIdle forgets the connections that stay idle from now on for a second. That is the longest time for which the
+// pool takes a response as proof that a connection works.
+func (f *firewall) forgetIdle() {
+	idleSince := time.Now()
+	time.Sleep(time.Second)
+	f.forgottenUntil.Store(idleSince.UnixNano())
+}
+
 type forgetfulListener struct {
 	net.Listener
 
-	losses *atomic.Int32
+	firewall *firewall
 }
 
 func (l forgetfulListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
-	return forgetfulConn{conn, l.losses, l.losses.Load()}, err
+	return &forgetfulConn{conn, l.firewall, time.Now()}, err
 }
 
 type forgetfulConn struct {
 	net.Conn
 
-	losses *atomic.Int32
-	before int32
+	firewall *firewall
+	usedAt   time.Time
 }
 
-func (c forgetfulConn) Write(p []byte) (int, error) {
-	if c.losses.Load() > c.before {
+func (c *forgetfulConn) Write(p []byte) (int, error) {
+	if c.usedAt.UnixNano() < c.firewall.forgottenUntil.Load() {
 		return len(p), nil
 	}
+	c.usedAt = time.Now()
 	return c.Conn.Write(p)
 }
 
@@ -231,7 +246,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	var texts []string // of the last response
 	for _, protocol := range slices.Sorted(maps.Keys(asks)) {
 		if s.forgets {
-			s.losses.Add(1)
+			s.firewall.forgetIdle()
 		}
 		resp := q.response()
 		decision := asks[protocol](resp)
@@ -243,7 +258,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 		require.Regexp(t, want, decision, protocol)
 	}
 	if s.forgets {
-		s.losses.Add(1)
+		s.firewall.forgetIdle()
 	}
 	if words[0] == "partitions" { // the page has all types
 		query.Del("keyType")
