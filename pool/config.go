@@ -84,8 +84,8 @@ type Config struct {
 	// respect ctx. Nil means a [net.Dialer], which does both.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	// LookupHost returns the addresses of a name. If the first address accepts connections but is silent, Dial gets the
-	// others. Nil means that Dial gets names only.
+	// LookupHost returns the addresses of a name, which Dial then gets one by one. If an address has not responded
+	// after about 250 ms, the pool tries the next one as well. Nil means that Dial gets the name.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
 	// AddressMap changes where the pool dials, for bootstrap and advertised addresses. Keys and values are host:port,

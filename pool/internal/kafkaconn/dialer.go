@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -65,9 +64,11 @@ type Dialer struct {
 	target   string // where to dial: addr, unless the address map changes it
 	observer Observer
 	learned  learned
-	spokeTLS atomic.Bool   // a TLS handshake has succeeded
-	failed   atomic.Uint32 // connections that did not become ready, see dial
-	silent   atomic.Bool   // see Silent
+	spokeTLS atomic.Bool // a TLS handshake has succeeded
+	silent   atomic.Bool // see Silent
+
+	preferred atomic.Pointer[string] // the address of the name that the next connection tries first
+	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
 }
 
 // NewDialer returns a Dialer for an address, host:port.
@@ -81,7 +82,7 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 
 // Connect makes a connection ready. Each step has DialTimeout:
 //
-//  1. open:         dial the addresses of the name, then TLS
+//  1. open:         resolve the name, dial its addresses, then TLS
 //  2. negotiate:    ApiVersions, on up to three connections
 //  3. authenticate: SaslHandshake, then SaslAuthenticate as often as the mechanism needs
 //  4. Config.Check
@@ -91,7 +92,6 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 	c, err := d.connect(ctx)
 	if err != nil {
-		d.failed.Add(1)
 		return nil, d.cfg.NamedError(err)
 	}
 	return c, nil
@@ -99,15 +99,17 @@ func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 
 func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	defer d.silent.Store(false)
-	n := negotiation{d: d, highest: min(d.cfg.MaxAPIVersions, kafkawire.Supported(kafkawire.APIKeyAPIVersions).Max)}
-	c, err := n.run(ctx)
+	addresses := d.resolve(ctx)
+	c, index, err := d.negotiateFirst(ctx, addresses)
 	if err != nil {
 		return nil, err
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
+		d.preferred.Store(&addresses[(index+1)%len(addresses)])
 		return nil, err
 	}
+	d.preferred.Store(&addresses[index])
 	c.timeout, c.maxFrame, c.ready = d.cfg.RequestTimeout, maxFrame, true
 	return c, nil
 }
@@ -131,17 +133,23 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	return nil
 }
 
+// opDial is the operation of an [Error] from a server that did not accept the connection.
+const opDial = "dial"
+
 // open returns a connection on which the first request can be sent.
-func (d *Dialer) open(ctx context.Context) (*Conn, error) {
+func (n *negotiation) open(ctx context.Context) (*Conn, error) {
+	d := n.d
 	dialCtx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
-	nc, err := d.dial(dialCtx)
+	nc, err := d.cfg.Dial(dialCtx, "tcp", n.address)
 	switch {
 	case err == nil:
 	case errors.Is(ctx.Err(), context.Canceled):
-		return nil, &Error{Kind: Closed, Addr: d.addr, Op: "dial", Err: errClosed}
+		return nil, &Error{Kind: Closed, Addr: d.addr, Op: opDial, Err: errClosed}
+	case n.oneOfSeveral: // allFailed adds the address
+		return nil, &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(ioCause(n.address, err))}
 	default:
-		return nil, &Error{Kind: Unreachable, Addr: d.addr, Op: "dial", Err: d.explainDial(err)}
+		return nil, &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(err)}
 	}
 	d.silent.Store(true)
 	c := newConn(nc, d)
@@ -207,43 +215,9 @@ func (d *Dialer) explainDial(err error) error {
 
 var errClosed = errors.New("the pool was closed")
 
-// dial connects to the first address of the name that accepts. That server may then be silent, so each
-// connection that did not become ready makes the next one begin with another address.
-func (d *Dialer) dial(ctx context.Context) (net.Conn, error) {
-	var addresses []string
-	failed := int(d.failed.Load())
-	host, port, _ := net.SplitHostPort(d.target) // the caller has checked it
-	if failed > 0 && d.cfg.LookupHost != nil {
-		addresses, _ = d.cfg.LookupHost(ctx, host) // Dial resolves the name again, and returns the error
-		slices.Sort(addresses)                     // DNS servers rotate them
-	}
-	if len(addresses) == 0 {
-		return d.cfg.Dial(ctx, "tcp", d.target)
-	}
-	errs := make([]error, len(addresses)) // in the order of addresses, so that equal failures have equal texts
-	for i := range addresses {
-		next := (failed + i) % len(addresses)
-		nc, err := d.dialInPart(ctx, len(addresses)-i, net.JoinHostPort(addresses[next], port))
-		if err == nil {
-			return nc, nil
-		}
-		errs[next] = err
-		d.failed.Add(1)
-	}
-	return nil, errors.Join(errs...)
-}
-
-// minDial is the minimum time for one of several addresses, as in [net.Dialer].
-const minDial = 2 * time.Second
-
-// dialInPart dials the first of the remaining addresses, with its part of the remaining time.
-func (d *Dialer) dialInPart(ctx context.Context, remaining int, address string) (net.Conn, error) {
-	if deadline, ok := ctx.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, max(minDial, time.Until(deadline)/time.Duration(remaining)))
-		defer cancel()
-	}
-	return d.cfg.Dial(ctx, "tcp", address)
+// Panicked returns the error of a dial during which a function of the configuration panicked.
+func Panicked(addr string, value any) error {
+	return &Error{Kind: Unreachable, Addr: addr, Op: "connect", Err: fmt.Errorf("panic: %v", value)}
 }
 
 // Silent reports whether a dial is in progress whose server has accepted the connection, but has not responded yet.

@@ -80,22 +80,44 @@ func TestBuffersShrink(t *testing.T) {
 	require.LessOrEqual(t, len(c.in.buf), keptBuffer)
 }
 
-// A name may stand for several addresses. One accepts connections and is silent, like a broker that hangs.
-func TestSilentAddressOfAName(t *testing.T) {
+// threeAddresses returns a Dialer for a name with the addresses 10.0.0.1 to 10.0.0.3.
+func threeAddresses(network *kafkatest.Network) *Dialer {
+	cfg := testConfig()
+	cfg.Dial = network.DialContext
+	cfg.LookupHost = func(context.Context, string) ([]string, error) {
+		return []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}, nil
+	}
+	return NewDialer(cfg, "kafka:9092", &observed{})
+}
+
+// The first address drops packets, and the second accepts connections but is silent, like a broker that hangs.
+func TestDeadAddressesOfAName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := kafkatest.NewNetwork()
-		kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
+		network.SetSilent("10.0.0.1:9092", true)
 		silent, err := network.Listen("tcp", "10.0.0.2:9092")
 		require.NoError(t, err)
 		defer silent.Close()
-		cfg := testConfig()
-		cfg.Dial = network.DialContext
-		cfg.LookupHost = func(context.Context, string) ([]string, error) { return []string{"10.0.0.1", "10.0.0.2"}, nil }
-		d := NewDialer(cfg, "kafka:9092", &observed{})
-		d.failed.Store(1) // the next address is the silent one
-		c, err := d.Connect(t.Context())
-		require.NoError(t, err)
-		defer c.Close()
-		require.False(t, c.Versions().Assumed)
+		kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.3:9092"})
+		d := threeAddresses(network)
+		for _, want := range []time.Duration{2 * nextAddressAfter, 0} { // the second connection knows the good address
+			began := time.Now()
+			c, err := d.Connect(t.Context())
+			require.NoError(t, err)
+			require.Equal(t, want, time.Since(began))
+			require.False(t, c.Versions().Assumed)
+			c.Close()
+		}
+	})
+}
+
+func TestErrorNamesEachAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := kafkatest.NewNetwork()
+		network.SetSilent("10.0.0.2:9092", true)
+		_, err := threeAddresses(network).Connect(t.Context())
+		require.Equal(t, Unreachable, KindOf(err))
+		require.EqualError(t, err, "kafka:9092: 10.0.0.1:9092, 10.0.0.3:9092: no server listens at this address (connect: connection refused); "+
+			"10.0.0.2:9092: dial: i/o timeout; start the broker, or correct kafka.brokers")
 	})
 }

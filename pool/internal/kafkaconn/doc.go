@@ -4,6 +4,7 @@
 // Read the files in this order:
 //
 //	dialer.go     the steps from a dial to a ready connection
+//	addresses.go  tries the addresses of a name
 //	tls.go        the TLS handshake; tls_errors.go says what its failures mean
 //	negotiate.go  which ApiVersions request to send, and what to fall back to
 //	versions.go   what a connection may send

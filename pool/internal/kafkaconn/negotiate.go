@@ -38,18 +38,19 @@ const (
 // fails after the first, and we forget what we know if the connection was closed. An address that responded
 // to ApiVersions within ten minutes is restarting, not old.
 type negotiation struct {
-	d       *Dialer
-	highest kafkawire.Version
-	met     []error // the error of each connection that did not become ready
-	silent  []*Conn // connections without a response, kept open for a late one
+	d            *Dialer
+	address      string  // where to dial
+	oneOfSeveral bool    // the name has other addresses
+	met          []error // the error of each connection that did not become ready
+	silent       []*Conn // connections without a response, kept open for a late one
 }
 
 // run opens connections until one has its versions.
 func (n *negotiation) run(ctx context.Context) (*Conn, error) {
 	defer n.closeSilent()
-	first, known := n.d.learned.recall(n.highest)
+	first, known := n.d.learned.recall(min(n.d.cfg.MaxAPIVersions, kafkawire.Supported(kafkawire.APIKeyAPIVersions).Max))
 	for {
-		c, err := n.d.open(ctx)
+		c, err := n.open(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -73,9 +74,6 @@ func (n *negotiation) run(ctx context.Context) (*Conn, error) {
 			return nil, n.verdict(err, again)
 		}
 		n.met = append(n.met, err)
-		if first > 0 { // without a response to v0 we stay at this address: another may know ApiVersions
-			n.d.failed.Add(1)
-		}
 		if KindOf(err) == Timeout {
 			n.silent = append(n.silent, c)
 		} else {

@@ -1,0 +1,129 @@
+package kafkaconn
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// A name may stand for several addresses, of which some drop packets or lead to a broker that hangs. So the Dialer
+// tries the next address while it still waits for the previous one, as in RFC 8305.
+
+// nextAddressAfter is how long an address may take, in addition to twice the time of the last successful attempt.
+const nextAddressAfter = 250 * time.Millisecond
+
+// resolve returns the addresses of the target as host:port, beginning with the preferred one. If the Dialer cannot
+// resolve the name, it returns the target itself, so that Config.Dial resolves it or reports why that fails.
+func (d *Dialer) resolve(ctx context.Context) []string {
+	host, port, _ := net.SplitHostPort(d.target) // the caller has checked it
+	if _, err := netip.ParseAddr(host); err == nil || d.cfg.LookupHost == nil {
+		return []string{d.target}
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
+	defer cancel()
+	hosts, err := d.cfg.LookupHost(ctx, host)
+	if err != nil || len(hosts) == 0 {
+		return []string{d.target}
+	}
+	addresses := make([]string, len(hosts))
+	for i := range hosts {
+		addresses[i] = net.JoinHostPort(hosts[i], port)
+	}
+	first := addresses[0]
+	if preferred := d.preferred.Load(); preferred != nil {
+		first = *preferred
+	}
+	slices.Sort(addresses) // DNS servers rotate them
+	at := max(0, slices.Index(addresses, first))
+	return slices.Concat(addresses[at:], addresses[:at])
+}
+
+// An attempt is the negotiation with one of several addresses.
+type attempt struct {
+	index int
+	conn  *Conn
+	err   error
+}
+
+// negotiateFirst returns a connection to the address that first completes the negotiation, and the index of that address.
+func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn, int, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ended := make(chan attempt)
+	errs := make([]error, len(addresses))
+	var winner attempt
+	for begun, running := 0, 0; running > 0 || begun < len(addresses) && winner.conn == nil; {
+		var late <-chan time.Time
+		if begun < len(addresses) && winner.conn == nil {
+			go func(index int) { ended <- d.try(ctx, addresses, index) }(begun)
+			begun++
+			running++
+			late = time.After(nextAddressAfter + 2*time.Duration(d.took.Load()))
+		}
+		select {
+		case <-late:
+		case a := <-ended:
+			running--
+			switch {
+			case a.err != nil:
+				errs[a.index] = a.err
+			case winner.conn != nil:
+				a.conn.Close()
+			default:
+				winner = a
+				cancel()
+			}
+		}
+	}
+	if winner.conn == nil {
+		return nil, 0, d.allFailed(addresses, errs)
+	}
+	return winner.conn, winner.index, nil
+}
+
+// try runs in a goroutine of its own, so it recovers from a panic in the functions of the configuration.
+func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a attempt) {
+	a.index = index
+	defer func() {
+		if p := recover(); p != nil {
+			a.err = Panicked(d.addr, p)
+		}
+	}()
+	began := time.Now()
+	n := negotiation{d: d, address: addresses[index], oneOfSeveral: len(addresses) > 1}
+	if a.conn, a.err = n.run(ctx); a.err == nil {
+		d.took.Store(int64(min(time.Since(began), d.cfg.DialTimeout/2)))
+	}
+	return a
+}
+
+// allFailed returns an error that names each address with its cause. Its kind and advice are those of a server that
+// accepted the connection, if any did, because that says more than a dead address.
+func (d *Dialer) allFailed(addresses []string, errs []error) error {
+	if len(errs) == 1 {
+		return errs[0]
+	}
+	var causes Causes
+	var telling *Error
+	for _, address := range slices.Sorted(slices.Values(addresses)) { // equal failures get equal texts
+		err := errs[slices.Index(addresses, address)]
+		cause, _ := Parts(err)
+		causes = append(causes, &Error{Addr: address, Err: errors.New(cause)})
+		if e, ok := errors.AsType[*Error](err); ok && (telling == nil || telling.Op == opDial && e.Op != opDial) {
+			telling = e
+		}
+	}
+	if telling == nil { // the caller has left
+		return errs[0]
+	}
+	all := *telling
+	all.Op = ""
+	all.Err = &printableError{telling.Err, causes.Error()}
+	if _, advice := Parts(telling); Advised(telling) {
+		all.Err = Advise(all.Err, advice)
+	}
+	return &all
+}
