@@ -21,6 +21,7 @@ type activity struct {
 	inFlight       atomic.Int32  // exchanges
 	waitingSince   atomic.Int64  // when the first of them began, or the last response came
 	respondedAt    atomic.Int64  // when the last response came
+	dialedAt       atomic.Int64  // when the first dial after a response began
 	latency        atomic.Int64  // of responses, see Took
 	throttledUntil atomic.Int64  // a quota of the broker throttles us
 	cluster        *atomic.Int64 // when any broker last responded on a ready connection
@@ -66,6 +67,21 @@ func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.n
 // Sent counts requests.
 func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int) {
 	a.requests.add(key, v, requests)
+}
+
+// dialing notes that a dial begins.
+func (a *activity) dialing() {
+	if a.unansweredDial() == 0 {
+		a.dialedAt.Store(a.clock.now())
+	}
+}
+
+// unansweredDial returns since when the pool has been dialing the broker without getting any response, or 0.
+func (a *activity) unansweredDial() int64 {
+	if at := a.dialedAt.Load(); at > a.respondedAt.Load() {
+		return at
+	}
+	return 0
 }
 
 // silentFor returns for how long a response has been due, over all connections.

@@ -116,16 +116,19 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // addresses is not at fault, and identity deals with it.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
+	list := newBrokerList(resp)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()
-	if b == nil || !b.bootstrap || b.clusterChecked && ours != nil && id != *ours {
+	foreign := ours != nil && id != *ours
+	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
+		return
+	}
+	c.noteList(b, list)
+	if !b.bootstrap {
 		return
 	}
 	b.clusterChecked = true
-	if len(c.cfg.Bootstrap) > 1 && len(resp.Brokers) > 0 {
-		b.listed = newBrokerList(resp)
-	}
 	if b.clusterID != id {
 		b.clusterID = strings.Clone(id)
 		c.noteProblems()

@@ -48,6 +48,11 @@ func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {
 	return list
 }
 
+func (list brokerList) has(addr string) bool {
+	_, found := list[addr]
+	return found
+}
+
 // addrOf returns "" if the list lacks the broker.
 func (list brokerList) addrOf(node int32) string {
 	for addr, id := range list {
@@ -103,7 +108,7 @@ func (c *Cluster) checkBrokerLists() *check {
 
 // sides returns bootstrap addresses of which no two have listed the same address. c.mu is held.
 func (c *Cluster) sides() (sides []*broker) {
-	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return len(b.listed) == 0 })
+	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	for _, b := range all {
 		if !slices.ContainsFunc(sides, func(side *broker) bool { return overlap(b.listed, side.listed) }) {

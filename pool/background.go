@@ -186,6 +186,9 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	case !b.health.accepted || b.health.unhealthy(now):
 		every = min(every, unhealthyPingInterval)
 	}
+	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // only pings show that a busy broker is cut off
+		return b.pingedAt + int64(every)
+	}
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
 }
 

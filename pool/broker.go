@@ -45,7 +45,9 @@ type broker struct {
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; node is then -1
 	identified       *conn                      // shows where the address leads, see [Cluster.leadsTo]
 	clusterID        string                     // behind a bootstrap address, see [Cluster.sawCluster]
-	listed           brokerList                 // by the broker behind a bootstrap address
+	listed           brokerList                 // the brokers that it last listed
+	witness          witness                    // the list of another broker, which shows whether this one is cut off
+	cutOff           bool                       // see cutoff.go
 	clusterChecked   bool
 	idle             int
 	inUse            int
@@ -86,6 +88,9 @@ func (b *broker) dialSucceeded(cn *conn) {
 
 func (b *broker) dialFailed(err error, now int64) {
 	b.note(err)
+	if b.open() == 0 {
+		b.witness = witness{} // the broker will start with new Metadata
+	}
 	b.health.dialFailed(KindOf(err), b.open() > 0, now)
 	b.logTrouble("broker cannot be connected to", err, now)
 }

@@ -84,12 +84,13 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			cn, err = nil, &Error{Kind: Unreachable, Addr: b.addr, Op: "connect", Err: fmt.Errorf("panic: %v", p)}
+			cn, err = nil, kafkaconn.Panicked(b.addr, p)
 		}
 	}()
 	ctx, cancel := context.WithTimeout(ctx, connectSteps*c.cfg.DialTimeout)
 	defer cancel()
 	created := c.clock.now()
+	b.activity.dialing()
 	ready, err := b.dialer.Connect(ctx)
 	if err != nil {
 		return nil, err

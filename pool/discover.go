@@ -307,6 +307,7 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 		c.drain(b)
 		return true
 	})
+	c.publishCutOff()
 	c.serveQueue()
 }
 

@@ -24,6 +24,8 @@
 //	health.go       when the pool avoids a broker, and for how long
 //	activity.go     when a broker last responded, and how fast
 //	identity.go     notices a broker of another cluster
+//	cutoff.go       notices a broker that the others no longer list
+//	lost.go         names the brokers that have stopped responding
 //	probe.go        asks a broker whether it serves keys
 //
 // These files check addresses:

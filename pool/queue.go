@@ -191,6 +191,7 @@ const (
 	rankServing   = iota // Metadata lists it, or no broker
 	rankUnwelcome        // the caller avoids it
 	rankFallback         // a bootstrap address that Metadata does not list
+	rankCutOff           // other brokers no longer list it
 	rankAvoided
 	rankNone
 )
@@ -199,6 +200,8 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	switch {
 	case b.health.avoid(now):
 		return rankAvoided
+	case b.cutOff:
+		return rankCutOff
 	case slices.Contains(want.Avoid, b.addr):
 		return rankUnwelcome
 	case c.discovered > 0 && !b.discovered:

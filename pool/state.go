@@ -19,6 +19,7 @@ type Cluster struct {
 	count         counters
 	id            identity
 	problems      atomic.Pointer[[]AddressProblem] // written under mu
+	cutOff        atomic.Pointer[[]string]         // the result of CutOff; written under mu
 	noIDsUntil    atomic.Int64                     // see askAgainAfter
 	noProbesUntil atomic.Int64                     // the same for made-up groups
 	idsDenied     atomic.Bool                      // see IDsDenied
@@ -54,7 +55,8 @@ type Cluster struct {
 	open         map[*conn]struct{}  // all connections, idle or in use
 	departed     map[int32]departure // brokers that Metadata listed before, by node id
 
-	forgottenAt int64 // when the pool last replaced a silent connection, see alive.go
+	lastList    brokerList // brokers that list the same brokers share this map
+	forgottenAt int64      // when the pool last replaced a silent connection, see alive.go
 
 	bootstrapCheck *check // nil: not begun
 	brokerCheck    *check // nil: not running

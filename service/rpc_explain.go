@@ -42,7 +42,8 @@ func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, k
 			resp.Results[i].Explanation.Advice = s.cluster.WithSettingNames(resp.GetResults()[i].GetExplanation().GetAdvice())
 		}
 	}
-	resp.Warning = s.warning()
+	resp.Warning = s.warning(results)
+	s.warnOfLostCoordinators(resp.Results)
 	return resp, nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -31,7 +30,8 @@ func (s *CoordinatorService) FindCoordinators(ctx context.Context, req *coordsvc
 		return nil, err
 	}
 	resp := toProto(keyType, results)
-	resp.Warning = s.warning()
+	resp.Warning = s.warning(results)
+	s.warnOfLostCoordinators(resp.Results)
 	return resp, nil
 }
 
@@ -57,7 +57,8 @@ func (s *CoordinatorService) GetCoordinator(ctx context.Context, req *coordsvcv1
 	}
 	row := &coordsvcv1.CoordinatorResult{}
 	translate(row, &explainer{keyType: keyType}, &results[0], coordinators{})
-	return &coordsvcv1.GetCoordinatorResponse{Result: row, Warning: s.warning()}, nil
+	s.warnOfLostCoordinators([]*coordsvcv1.CoordinatorResult{row})
+	return &coordsvcv1.GetCoordinatorResponse{Result: row, Warning: s.warning(results)}, nil
 }
 
 // check refuses what no broker should be asked. The status names each bad field.
@@ -115,15 +116,20 @@ func (s *CoordinatorService) find(ctx context.Context, t kafkawire.KeyType, keys
 	case err != nil: // the caller left
 		return nil, cancelled(err)
 	}
-	s.adviseIAM(t, results)
 	if results[0].AnsweredBy != "" && !s.lookedUp.Load() && !s.lookedUp.Swap(true) {
 		s.awaitBootstrap(ctx, time.Since(began), deadline)
 	}
+	if s.cutOffSource(results) != "" { // the pool now prefers the other brokers
+		if again, err := s.finder.Find(timeLimit{ctx, deadline}, t, keys); err == nil && wholeFailure(again) == nil {
+			results = again
+		}
+	}
+	s.adviseIAM(t, results)
 	return results, nil
 }
 
 // awaitBootstrap lets the first lookup, which may be the only one of a command, notice a mixed bootstrap
-// list. The other addresses need about as long as the lookup took. A silent one must not add much more.
+// list or a broker that is cut off. The other addresses need about as long as the lookup took. A silent one must not add much more.
 func (s *CoordinatorService) awaitBootstrap(ctx context.Context, took time.Duration, deadline time.Time) {
 	const minWait, maxCompare = 100 * time.Millisecond, time.Second
 	ctx, cancel := context.WithTimeout(ctx, min(max(maxCompare, took), time.Until(deadline)))
@@ -132,14 +138,6 @@ func (s *CoordinatorService) awaitBootstrap(ctx context.Context, took time.Durat
 	defer cancelSoon()
 	s.cluster.CheckBootstrap(soon)
 	s.cluster.CheckBrokerLists(ctx) // waits only for addresses that have responded
-}
-
-// warning returns the field of that name in the responses to lookups.
-func (s *CoordinatorService) warning() *string {
-	if mixed := s.inspector.Mixed(); mixed != nil {
-		return new(english.Capitalized(mixed.Error()))
-	}
-	return nil
 }
 
 // toProto translates results. Long answers are the rule, so the rows are made in one

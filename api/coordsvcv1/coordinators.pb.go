@@ -453,7 +453,8 @@ type FindCoordinatorsResponse struct {
 	// Number of results with an error. REST responses contain it even if it is 0.
 	Failed uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
 	// A problem that puts all results in doubt, such as addresses in `kafka.brokers` that belong to
-	// different clusters. Absent if there is none.
+	// different clusters, or a broker that answered although it is cut off from its cluster. Absent if
+	// there is none.
 	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -678,7 +679,11 @@ type CoordinatorResult struct {
 	// broker answered. Example: `kafka-2.example:9092`.
 	AnsweredBy string `protobuf:"bytes,5,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
 	// What is wrong with the key, if anything. Absent unless the request has `explain`.
-	Explanation   *Explanation `protobuf:"bytes,6,opt,name=explanation,proto3" json:"explanation,omitempty"`
+	Explanation *Explanation `protobuf:"bytes,6,opt,name=explanation,proto3" json:"explanation,omitempty"`
+	// Why the coordinator is probably of no use: coordsvc has reached this broker before and now cannot,
+	// although other brokers respond. Kafka keeps naming a dead broker until it can elect a new leader.
+	// Repeat the call with `explain` to find out more. Absent if coordsvc knows of no such problem.
+	Warning       *string `protobuf:"bytes,7,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -764,6 +769,13 @@ func (x *CoordinatorResult) GetExplanation() *Explanation {
 		return x.Explanation
 	}
 	return nil
+}
+
+func (x *CoordinatorResult) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 type isCoordinatorResult_Outcome interface {
@@ -4521,7 +4533,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x06result\x18\x01 \x01(\v2\x1e.coordsvc.v1.CoordinatorResultR\x06result\x12\x1d\n" +
 	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
 	"\n" +
-	"\b_warning\"\x9e\x02\n" +
+	"\b_warning\"\xc9\x02\n" +
 	"\x11CoordinatorResult\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12<\n" +
 	"\vcoordinator\x18\x02 \x01(\v2\x18.coordsvc.v1.CoordinatorH\x00R\vcoordinator\x120\n" +
@@ -4530,8 +4542,11 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"apiVersion\x12\x1f\n" +
 	"\vanswered_by\x18\x05 \x01(\tR\n" +
 	"answeredBy\x12:\n" +
-	"\vexplanation\x18\x06 \x01(\v2\x18.coordsvc.v1.ExplanationR\vexplanationB\t\n" +
-	"\aoutcome\"\xe1\x02\n" +
+	"\vexplanation\x18\x06 \x01(\v2\x18.coordsvc.v1.ExplanationR\vexplanation\x12\x1d\n" +
+	"\awarning\x18\a \x01(\tH\x01R\awarning\x88\x01\x01B\t\n" +
+	"\aoutcomeB\n" +
+	"\n" +
+	"\b_warning\"\xe1\x02\n" +
 	"\vExplanation\x12\x18\n" +
 	"\afinding\x18\x01 \x01(\tR\afinding\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +

@@ -100,7 +100,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 }
 
 func TestWatchIgnoresKeysThatWereNotChecked(t *testing.T) {
-	w := watcher{out: io.Discard, last: map[string]string{}}
+	w := watcher{out: io.Discard, last: map[string]watched{}}
 	require.True(t, w.show(time.Now(), found("k", 1, "a")))
 	require.False(t, w.show(time.Now(), failed("k", "DEADLINE_EXCEEDED", "")))
 	require.False(t, w.show(time.Now(), found("k", 1, "a")))

@@ -67,6 +67,7 @@ type tablePrinter struct {
 	keys     int
 	perNode  map[broker]int
 	failures []*coordsvcv1.CoordinatorResult // the first one of each reason
+	warnings []*coordsvcv1.CoordinatorResult // the first one of each coordinator that has a warning
 }
 
 type broker struct {
@@ -109,7 +110,14 @@ func (p *tablePrinter) outcome(result *coordsvcv1.CoordinatorResult) string {
 	coordinator := result.GetCoordinator()
 	b := broker{coordinator.GetNodeId(), net.JoinHostPort(coordinator.GetHost(), strconv.Itoa(int(coordinator.GetPort())))}
 	p.perNode[b]++
-	return b.String()
+	if result.GetWarning() == "" {
+		return b.String()
+	}
+	sameBroker := func(r *coordsvcv1.CoordinatorResult) bool { return r.GetCoordinator().GetNodeId() == b.id }
+	if !slices.ContainsFunc(p.warnings, sameBroker) {
+		p.warnings = append(p.warnings, result)
+	}
+	return b.String() + "  " + p.style.red("unreachable")
 }
 
 func (p *tablePrinter) end(failed int) {
@@ -118,6 +126,9 @@ func (p *tablePrinter) end(failed int) {
 	}
 	for _, result := range p.failures {
 		fmt.Fprintf(p.w, "\n%s: %s\n", p.style.red(displayText(result.GetError().GetReason())), p.advice(result))
+	}
+	for _, result := range p.warnings {
+		fmt.Fprintf(p.w, "\n%s %s\n%s\n", p.style.red("Warning:"), displayText(result.GetWarning()), pointToExplain(p.keyType, result.GetKey()))
 	}
 }
 
@@ -133,10 +144,14 @@ func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
 	if !slices.ContainsFunc(explained, func(code kafkawire.ErrorCode) bool { return code.Name() == failure.GetReason() }) {
 		return displayText(failure.GetMessage())
 	}
-	key := result.GetKey()
+	return pointToExplain(p.keyType, result.GetKey())
+}
+
+// pointToExplain returns a sentence with the command that explains a key.
+func pointToExplain(t coordsvcv1.KeyType, key string) string {
 	words := []string{"coordsvc", "explain"}
-	if p.keyType == coordsvcv1.KeyType_TRANSACTION || p.keyType == coordsvcv1.KeyType_SHARE {
-		words = append(words, "-t", strings.ToLower(p.keyType.String()))
+	if t == coordsvcv1.KeyType_TRANSACTION || t == coordsvcv1.KeyType_SHARE {
+		words = append(words, "-t", strings.ToLower(t.String()))
 	}
 	switch {
 	case len(key) > maxKeyWidth, key == "-", strings.ContainsFunc(key, unsafeRune):
@@ -146,7 +161,7 @@ func (p *tablePrinter) advice(result *coordsvcv1.CoordinatorResult) string {
 	default:
 		words = append(words, key)
 	}
-	return "for the cause and what to do, run this with the same settings: " + shell.Line(words...)
+	return "To find out why, run: " + shell.Line(words...)
 }
 
 func (p *tablePrinter) printCounts(failed int) {

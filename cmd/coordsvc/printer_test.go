@@ -66,6 +66,19 @@ func TestTableOfOneFailure(t *testing.T) {
 	require.Equal(t, "KEY  COORDINATOR\nk    NOT_IN_ANSWER\n\nNOT_IN_ANSWER: the broker's answer left the key out\n", out.String())
 }
 
+func TestTableWarnsOncePerCoordinator(t *testing.T) {
+	results := []*coordsvcv1.CoordinatorResult{found("a", 1, "one"), found("b", 2, "two"), found("c", 2, "two")}
+	for _, r := range results[1:] {
+		r.Warning = new("Broker 2 is dead.")
+	}
+	var out bytes.Buffer
+	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})
+	p.results(results)
+	p.end(0)
+	require.Contains(t, out.String(), "a    one:9092 (1)\nb    two:9092 (2)  unreachable\nc    two:9092 (2)  unreachable\n")
+	require.True(t, strings.HasSuffix(out.String(), "(2)\n\nWarning: Broker 2 is dead.\nTo find out why, run: coordsvc explain -t transaction b\n"), out.String())
+}
+
 func TestTableAdvisesOncePerReason(t *testing.T) {
 	var out bytes.Buffer
 	p := newPrinter("table", coordsvcv1.KeyType_TRANSACTION, &out, style{})

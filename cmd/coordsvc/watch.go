@@ -60,7 +60,7 @@ func (c *watchCmd) Run(inv *invocation) error {
 			defer time.AfterFunc(c.Wait, end).Stop()
 		}
 		warn := warnOnce(inv.err)
-		w := watcher{out: inv.out, json: c.Output == "json", last: make(map[string]string, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
+		w := watcher{out: inv.out, json: c.Output == "json", keyType: c.Type.api, last: make(map[string]watched, len(keys)), lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 			resp, err := api.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
 				KeyType: c.Type.api, Keys: texts(keys), Timeout: timeout, ReadOnly: true,
 			})
@@ -76,16 +76,23 @@ func (c *watchCmd) Run(inv *invocation) error {
 
 // watcher prints the coordinators of keys whenever they change.
 type watcher struct {
-	lookUp func() ([]*coordsvcv1.CoordinatorResult, error)
-	out    io.Writer
-	json   bool
+	lookUp  func() ([]*coordsvcv1.CoordinatorResult, error)
+	out     io.Writer
+	json    bool
+	keyType coordsvcv1.KeyType
 
-	last map[string]string // by key
+	last map[string]watched // by key
 	// Of the last call:
 	lastFailure string // "" if it succeeded
 	lastErr     error
 	called      bool
 	allFound    bool
+}
+
+// watched is what the watcher last printed about a key.
+type watched struct {
+	outcome string // the coordinator or the reason of the error
+	warned  bool
 }
 
 // watchEvery is the time between two lookups.
@@ -142,22 +149,27 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 	}
 }
 
-// show prints what is known about a key if it has changed. If the time ran out before coordsvc could
-// check the key, nothing is known about a change.
+// show prints what is known about a key if it has changed. A warning that comes or goes is printed, but doesn't count
+// as a change. If the time ran out before coordsvc could check the key, nothing is known about a change.
 func (w *watcher) show(now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
-	key, text := result.GetKey(), resultText(result)
+	key := result.GetKey()
+	before, seen := w.last[key]
+	current := watched{outcome: resultText(result), warned: result.GetWarning() != ""}
 	notChecked := result.GetError() != nil &&
 		(result.GetExplanation().GetFinding() == "NOT_CHECKED" || result.GetError().GetReason() == string(service.ReasonDeadlineExceeded))
-	if w.last[key] == text || notChecked && w.last[key] != "" {
+	if before == current || notChecked && seen {
 		return false
 	}
-	w.last[key] = text
-	if w.json {
+	w.last[key] = current
+	switch {
+	case w.json:
 		fmt.Fprintf(w.out, `{"time":%q,%s`+"\n", now.Format(time.RFC3339), mustJSON(result)[1:])
-	} else {
-		printf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), text)
+	case current.warned:
+		printf(w.out, "%s  %s  %s  unreachable. %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome, pointToExplain(w.keyType, key))
+	default:
+		printf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome)
 	}
-	return true
+	return before.outcome != current.outcome
 }
 
 // showFailure prints the error of a whole call, unless the call before had the same one.

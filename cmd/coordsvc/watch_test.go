@@ -13,7 +13,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// A script has the node that each lookup returns: 1 or 2, 0 for no coordinator, E for a call
+// A script has the node that each lookup returns: 1 or 2, W for 1 with a warning, 0 for no coordinator, E for a call
 // that failed as a whole. The last one repeats.
 func TestWatch(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -23,12 +23,13 @@ func TestWatch(t *testing.T) {
 	}{
 		"stable from the start": {"1", "orders  a:1 (1)\n", 10 * time.Second},
 		"it moves twice":        {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
+		"a warning":             {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\norders  a:1 (1)\n", 10 * time.Second},
 		"two failed calls":      {"11E1E1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\nBROKER_UNREACHABLE: no connection\n", 14 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				script, out := c.script, new(bytes.Buffer)
-				w := watcher{out: out, last: map[string]string{}, lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
+				w := watcher{out: out, last: map[string]watched{}, lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 					next := script[0]
 					if len(script) > 1 {
 						script = script[1:]
@@ -36,6 +37,9 @@ func TestWatch(t *testing.T) {
 					switch next {
 					case 'E':
 						return nil, failedCall(t, "true")
+					case 'W':
+						return []*coordsvcv1.CoordinatorResult{{Key: "orders", Warning: new("dead"), Outcome: &coordsvcv1.CoordinatorResult_Coordinator{
+							Coordinator: &coordsvcv1.Coordinator{NodeId: 1, Host: "a", Port: 1}}}}, nil
 					case '0':
 						return []*coordsvcv1.CoordinatorResult{{Key: "orders", Outcome: &coordsvcv1.CoordinatorResult_Error{
 							Error: &coordsvcv1.LookupError{Reason: "COORDINATOR_NOT_AVAILABLE"}}}}, nil
@@ -55,7 +59,7 @@ func TestWatch(t *testing.T) {
 
 func TestWatchEndsWithCtrlC(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	w := watcher{out: new(bytes.Buffer), last: map[string]string{}, lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
+	w := watcher{out: new(bytes.Buffer), last: map[string]watched{}, lookUp: func() ([]*coordsvcv1.CoordinatorResult, error) {
 		cancel()
 		return nil, nil
 	}}

@@ -132,6 +132,9 @@ func (w *jsonWriter) result(m *coordsvcv1.CoordinatorResult) {
 	if m.GetExplanation() != nil {
 		w.explanation(m.GetExplanation())
 	}
+	if m != nil && m.Warning != nil {
+		w.text(`,"warning":`, m.GetWarning())
+	}
 	w.raw(`}`)
 }
 

@@ -3,6 +3,7 @@ package apicodec
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"google.golang.org/grpc/mem"
@@ -56,7 +57,10 @@ func marshalAnyProto(v any) (mem.BufferSlice, error) {
 // isRare reports whether v has explanations or a warning. The encoder leaves such a response to protobuf.
 func isRare(v any) bool {
 	m, ok := v.(*coordsvcv1.FindCoordinatorsResponse)
-	return ok && m != nil && (m.Warning != nil || len(m.GetResults()) > 0 && m.GetResults()[0].GetExplanation() != nil)
+	isRareResult := func(r *coordsvcv1.CoordinatorResult) bool {
+		return r != nil && (r.Explanation != nil || r.Warning != nil)
+	}
+	return ok && m != nil && (m.Warning != nil || slices.ContainsFunc(m.GetResults(), isRareResult))
 }
 
 // Unmarshal implements [encoding.CodecV2].

@@ -20,8 +20,8 @@ func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		if f.Name() == "explanation" {
-			continue // explained answers are left to protobuf: see TestExplainedAnswers
+		if f.Name() == "explanation" || f.Name() == "warning" {
+			continue // these responses are left to protobuf: see TestExplainedAnswers and TestWarningOfOneResult
 		}
 		if one := f.ContainingOneof(); one != nil && one.Fields().Get(choice%one.Fields().Len()) != f {
 			continue
@@ -114,6 +114,10 @@ func TestExplainedAnswers(t *testing.T) {
 	text, err := MarshalJSON(m)
 	require.NoError(t, err)
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
+}
+
+func TestWarningOfOneResult(t *testing.T) {
+	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Results: []*coordsvcv1.CoordinatorResult{{Key: "a"}, {Key: "b", Warning: new("dead")}}})
 }
 
 func TestCodecRefusesWhatProtobufRefuses(t *testing.T) {

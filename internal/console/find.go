@@ -46,8 +46,20 @@ func (s *findScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		for _, same := range byCause(results) {
 			found.Sections = append(found.Sections, s.section(p, same, anchored))
 		}
-		return &answer{Headline: s.headline(results), Found: found}
+		return &answer{Headline: s.headline(results), Notices: warningsOf(results), Found: found}
 	}, "--read-only"), nil
+}
+
+// warningsOf returns a notice for each coordinator that the service warns of.
+func warningsOf(results []*result) (notices []notice) {
+	seen := map[string]bool{"": true}
+	for _, r := range results {
+		if warning := r.GetWarning(); !seen[warning] {
+			seen[warning] = true
+			notices = append(notices, notice{Tone: bad, Lead: "A coordinator is unreachable.", Text: warning + " Click one of its keys to have it explained."})
+		}
+	}
+	return notices
 }
 
 func (s *findScreen) headline(results []*result) headline {

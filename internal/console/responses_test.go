@@ -80,6 +80,8 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "in doubt. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},
+		{"lookup?keys=k", strings.Replace(results(`"finding":"UNREACHABLE"`), `"key"`, `"warning":"Broker 1 is dead.","key"`, 1),
+			[]string{"A coordinator is unreachable. Broker 1 is dead. Click one of its keys to have it explained."}},
 		{"keys", `"incomplete":true,"totalSize":15`, []string{"At least 15 groups"}},
 		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"partitions":[{"keyType":"GROUP","leader":1,"keys":15,"keysNotCounted":true}]`,
 			[]string{"1 of 2 brokers is up", "could not count", "Two share one. Fix it.", "Broker 2 is down.", "≥ 15", "2 address not known"}},

@@ -1,0 +1,86 @@
+package pool
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// A broker that is cut off from the controllers keeps answering from old Metadata, so it names old coordinators.
+// Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the lists that
+// its pings and refreshes return anyway, and uses such a broker only if no other one is healthy.
+
+// A witness is a list of brokers, and the broker that returned it.
+type witness struct {
+	broker *broker
+	list   brokerList
+}
+
+// CutOff returns the addresses of the brokers that another broker no longer lists, although they still respond. Their
+// Metadata is probably out of date. It takes no lock and sends no request. The caller must not change the result.
+func (c *Cluster) CutOff() []string {
+	if addrs := c.cutOff.Load(); addrs != nil {
+		return *addrs
+	}
+	return nil
+}
+
+// noteList records the brokers that from has just listed, and decides again who is cut off. c.mu is held.
+func (c *Cluster) noteList(from *broker, list brokerList) {
+	if len(list) == 0 { // the broker has just started
+		return
+	}
+	if maps.Equal(list, c.lastList) {
+		list = c.lastList
+	}
+	c.lastList = list
+	if from.listed != nil && !maps.Equal(list, from.listed) { // a broker that is cut off learns of no change
+		from.witness = witness{}
+	}
+	from.listed = list
+	from.cutOff = from.isOmittedFrom(from.witness.list)
+	for _, b := range c.brokers {
+		if b == from || b.listed != nil && !overlap(b.listed, list) { // address_mixed.go handles separate clusters
+			continue
+		}
+		omitted := b.isOmittedFrom(list)
+		mayVouch := !from.cutOff || b.witness.broker == nil || b.witness.broker == from
+		if omitted || mayVouch {
+			b.witness = witness{from, list}
+			b.cutOff = omitted
+		}
+	}
+	c.publishCutOff()
+}
+
+// isOmittedFrom reports whether the list of another broker lacks b. If no broker advertises the address of b, it may
+// lead to any of the brokers that b lists, so the list must have all of them.
+func (b *broker) isOmittedFrom(list brokerList) bool {
+	if !overlap(b.listed, list) {
+		return false
+	}
+	own := strings.ToLower(b.addr)
+	if b.discovered || b.listed.has(own) {
+		return !list.has(own)
+	}
+	for addr := range b.listed {
+		if !list.has(addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// publishCutOff updates the result of [Cluster.CutOff]. c.mu is held.
+func (c *Cluster) publishCutOff() {
+	var addrs []string
+	for _, b := range c.brokers {
+		if b.cutOff {
+			addrs = append(addrs, b.addr)
+		}
+	}
+	if !slices.Equal(addrs, c.CutOff()) {
+		c.cutOff.Store(&addrs)
+		c.serveQueue()
+	}
+}

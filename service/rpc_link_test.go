@@ -1,0 +1,160 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A link is the network between coordsvc and the brokers of a layout, in simulated time.
+type link struct {
+	network   *kafkatest.Network
+	addrs     []string
+	roundTrip time.Duration
+
+	mu       sync.Mutex
+	conns    []*linkConn
+	killed   map[string]bool
+	lose     func(addr string, key kafkawire.APIKey) bool
+	requests int
+}
+
+func brokerAddr(node int32) string { return fmt.Sprintf("broker-%d:9092", node) }
+
+// newLink starts the brokers of a layout.
+func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration) *link {
+	l := &link{network: kafkatest.NewNetwork(), roundTrip: roundTrip, killed: map[string]bool{}}
+	layout.Listen = func(node int32) (net.Listener, error) { return l.network.Listen("tcp", brokerAddr(node)) }
+	brokers, err := democluster.Start(layout)
+	require.NoError(t, err)
+	l.addrs = brokers.Addrs()
+	t.Cleanup(func() {
+		brokers.Close()
+		time.Sleep(time.Minute) // until shared reads have ended
+	})
+	return l
+}
+
+// service returns a service that has just started. It knows the addresses of all brokers.
+func (l *link) service(t *testing.T, changes ...func(*pool.Config)) *CoordinatorService {
+	cfg := pool.Config{Bootstrap: l.addrs, DiscoverBrokers: true, MaxAPIVersions: 3, Dial: l.dial}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	cluster, err := pool.NewCluster(cfg)
+	require.NoError(t, err)
+	cluster.Start()
+	finder := NewFinder(cluster, FinderConfig{})
+	t.Cleanup(func() {
+		finder.Close(context.Background())
+		cluster.Close(t.Context())
+	})
+	return NewCoordinatorService(finder, cluster, Limits{})
+}
+
+// kill closes the connections to a broker, and refuses new ones. Metadata does not change.
+func (l *link) kill(node int32) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.killed[brokerAddr(node)] = true
+	for _, c := range l.conns {
+		if c.addr == brokerAddr(node) {
+			_ = c.SetWriteDeadline(time.Time{})
+			_, _ = c.Conn.Write([]byte{0xff, 0xff, 0xff, 0xff}) // the broker hangs up after this size
+		}
+	}
+}
+
+// freeze loses all requests to a broker.
+func (l *link) freeze(node int32) {
+	l.loseRequests(func(addr string, _ kafkawire.APIKey) bool { return addr == brokerAddr(node) })
+}
+
+// loseRequests drops the requests for which lose returns true. Their connections stay open.
+func (l *link) loseRequests(lose func(addr string, key kafkawire.APIKey) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lose = lose
+}
+
+// repair ends all faults.
+func (l *link) repair() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.killed)
+	l.lose = nil
+}
+
+func (l *link) requestCount() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.requests
+}
+
+func (l *link) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	select {
+	case <-time.After(l.roundTrip):
+	case <-ctx.Done():
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.killed[addr] {
+		return nil, syscall.ECONNREFUSED
+	}
+	conn, err := l.network.DialContext(ctx, network, addr)
+	if err != nil {
+		return nil, err
+	}
+	c := &linkConn{Conn: conn, link: l, addr: addr}
+	l.conns = append(l.conns, c)
+	return c, nil
+}
+
+// A linkConn delivers each write a round trip later. The writer does not wait, so requests can be in flight together.
+type linkConn struct {
+	net.Conn
+
+	link *link
+	addr string
+	last chan struct{} // closed when the last write has arrived
+}
+
+func (c *linkConn) Write(p []byte) (int, error) {
+	if c.link.loses(c.addr, p) {
+		return len(p), nil
+	}
+	data := bytes.Clone(p)
+	before := c.last
+	arrived := make(chan struct{})
+	c.last = arrived
+	time.AfterFunc(c.link.roundTrip, func() {
+		defer close(arrived)
+		if before != nil {
+			<-before
+		}
+		_ = c.SetWriteDeadline(time.Time{}) // the bytes have left the writer
+		_, _ = c.Conn.Write(data)
+	})
+	return len(p), nil
+}
+
+// loses counts a write, which begins with a request, and reports whether to drop it.
+func (l *link) loses(addr string, request []byte) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.requests++
+	key := kafkawire.APIKey(request[4])<<8 | kafkawire.APIKey(request[5])
+	return l.lose != nil && l.lose(addr, key)
+}

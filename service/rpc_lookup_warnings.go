@@ -1,0 +1,51 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// The warnings of lookups come from what the pool already knows, so they cost no request.
+
+// warning returns a problem that puts all results in doubt, or nil.
+func (s *CoordinatorService) warning(results []Result) *string {
+	if mixed := s.inspector.Mixed(); mixed != nil {
+		return new(english.Capitalized(mixed.Error()))
+	}
+	if addr := s.cutOffSource(results); addr != "" {
+		return new(fmt.Sprintf("The results may be out of date, because they come from the broker at %s, which another broker no longer lists. "+
+			"Check the network between the brokers and the controllers.", addr))
+	}
+	return nil
+}
+
+// cutOffSource returns the address of a broker that is cut off and has returned one of the results, or "".
+func (s *CoordinatorService) cutOffSource(results []Result) string {
+	for _, addr := range s.cluster.CutOff() {
+		if slices.ContainsFunc(results, func(r Result) bool { return r.AnsweredBy == addr }) {
+			return addr
+		}
+	}
+	return ""
+}
+
+// warnOfLostCoordinators sets the warning of each result whose coordinator has stopped responding.
+func (s *CoordinatorService) warnOfLostCoordinators(results []*coordsvcv1.CoordinatorResult) {
+	for _, lost := range s.cluster.Lost() {
+		var warning *string
+		for _, r := range results {
+			c := r.GetCoordinator()
+			if c.GetPort() != lost.Port || !strings.EqualFold(c.GetHost(), lost.Host) {
+				continue
+			}
+			if warning == nil {
+				warning = new(fmt.Sprintf("Kafka names broker %d as the coordinator, but coordsvc can no longer reach it: %s.", c.GetNodeId(), lost.Cause))
+			}
+			r.Warning = warning
+		}
+	}
+}

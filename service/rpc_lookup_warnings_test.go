@@ -1,0 +1,182 @@
+package service
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// keyOfTwo is a group that broker 2 coordinates in the scenes.
+const keyOfTwo = "billing-daily"
+
+func lookUpKey(t *testing.T, s *CoordinatorService) *coordsvcv1.GetCoordinatorResponse {
+	t.Helper()
+	resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: keyOfTwo})
+	require.NoError(t, err)
+	return resp
+}
+
+func TestLookupWarnsOfALostCoordinator(t *testing.T) {
+	for name, c := range map[string]struct {
+		fault func(*link, int32)
+		cause string
+	}{
+		"killed": {(*link).kill, "no server listens at this address"},
+		"frozen": {(*link).freeze, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+				s := l.service(t)
+				time.Sleep(time.Second)
+				require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+
+				c.fault(l, 2)
+				time.Sleep(8 * time.Second)
+				for range 60 {
+					before := l.requestCount()
+					result := lookUpKey(t, s).GetResult()
+					require.EqualValues(t, 2, result.GetCoordinator().GetNodeId())
+					require.Contains(t, result.GetWarning(), "Kafka names broker 2 as the coordinator, but coordsvc can no longer reach it: "+c.cause)
+					require.LessOrEqual(t, l.requestCount()-before, 2, "the lookup, and perhaps a ping")
+					time.Sleep(time.Second)
+				}
+				all, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(20)})
+				require.NoError(t, err)
+				for _, r := range all.GetResults() {
+					require.Equal(t, r.GetCoordinator().GetNodeId() == 2, r.Warning != nil, r)
+				}
+
+				l.repair()
+				time.Sleep(7 * time.Second) // a dial whose request was lost must time out first
+				require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+			})
+		})
+	}
+}
+
+// A service often cannot reach the advertised addresses, although its callers can.
+func TestNoWarningForAnAddressThatNeverWorked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		l.kill(2)
+		s := l.service(t)
+		time.Sleep(time.Minute)
+		require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+	})
+}
+
+// fenceTwo returns a cluster in which broker 3 has taken over from broker 2 while fenced is true. Broker 2 doesn't know.
+func fenceTwo(fenced *atomic.Bool) democluster.Layout {
+	layout := democluster.Scene("staging")
+	layout.Alter = func(node int32, resp kafkawire.Response) {
+		if node == 2 || !fenced.Load() {
+			return
+		}
+		switch resp := resp.(type) {
+		case *kafkawire.MetadataResponse:
+			resp.Brokers = slices.Delete(slices.Clone(resp.Brokers), 1, 2)
+		case *kafkawire.FindCoordinatorResponse:
+			resp.Coordinators[0].NodeID, resp.Coordinators[0].Host = 3, "broker-3"
+		}
+	}
+	return layout
+}
+
+// addressChoices are the ways in which users give coordsvc several addresses.
+var addressChoices = map[string]func(*pool.Config){
+	"discovery":    func(*pool.Config) {},
+	"no discovery": func(cfg *pool.Config) { cfg.DiscoverBrokers = false },
+	"two brokers":  func(cfg *pool.Config) { cfg.Bootstrap = cfg.Bootstrap[:2] },
+	"other names": func(cfg *pool.Config) {
+		cfg.DiscoverBrokers = false
+		cfg.Bootstrap = []string{"a:1", "b:1", "c:1"}
+		cfg.AddressMap = map[string]string{"a:1": brokerAddr(1), "b:1": brokerAddr(2), "c:1": brokerAddr(3)}
+	},
+}
+
+func TestFirstLookupIgnoresACutOffBroker(t *testing.T) {
+	var fenced atomic.Bool
+	fenced.Store(true)
+	for name, choice := range addressChoices {
+		t.Run(name, func(t *testing.T) {
+			for range 20 { // the pool starts with a random address
+				synctest.Test(t, func(t *testing.T) {
+					resp := lookUpKey(t, newLink(t, fenceTwo(&fenced), 50*time.Millisecond).service(t, choice))
+					require.EqualValues(t, 3, resp.GetResult().GetCoordinator().GetNodeId())
+					require.Nil(t, resp.Warning)
+				})
+			}
+		})
+	}
+}
+
+func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
+	for name, choice := range addressChoices {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var fenced atomic.Bool
+				s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, choice)
+				// sources returns who answers for ten seconds, after the pool has had time to notice a change.
+				sources := func() map[string]bool {
+					seen := map[string]bool{}
+					for n := range 170 {
+						resp := lookUpKey(t, s)
+						require.Nil(t, resp.Warning)
+						if n >= 70 {
+							seen[resp.GetResult().GetAnsweredBy()] = true
+						}
+						time.Sleep(100 * time.Millisecond)
+					}
+					return seen
+				}
+				require.Len(t, sources(), 3)
+				fenced.Store(true)
+				seen := sources()
+				require.NotContains(t, seen, brokerAddr(2))
+				require.NotContains(t, seen, "b:1")
+				fenced.Store(false)
+				require.Len(t, sources(), 3)
+			})
+		})
+	}
+}
+
+// This is what watch does with the address of the broker that is cut off.
+func TestLookupsSettleOnTheNewCoordinator(t *testing.T) {
+	var fenced atomic.Bool
+	fenced.Store(true)
+	synctest.Test(t, func(t *testing.T) {
+		s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, func(cfg *pool.Config) { cfg.Bootstrap = []string{brokerAddr(2)} })
+		lookUpKey(t, s)
+		for range 100 {
+			time.Sleep(100 * time.Millisecond)
+			require.EqualValues(t, 3, lookUpKey(t, s).GetResult().GetCoordinator().GetNodeId())
+		}
+	})
+}
+
+func TestLookupWarnsIfOnlyACutOffBrokerIsLeft(t *testing.T) {
+	var fenced atomic.Bool
+	fenced.Store(true)
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, fenceTwo(&fenced), time.Millisecond)
+		s := l.service(t, addressChoices["no discovery"])
+		time.Sleep(time.Second)
+		l.kill(1)
+		l.kill(3)
+		time.Sleep(time.Minute)
+		resp := lookUpKey(t, s)
+		require.EqualValues(t, 2, resp.GetResult().GetCoordinator().GetNodeId())
+		require.Contains(t, resp.GetWarning(), "they come from the broker at broker-2:9092, which another broker no longer lists")
+	})
+}
