@@ -97,11 +97,8 @@ func (c *Cluster) compareBootstrap(k *check) {
 			return // the dial has noted the error, and the id of another cluster
 		}
 		defer lease.Release()
-		if !slices.Contains(c.brokersWith(unchecked), b) || lease.conn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
-			return
-		}
-		if _, err := pingOrReplace(c.base, c, b, lease.conn, c.id.brokers); err != nil {
-			c.exchangeFailed(b, lease.conn, err)
+		if slices.Contains(c.brokersWith(unchecked), b) {
+			_, _ = lease.listBrokers(c.base) // sawCluster gets the response
 		}
 	})
 }
@@ -168,7 +165,7 @@ func (c *Cluster) identifyAll(k *check) {
 	unreached := c.brokersWith((*broker).neverReached)
 	c.forEach(k, c.brokersWith(func(b *broker) bool {
 		_, known := c.open[b.identified]
-		return !known && b.open() > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isEntrance() && len(unreached) > 0)
+		return !known && b.open() > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isAlias() && len(unreached) > 0)
 	}), func(b *broker) {
 		if lease, _, err := c.acquireIdentified(Yielding(c.base, nil), Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
 			lease.Release()
@@ -219,7 +216,7 @@ func (c *Cluster) whyUnreachable(ctx context.Context, node int32) *AddressProble
 	if len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && b.neverReached() })) == 0 {
 		return nil
 	}
-	if len(c.brokersWith((*broker).isEntrance)) > 0 || len(c.cfg.AddressMap) > 0 {
+	if len(c.brokersWith((*broker).isAlias)) > 0 || len(c.cfg.AddressMap) > 0 {
 		c.tryAdvertised(ctx)
 		c.CheckAddresses(ctx)
 	}

@@ -148,14 +148,14 @@ func (c *Cluster) compare(sides []*broker) {
 
 // comparePair returns a problem if the settings prove it, or if a difference lasts.
 func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
-	a, b, err := c.portraits(ctx, first, second, (*portrait).readListeners)
+	a, b, err := c.readProfiles(ctx, first, second, (*profile).readListeners)
 	switch {
 	case err != nil || !a.apartFrom(b) || a.advertises(b.brokers) || b.advertises(a.brokers):
 		return nil, err
 	case a.contradicts(b) && b.contradicts(a):
 		return differentLists(a, b, "belong to different clusters"), nil
 	}
-	if a, b, err = c.portraits(ctx, first, second, (*portrait).readTopics); err != nil {
+	if a, b, err = c.readProfiles(ctx, first, second, (*profile).readTopics); err != nil {
 		return nil, err
 	}
 	before := a.differences(b)
@@ -166,14 +166,14 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 	case <-time.After(comparePause):
 	case <-ctx.Done():
 	}
-	if a, b, err = c.portraits(ctx, first, second, (*portrait).readTopics); err != nil || !overlap(before, a.differences(b)) {
+	if a, b, err = c.readProfiles(ctx, first, second, (*profile).readTopics); err != nil || !overlap(before, a.differences(b)) {
 		return nil, err
 	}
 	return differentLists(a, b, "belong to different clusters, or a broker is cut off from the others"), nil
 }
 
-// A portrait is what the broker behind a bootstrap address says about its cluster.
-type portrait struct {
+// A profile is what the broker behind a bootstrap address says about its cluster.
+type profile struct {
 	addr, clusterID string
 	brokers         brokerList
 	// From readListeners, if the broker returns its settings:
@@ -184,20 +184,19 @@ type portrait struct {
 	topics   map[uint64]bool // hashes of the name, the id and the replicas
 }
 
-// portraits reads the brokers behind two addresses, and then calls read.
-func (c *Cluster) portraits(ctx context.Context, first, second *broker, read func(*portrait, context.Context, *Lease) error) (a, b *portrait, err error) {
-	one := func(of *broker) (*portrait, error) {
+// readProfiles reads the brokers behind two addresses, and then calls read.
+func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
+	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
 		if err != nil {
 			return nil, err
 		}
 		defer lease.Release()
-		resp, err := pingOrReplace(ctx, c, of, lease.conn, c.id.brokers)
+		resp, err := lease.listBrokers(ctx)
 		if err != nil {
-			c.exchangeFailed(of, lease.conn, err)
 			return nil, err
 		}
-		p := &portrait{addr: of.addr, clusterID: resp.ClusterID, brokers: newBrokerList(resp), node: kafkawire.NoNode}
+		p := &profile{addr: of.addr, clusterID: resp.ClusterID, brokers: newBrokerList(resp), node: kafkawire.NoNode}
 		return p, read(p, ctx, lease)
 	}
 	if a, err = one(first); err == nil {
@@ -206,7 +205,7 @@ func (c *Cluster) portraits(ctx context.Context, first, second *broker, read fun
 	return a, b, err
 }
 
-func (p *portrait) readListeners(ctx context.Context, l *Lease) (err error) {
+func (p *profile) readListeners(ctx context.Context, l *Lease) (err error) {
 	c, guess := l.cluster, int32(0)
 	if len(p.brokers) > 0 {
 		guess = slices.Min(slices.Collect(maps.Values(p.brokers)))
@@ -236,28 +235,27 @@ func (p *portrait) readListeners(ctx context.Context, l *Lease) (err error) {
 	return nil
 }
 
-func (p *portrait) readTopics(ctx context.Context, l *Lease) error {
+func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	p.topicIDs, p.topics = map[[16]byte]bool{}, map[uint64]bool{}
-	l.ExpectSlow()
-	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{portrait: p})
+	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
 }
 
-// topicsInto is a Metadata response that adds its topics to a portrait, and does not keep them.
+// topicsInto is a Metadata response that adds its topics to a profile, and does not keep them.
 type topicsInto struct {
 	kafkawire.MetadataResponse
-	portrait *portrait
+	profile *profile
 }
 
 func (r *topicsInto) Decode(src []byte, v kafkawire.Version) error {
 	return r.DecodeEachTopic(src, v, func(t *kafkawire.MetadataTopic) {
 		if t.TopicID != ([16]byte{}) {
-			r.portrait.topicIDs[t.TopicID] = true
+			r.profile.topicIDs[t.TopicID] = true
 		}
 		sum := hashOf(t.Name, t.TopicID)
 		for i := range t.Partitions { // in any order
 			sum += hashOf(t.Partitions[i].Partition, t.Partitions[i].Replicas)
 		}
-		r.portrait.topics[sum] = true
+		r.profile.topics[sum] = true
 	})
 }
 
@@ -268,23 +266,23 @@ func hashOf(values ...any) uint64 {
 }
 
 // apartFrom is false for a broker that has just started and lists no broker.
-func (p *portrait) apartFrom(other *portrait) bool {
+func (p *profile) apartFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
 // advertises reports whether a list has the broker at one of its own listeners.
-func (p *portrait) advertises(list brokerList) bool {
+func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
 // contradicts reports whether the other cluster has another broker with the same node id. A proxy that rewrites
 // addresses proves nothing, because even its own list lacks the listeners.
-func (p *portrait) contradicts(other *portrait) bool {
+func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
 // differences returns a hash for each sign of two clusters.
-func (p *portrait) differences(other *portrait) map[uint64]bool {
+func (p *profile) differences(other *profile) map[uint64]bool {
 	if !p.apartFrom(other) || overlap(p.topicIDs, other.topicIDs) { // Kafka chooses the id of a topic at random
 		return nil
 	}
@@ -304,8 +302,8 @@ func (p *portrait) differences(other *portrait) map[uint64]bool {
 	return signs
 }
 
-func differentLists(a, b *portrait, conclusion string) *AddressProblem {
-	lists := func(p *portrait) string {
+func differentLists(a, b *profile, conclusion string) *AddressProblem {
+	lists := func(p *profile) string {
 		const shown = 3
 		addrs := slices.Sorted(maps.Keys(p.brokers))
 		return p.addr + " lists " + english.Some(addrs[:min(len(addrs), shown)], shown, len(addrs))

@@ -163,36 +163,36 @@ const listedWhileDown = time.Minute
 // advertisedUnreachable returns one problem or none. A broker that has just crashed is unreachable, too, so we need
 // a sign that it runs or that the network is the cause. c.mu is held.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
-	var failing, entrances []*broker
+	var failing, aliases []*broker
 	tunneled := false // the address map leads to another broker
 	for _, b := range c.brokers {
 		switch {
 		case b.neverReached() && b.sharedBy == nil:
 			failing = append(failing, b)
-		case b.isEntrance():
-			entrances = append(entrances, b)
+		case b.isAlias():
+			aliases = append(aliases, b)
 		case b.discovered && b.health.connected && c.cfg.dialAddr(b.addr) != b.addr:
 			tunneled = true
 		}
 	}
-	allFail := len(failing) == c.discovered && len(entrances) > 0
+	allFail := len(failing) == c.discovered && len(aliases) > 0
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
-		runs := c.entranceTo(b, entrances) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
+		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
 		return !allFail && !runs && (!tunneled || c.cfg.dialAddr(b.addr) != b.addr)
 	})
 	if len(failing) == 0 {
 		return nil
 	}
 	slices.SortFunc(failing, func(a, b *broker) int { return cmp.Compare(a.node.Load(), b.node.Load()) })
-	slices.SortFunc(entrances, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
-	p := AddressProblem{Kind: AdvertisedUnreachable, Advice: c.tunnelAdvice(failing, entrances)}
+	slices.SortFunc(aliases, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
+	p := AddressProblem{Kind: AdvertisedUnreachable, Advice: c.tunnelAdvice(failing, aliases)}
 	var addrs []string
 	for _, b := range failing {
 		p.Nodes, addrs = append(p.Nodes, b.node.Load()), append(addrs, b.addr)
 	}
 	works := "other brokers respond"
-	if len(entrances) > 0 {
-		works = "the bootstrap address " + entrances[0].addr + " works"
+	if len(aliases) > 0 {
+		works = "the bootstrap address " + aliases[0].addr + " works"
 	}
 	which := fmt.Sprintf("the address that broker %d advertises", p.Nodes[0])
 	if len(failing) > 1 {
@@ -207,14 +207,14 @@ func (b *broker) neverReached() bool {
 	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
 }
 
-// isEntrance reports whether b is a bootstrap address that works, and that no broker advertises.
-func (b *broker) isEntrance() bool {
+// isAlias reports whether b is a bootstrap address that works, and that no broker advertises.
+func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// entranceTo returns the entrance that leads to a broker, or nil. c.mu is held.
-func (c *Cluster) entranceTo(b *broker, entrances []*broker) *broker {
-	for _, e := range entrances {
+// aliasOf returns the alias that leads to a broker, or nil. c.mu is held.
+func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
+	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
 			return e
 		}
@@ -223,13 +223,13 @@ func (c *Cluster) entranceTo(b *broker, entrances []*broker) *broker {
 }
 
 // tunnelAdvice prints the whole address map, because the flag replaces the one in use. c.mu is held.
-func (c *Cluster) tunnelAdvice(failing, entrances []*broker) string {
+func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	targets := map[string]string{}
 	maps.Copy(targets, c.cfg.AddressMap)
 	var unknown []int32
 	for _, b := range failing[:min(len(failing), maxNamed)] {
 		target := "HOST:PORT"
-		if e := c.entranceTo(b, entrances); e != nil {
+		if e := c.aliasOf(b, aliases); e != nil {
 			target = c.cfg.dialAddr(e.addr)
 		} else {
 			unknown = append(unknown, b.node.Load())
@@ -252,7 +252,7 @@ func (c *Cluster) tunnelAdvice(failing, entrances []*broker) string {
 // an address that no broker advertises. Otherwise it returns nil. c.mu is held.
 func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
-	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isEntrance() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })
+	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })
 	if c.cfg.DiscoverBrokers || m < 0 || e < 0 {
 		return nil
 	}

@@ -96,12 +96,10 @@ func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, sett
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
 		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(node)), Settings: settings},
 	}}
-	resp, err := pingOrReplace(ctx, c, l.broker, l.conn, pingWith[kafkawire.DescribeConfigsResponse](req, v))
-	if err != nil {
-		c.exchangeFailed(l.broker, l.conn, err)
+	var resp kafkawire.DescribeConfigsResponse
+	if _, err := l.send(ctx, oneRequest(req, &resp, v)); err != nil {
 		return nil, err
 	}
-	l.responded = true
 	if len(resp.Resources) != 1 {
 		return nil, nil //nolint:nilnil // no error of the connection
 	}
@@ -139,14 +137,10 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 	if id == nil || l.conn.Versions().Common(kafkawire.APIKeyAPIVersions) < withNodeID {
 		return kafkawire.NoNode, nil
 	}
-	if err := l.checkAlive(ctx); err != nil {
-		return kafkawire.NoNode, err
-	}
 	for _, node := range append([]int32{nobody, expected}, c.listedNodes()...) {
 		req, resp := c.connections.APIVersionsRequest(), new(kafkawire.APIVersionsResponse)
 		req.ClusterID, req.NodeID = id, node
-		if _, err := l.conn.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, withNodeID, 1); err != nil {
-			c.exchangeFailed(l.broker, l.conn, err)
+		if _, err := l.send(ctx, oneRequest(req, resp, withNodeID)); err != nil {
 			return kafkawire.NoNode, err
 		}
 		if resp.ErrorCode == kafkawire.ErrNone && node != nobody {

@@ -22,7 +22,7 @@ const (
 // madeUpGroups are groups that nobody uses, one in each of the 50 partitions that Kafka has by default. Their hashes
 // are two runs of 25 numbers, which are 25 × 31 apart.
 var madeUpGroups = func() (keys []string) {
-	for _, prefix := range []string{"coordsvc-probe-a", "coordsvc-probe-z"} {
+	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
 			keys = append(keys, prefix+string(last))
 		}
@@ -56,15 +56,15 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	return seen.node, err
 }
 
-// A sighting is what some keys show about a broker.
-type sighting struct {
+// keyEvidence is what some keys show about a broker.
+type keyEvidence struct {
 	node    int32 // coordinates all keys that the broker serves; NoNode if they show no single broker
 	refuses bool  // the broker does not serve all keys
 	denied  bool
 }
 
 // identifyBy believes another broker than the expected one only if a second look agrees.
-func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (sighting, error) {
+func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.look(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
 		return first, err
@@ -72,7 +72,7 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	select {
 	case <-time.After(settlePause):
 	case <-ctx.Done():
-		return sighting{node: kafkawire.NoNode}, canceledWait(ctx.Err())
+		return keyEvidence{node: kafkawire.NoNode}, canceledWait(ctx.Err())
 	}
 	second, err := l.look(ctx, expected, t, keys)
 	if second.node == first.node {
@@ -85,8 +85,8 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 
 // look probes 1, 2, 4 and more keys at a time. So an ACL that denies all keys costs one line in the broker's log, and
 // the expected broker refuses only a few keys.
-func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (sighting, error) {
-	seen := sighting{node: kafkawire.NoNode}
+func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
+	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
 	for size := 1; len(keys) > 0 && !slices.Contains(named, expected); size *= 2 {
 		some := keys[:min(size, len(keys))]

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,147 +10,116 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file finds and replaces connections that a firewall has forgotten. Such a connection looks open, but is silent.
+// A firewall may forget an idle connection, which then looks open but stays silent. This file replaces such connections:
 //
 //  1. The first request on a lease is a ping, or a request that costs the broker no more. Lookups are exempt,
-//     because their callers hedge.
+//     because the Finder asks another broker if one is slow.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
-//     connection first, and a frozen broker on neither. Then nothing changes.
+//     connection first, and a frozen broker on neither. In both cases nothing changes.
 //  3. If only the new connection gets a response, it replaces the old one, and the pool closes the others to that broker.
 //     It also pings the other brokers now, because they are probably behind the same firewall.
-//
-// A connection has at most one such dial in progress, so a frozen broker gets one for each open connection.
 
 // overtakeBy is how long the old connection may respond after the new one. After a pause, a broker serves both together.
 const overtakeBy = 50 * time.Millisecond
 
 var errForgotten = errors.New("a new connection has replaced this one")
 
-// A pingFunc sends a request that a broker responds to from memory. It may run on two connections concurrently.
-type pingFunc[Response any] func(context.Context, *kafkaconn.Conn) (*Response, error)
-
-// pingWith returns a pingFunc that sends req.
-func pingWith[Response any, P interface {
-	*Response
-	kafkawire.Response
-}](req kafkawire.Request, v kafkawire.Version) pingFunc[Response] {
-	return func(ctx context.Context, cn *kafkaconn.Conn) (*Response, error) {
-		resp := new(Response)
-		_, err := cn.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{P(resp)}, v, 1)
-		return resp, err
-	}
-}
-
-// needsPing reports whether a ping goes before requests without a lane. A read-only lookup does not yield, but may
-// search for its topic with Metadata.
-func (l *Lease) needsPing(ctx context.Context, reqs []kafkawire.Request) bool {
-	isMetadata := len(reqs) > 0 && reqs[0].APIKey() == kafkawire.APIKeyMetadata
-	return isYielding(ctx) || isMetadata && !l.conn.Slow
-}
-
-// servesAsPing reports whether the requests cost a broker no more than a ping. In v0, a ping lists all topics too.
-func (l *Lease) servesAsPing(reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version) bool {
-	if len(reqs) != 1 || len(resps) != 1 {
+// needsPing reports whether to ping before a request. Without a ping, a frozen broker or a forgotten connection would
+// block the request's lane. A response within the last two round trips is as good as a ping, which saves much time on
+// a slow link.
+func (l *Lease) needsPing(kind requestKind) bool {
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // as a read-only lookup does
+	isLookup := kind.waits == never && !l.yields && !searchesTopic
+	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
 	}
-	req, isMetadata := reqs[0].(*kafkawire.MetadataRequest)
-	_, isPlain := resps[0].(*kafkawire.MetadataResponse)
-	isSmall := isMetadata && !req.AllTopics && !l.conn.Slow
-	return isMetadata && isPlain && (isSmall || v == 0)
+	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
-// exchangeAsPing is [Lease.Exchange] if servesAsPing is true.
-func (l *Lease) exchangeAsPing(ctx context.Context, req kafkawire.Request, into *kafkawire.MetadataResponse, v kafkawire.Version) (int, error) {
-	resp, err := l.prove(ctx, pingWith[kafkawire.MetadataResponse](req, v))
-	if err != nil {
-		return 0, err
+// ping makes sure that the broker responds on the connection.
+func (l *Lease) ping(ctx context.Context) error {
+	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 {
+		_, err := l.listBrokers(ctx)
+		return err
 	}
-	l.broker.health.lookupSucceeded()
-	*into = *resp
-	return 1, nil
-}
-
-// checkAlive pings the broker, unless it has responded on this lease. A frozen broker, or a connection that a firewall
-// has forgotten, would otherwise keep the lane of the next request.
-func (l *Lease) checkAlive(ctx context.Context) error {
-	if l.responded || l.hasJustResponded() || l.conn.Err() != nil {
-		return l.conn.Err()
-	}
-	slow := l.conn.Slow
-	l.conn.Slow = false // a late ping is the broker's fault
-	_, err := l.prove(ctx, l.cluster.sendPing)
-	l.conn.Slow = slow
+	// Some proxies don't offer Metadata.
+	_, err := l.exchangeOrReplace(ctx, oneRequest(l.cluster.connections.APIVersionsRequest(), new(kafkawire.APIVersionsResponse), l.conn.Versions().APIVersions))
 	return err
 }
 
-// hasJustResponded reports whether the last response is as recent as that of a ping would be. On a slow link, a ping
-// for each lease would double the time of a verdict.
-func (l *Lease) hasJustResponded() bool {
-	return l.cluster.clock.now()-l.conn.respondedAt < min(2*l.broker.activity.latency.Load(), int64(time.Second))
-}
-
-// prove is [pingOrReplace] for a lease. Behind a load balancer, a new connection may lead to another broker.
-func (l *Lease) prove(ctx context.Context, send pingFunc[kafkawire.MetadataResponse]) (*kafkawire.MetadataResponse, error) {
-	c := l.cluster
-	resp, err := pingOrReplace(ctx, c, l.broker, l.conn, send)
-	l.noteResult(err)
-	if err != nil || l.required == nil || l.conn.identified {
-		return resp, err
-	}
-	found, err := c.identify(ctx, l, *l.required)
+// listBrokers asks for Metadata without topics, which costs a broker least.
+func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
+	v, err := l.Version(kafkawire.APIKeyMetadata)
 	if err != nil {
 		return nil, err
 	}
-	return resp, c.requireNode(l, *l.required, found)
+	req, resp := kafkaconn.BrokersOnly(v)
+	if _, err = l.exchangeOrReplace(ctx, oneRequest(req, resp, v)); err != nil {
+		return nil, err
+	}
+	if err := l.cluster.id.verify(l.conn.Conn, &resp.MetadataResponse); err != nil {
+		l.noteResult(err)
+		return nil, err
+	}
+	return &resp.MetadataResponse, nil
 }
 
-// pingOrReplace sends a ping on a connection that the caller holds. If only a new connection gets a response, cn
-// becomes that connection.
-func pingOrReplace[Response any](ctx context.Context, c *Cluster, b *broker, cn *conn, send pingFunc[Response]) (*Response, error) {
-	old := cn.Conn
+// exchangeOrReplace exchanges one small request. If only a new connection gets a response, the lease continues on
+// that connection.
+func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, err error) {
+	c, old := l.cluster, l.conn.Conn
 	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline is no fault of the dial
 	var fresh *conn
-	var freshResp *Response
 	tried := make(chan struct{})
-	late := time.AfterFunc(hedgeAfter+2*time.Duration(b.activity.latency.Load()), func() {
+	late := time.AfterFunc(hedgeAfter+2*time.Duration(l.broker.activity.latency.Load()), func() {
 		defer close(tried)
-		fresh, freshResp = pingOnNew(trial, c, b, old.Slow, send)
-		if fresh != nil {
+		if fresh = c.tryOnNew(trial, l.broker, x); fresh != nil {
 			old.Abort(Timeout, errForgotten)
 		}
 	})
-	resp, err := send(ctx, old)
+	done, err = old.Exchange(ctx, x.reqs, x.resps, x.v, 1)
 	endTrial()
 	if !late.Stop() {
 		<-tried
 	}
 	if fresh == nil {
-		return resp, err
+		l.noteResult(err)
+		return done, err
 	}
-	c.replace(b, cn, fresh)
-	return freshResp, nil
+	c.replace(l.broker, l.conn, fresh)
+	l.responded = true
+	if l.required != nil { // behind a load balancer, the new connection may lead to another broker
+		found, err := c.identify(ctx, l, *l.required)
+		if err = cmp.Or(err, c.requireNode(l, *l.required, found)); err != nil {
+			return 0, err
+		}
+	}
+	return l.exchange(ctx, x)
 }
 
-// pingOnNew returns a new connection and its response, overtakeBy after the response. It returns nil if the ping fails,
-// or if ctx ends first.
-func pingOnNew[Response any](ctx context.Context, c *Cluster, b *broker, slow bool, send pingFunc[Response]) (*conn, *Response) {
+// tryOnNew sends a request on a new connection, and returns the connection overtakeBy after the response. It returns
+// nil if the request fails, or if ctx ends first.
+func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
-		return nil, nil
+		return nil
 	}
-	cn.Slow = slow
-	resp, err := send(ctx, cn.Conn)
-	if err == nil {
+	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
 		select {
 		case <-time.After(overtakeBy):
-			return cn, resp
+			return cn
 		case <-ctx.Done():
 		}
 	}
 	cn.Close()
 	c.count.closed[closedBroken].Add(1)
-	return nil, nil
+	return nil
 }
+
+// discarded is a response that ignores its content, because the old connection may still fill the caller's response.
+type discarded struct{ kafkawire.Response }
+
+func (discarded) Decode([]byte, kafkawire.Version) error { return nil }
 
 // dialExtra returns a connection that MaxConnectionsPerBroker does not count, or nil. It obeys the backoff of dials.
 func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
@@ -172,14 +142,14 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// replace makes cn the fresh connection. The caller holds cn.
+// replace moves the socket of fresh into cn, whose lease stays valid.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls on the way")
 	cn.Close()
 	c.count.closed[closedBroken].Add(1)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if cn.epoch == b.epoch { // no earlier replacement has done it
+	if cn.epoch == b.epoch { // this is the first of the forgotten connections
 		c.zooKeeper.lose(b)
 		for _, ln := range b.lanes {
 			ln.lose(b)

@@ -1,14 +1,10 @@
 package pool
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/jackc/puddle/v2"
-
-	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
 const (
@@ -192,31 +188,20 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
 }
 
-// ping pings the broker on an idle connection. Metadata for no topics costs a broker least, and a lookup would
-// create topics.
+// ping pings the broker on an idle connection.
 func (c *Cluster) ping(b *broker, res *puddle.Resource[*conn]) {
 	defer c.work.Done()
-	cn := res.Value()
-	if why := cn.expired(c.clock.now(), &c.cfg); why != keep {
+	if why := res.Value().expired(c.clock.now(), &c.cfg); why != keep {
 		c.closeInUse(b, res, why)
 	} else {
-		if _, err := pingOrReplace(c.base, c, b, cn, c.sendPing); err != nil {
-			c.exchangeFailed(b, cn, err)
-		}
-		c.giveBack(b, res, true)
+		lease := &Lease{cluster: c, broker: b, res: res, conn: res.Value()}
+		_ = lease.ping(c.base) // the lease notes a failure in the broker's health
+		lease.Release()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b.pinging = false
 	c.wake()
-}
-
-// sendPing returns no response if the broker does not offer Metadata.
-func (c *Cluster) sendPing(ctx context.Context, cn *kafkaconn.Conn) (*kafkawire.MetadataResponse, error) {
-	if cn.Versions().Common(kafkawire.APIKeyMetadata) < 0 {
-		return nil, cn.AskVersions(ctx)
-	}
-	return c.id.brokers(ctx, cn)
 }
 
 // sweep closes the idle connections that have expired.

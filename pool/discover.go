@@ -93,15 +93,8 @@ func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) 
 		return nil, "", err
 	}
 	defer lease.Release()
-	if _, err := lease.Version(kafkawire.APIKeyMetadata); err != nil {
-		return nil, lease.Addr(), err
-	}
-	resp, err = pingOrReplace(ctx, c, lease.broker, lease.conn, c.id.brokers)
-	if err != nil {
-		c.exchangeFailed(lease.broker, lease.conn, err)
-		return nil, lease.Addr(), err
-	}
-	return resp, lease.Addr(), nil
+	resp, err = lease.listBrokers(ctx)
+	return resp, lease.Addr(), err
 }
 
 // locate makes sure that the pool knows the address of a broker. If it does not, locate asks for

@@ -1,50 +1,52 @@
-// Package pool lends ready connections to Kafka brokers.
+// Package pool lends ready connections to Kafka brokers. A connection is ready once it has negotiated its API versions
+// and authenticated.
 //
-// A [Cluster] knows the bootstrap addresses and the brokers that Metadata lists. [Cluster.Acquire] and
-// [Cluster.AcquireFor] return a connection as a [Lease]. The caller exchanges requests on it and releases it. A
-// connection is ready if it has negotiated its versions and authenticated.
+//	cluster, err := pool.NewCluster(pool.Config{Bootstrap: []string{"kafka-1:9092"}, DiscoverBrokers: true})
+//	...
+//	cluster.Start()
+//	defer cluster.Close(ctx)
 //
+//	lease, err := cluster.AcquireFor(ctx, pool.Want{})
+//	...
+//	defer lease.Release()
+//	var resp kafkawire.ListGroupsResponse
+//	err = lease.Do(ctx, new(kafkawire.ListGroupsRequest), &resp)
+//
+// Most programs need only [NewCluster], [Cluster.AcquireFor], [Lease.Do] and [KindOf]. [Want] selects a broker, and
+// [Cluster.Brokers] reports the state of each.
+//
+// The pool protects sick brokers by itself: it knows which requests can block a broker's threads, and keeps them from
+// piling up (see [Lease.Exchange]).
+package pool
+
 // These files lend connections:
 //
-//	cluster.go      the methods for callers: NewCluster, Acquire, Shun, Close
-//	lease.go        a connection in the hands of a caller
+//	cluster.go      NewCluster, Acquire and Close
 //	want.go         which broker a caller accepts
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	yield.go        the share of callers that yield to lookups
-//	lanes.go        which requests can wait inside a broker; overdue.go keeps them from piling up
+//	connections.go  makes connections, takes them back and closes them; conn.go and session.go limit their lives
+//
+// These files send requests:
+//
+//	lease.go        the methods for callers; probe.go asks a broker whether it serves keys
+//	send.go         the steps that every request takes
+//	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has forgotten
-//	connections.go  makes connections, takes them back, closes them
-//	conn.go         a connection and its limits; session.go has those of its SASL session
+//	lanes.go        lets requests that can wait pass one at a time; overdue.go handles those without a response
 //
-// These files discover the brokers and their health:
+// These files discover the brokers and track their health:
 //
-//	discover.go     asks for Metadata, adds and removes brokers
+//	discover.go     asks for Metadata, and adds and removes brokers (broker.go)
 //	background.go   Start, pings, warm connections, and when to renew or close idle ones
-//	broker.go       one broker
-//	health.go       when the pool avoids a broker, and for how long
-//	activity.go     when a broker last responded, and how fast
+//	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
 //	identity.go     notices a broker of another cluster
 //	cutoff.go       notices a broker that the others no longer list
 //	lost.go         names the brokers that have stopped responding
-//	probe.go        asks a broker whether it serves keys
+//	address_*.go    check whether each address leads to the broker that it stands for
 //
-// These files check addresses:
-//
-//	address_checks.go    checks where addresses lead, and lends the connection for a node id
-//	address_whois.go     asks a broker for its id; address_whois_keys.go infers it from keys
-//	address_mixed.go     compares clusters that have the same id, or none
-//	address_problems.go  decides which addresses do not lead to their brokers
-//
-// All three groups use these files:
-//
-//	config.go       the configuration; sasl.go and errors.go name types of kafkaconn
-//	state.go        the fields of a Cluster, and the lock that guards them
-//	counters.go     the counts for Stats; requests.go those of requests
-//	status.go       what operators see: Brokers, Known, Stats
-//
-// Package internal/kafkaconn has the connection itself: dial, TLS, SASL, negotiation, framing, exchange. It knows no
-// pool, so a connection cannot touch the pool's lock.
+// state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package
+// internal/kafkaconn has the connection itself. It knows no pool, so a connection cannot touch the pool's lock.
 //
 // A dial belongs to the pool, and a wait belongs to the caller. If a caller is canceled, its dial continues for the
-// next one. A free connection goes to the first waiter that it suits, whichever dial made it.
-package pool
+// next caller. A free connection goes to the first waiter that it suits, whichever dial made it.

@@ -28,30 +28,29 @@ func (i *identity) learn(resp *kafkawire.MetadataResponse) {
 	}
 }
 
-// forget is for a cluster that is looked for again: it may have been created again, too.
+// forget drops the id when the pool starts over, because the cluster may have been recreated with a new one.
 func (i *identity) forget() { i.id.Store(nil) }
 
-// brokers asks for the brokers. It breaks the connection if the broker belongs to another cluster.
-func (i *identity) brokers(ctx context.Context, c *kafkaconn.Conn) (*kafkawire.MetadataResponse, error) {
-	resp, err := c.Brokers(ctx)
-	if err != nil {
-		return nil, err
-	}
+// verify breaks the connection if its Metadata response comes from another cluster.
+func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	i.saw(c.Addr(), resp)
 	known := i.id.Load()
 	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {
-		return resp, nil
+		return nil
 	}
-	return nil, c.Break(Unreachable, "Metadata",
+	return c.Break(Unreachable, "Metadata",
 		fmt.Errorf("the broker belongs to another cluster, %q and not %q: whose address is this now?", Excerpt(resp.ClusterID), Excerpt(*known)))
 }
 
-// check is for a new connection. The server at the address may have changed, and behind a load balancer it may
+// check verifies a new connection. The server at the address may have changed, and behind a load balancer it may
 // differ from the one of the open connections.
 func (i *identity) check(ctx context.Context, c *kafkaconn.Conn) error {
 	if i.id.Load() == nil || c.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
 		return nil
 	}
-	_, err := i.brokers(ctx, c)
-	return err
+	resp, err := c.Brokers(ctx)
+	if err != nil {
+		return err
+	}
+	return i.verify(c, resp)
 }

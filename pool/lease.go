@@ -3,7 +3,6 @@ package pool
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -21,9 +20,10 @@ type Lease struct {
 	conn    *conn
 	node    int32
 
-	required         *int32 // the node that the connection must lead to, or nil
-	responded        bool   // the broker has responded on this lease
-	expectsZooKeeper bool
+	required                      *int32 // the node that the connection must lead to, or nil
+	responded                     bool   // the broker has responded on this lease
+	yields                        bool   // the caller of the last Exchange does, see [Yielding]
+	expectsZooKeeper, expectsSlow bool
 }
 
 // Addr returns the broker's address as it was dialed, host:port.
@@ -57,14 +57,6 @@ func (l *Lease) Do(ctx context.Context, req kafkawire.Request, resp kafkawire.Re
 	}
 	_, err = l.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, v, 1)
 	return err
-}
-
-// ExpectSlow prepares the lease for requests about the whole cluster, such as Metadata of all topics, or a
-// request that the broker forwards to the controller. Until Release, a response may have 32 MiB, and a
-// response that is late or missing does not make the pool avoid the broker.
-func (l *Lease) ExpectSlow() {
-	l.mustBeHeld("ExpectSlow")
-	l.conn.Slow = true
 }
 
 // Offers reports whether the broker offers an API in any version, even if kafkawire does not speak it.
@@ -109,49 +101,12 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // to the lookups of a caller that does not yield.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
-	done, err = l.send(ctx, reqs, resps, v, window)
-	if err != nil {
-		err = l.cluster.NameQuota(err, Want{Addr: l.Addr()})
+	l.yields = isYielding(ctx)
+	if done, err = l.send(ctx, exchange{reqs, resps, v, window}); err != nil {
+		return done, l.cluster.NameQuota(err, Want{Addr: l.Addr()})
 	}
-	return done, err
-}
-
-// send chooses the way of the requests: through a lane, as a ping, or after one.
-func (l *Lease) send(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
-	if err := l.refuse(reqs, v); err != nil {
-		return 0, err
-	}
-	if ln := l.laneOf(reqs); ln != nil {
-		return l.exchangeIn(ctx, ln, reqs, resps, v, window)
-	}
-	if !l.responded && l.servesAsPing(reqs, resps, v) {
-		return l.exchangeAsPing(ctx, reqs[0], resps[0].(*kafkawire.MetadataResponse), v)
-	}
-	if l.needsPing(ctx, reqs) {
-		if err := l.checkAlive(ctx); err != nil {
-			return 0, err
-		}
-	}
-	return l.exchange(ctx, reqs, resps, v, window)
-}
-
-func (l *Lease) exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
-	done, err = l.conn.Exchange(ctx, reqs, resps, v, window)
-	l.noteResult(err)
-	if err == nil {
-		l.broker.health.lookupSucceeded()
-	}
-	return done, err
-}
-
-// noteResult notes whether the broker has responded.
-func (l *Lease) noteResult(err error) {
-	if err == nil {
-		l.responded = true
-		l.conn.respondedAt = l.cluster.clock.now()
-	} else if !l.conn.Slow || KindOf(err) == Unreachable {
-		l.cluster.lookupFailed(l.broker, l.conn, err)
-	}
+	l.broker.health.lookupSucceeded()
+	return done, nil
 }
 
 // ErrLeft was the error of [Lease.Ask] for a caller that left early.
@@ -185,19 +140,6 @@ func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.cluster.sessionLost(l.broker, l.conn)
 }
 
-// refuse returns an error for a request whose version the broker does not support. The broker would
-// close the connection without a response.
-func (l *Lease) refuse(reqs []kafkawire.Request, v kafkawire.Version) error {
-	for _, r := range reqs {
-		key := r.APIKey()
-		if offered := l.conn.Versions().Offered(key); !offered.Contains(v) {
-			return &Error{Kind: Unsupported, Addr: l.Addr(), Op: key.String(), Have: offered,
-				Want: kafkawire.VersionRange{Min: v, Max: v}, Err: fmt.Errorf("the broker does not offer %s v%d; nothing was sent", key, v)}
-		}
-	}
-	return nil
-}
-
 // Without removes the secret that the connection authenticated with from a text of the broker: a broker that
 // received a password could repeat it.
 func (l *Lease) Without(message string) string { return l.conn.Redact(message) }
@@ -222,7 +164,6 @@ func (l *Lease) Retire() {
 func (l *Lease) Release() {
 	l.mustBeHeld("Release")
 	l.conn.lent.Store(false)
-	l.conn.Slow = false
 	res := l.res
 	l.res = nil
 	l.cluster.giveBack(l.broker, res, true)

@@ -179,7 +179,7 @@ func (ln *lane) leave(recovered bool) {
 	<-ln.turn
 }
 
-// clearLosses needs ln.mu.
+// clearLosses ends the pause after lost connections. The caller holds ln.mu.
 func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0

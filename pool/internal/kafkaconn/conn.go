@@ -142,30 +142,29 @@ func (c *Conn) noteThrottle(resp kafkawire.Response, v kafkawire.Version) {
 // received a password could repeat it.
 func (c *Conn) Redact(message string) string { return redact(c.in.secret, message) }
 
-// Brokers asks for the brokers of the cluster. Metadata v0 cannot be asked for no topics.
+// Brokers asks for the brokers of the cluster.
 func (c *Conn) Brokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
 	v, err := c.Version(kafkawire.APIKeyMetadata)
 	if err != nil {
 		return nil, err
 	}
-	resp := &brokersOnly{}
-	if err := c.call(ctx, &kafkawire.MetadataRequest{AllTopics: v == 0}, resp, v); err != nil {
+	req, resp := BrokersOnly(v)
+	if err := c.call(ctx, req, resp, v); err != nil {
 		return nil, err
 	}
 	return &resp.MetadataResponse, nil
 }
 
-// brokersOnly is a Metadata response without its topics. v0 has all topics of the cluster, and decoded they
-// take many times their bytes.
-type brokersOnly struct{ kafkawire.MetadataResponse }
-
-func (r *brokersOnly) Decode(src []byte, v kafkawire.Version) error { return r.DecodeBrokers(src, v) }
-
-// AskVersions sends ApiVersions again, as a sign of life from servers that do not offer Metadata, such as
-// some proxies.
-func (c *Conn) AskVersions(ctx context.Context) error {
-	return c.call(ctx, c.cfg.APIVersionsRequest(), &kafkawire.APIVersionsResponse{}, c.versions.apiVersions)
+// BrokersOnly returns the smallest Metadata request of a version, and the response to fill. v0 always lists all topics.
+func BrokersOnly(v kafkawire.Version) (*kafkawire.MetadataRequest, *BrokerList) {
+	return &kafkawire.MetadataRequest{AllTopics: v == 0}, new(BrokerList)
 }
+
+// A BrokerList is a Metadata response that skips its topics, which would take many times their bytes in memory.
+type BrokerList struct{ kafkawire.MetadataResponse }
+
+// Decode implements [kafkawire.Response].
+func (r *BrokerList) Decode(src []byte, v kafkawire.Version) error { return r.DecodeBrokers(src, v) }
 
 // call exchanges one request.
 func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.Response, v kafkawire.Version) error {

@@ -20,8 +20,10 @@ type Versions struct {
 	// "4.4 or later"; "" if none does.
 	Release string
 
+	// APIVersions is the version of ApiVersions that the broker responded to, or -1.
+	APIVersions kafkawire.Version
+
 	// The other versions in use; -1 if there is none.
-	apiVersions      kafkawire.Version
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version
@@ -34,7 +36,7 @@ var assumedVersions = Versions{
 	APIs:        []kafkawire.APIVersionRange{{Key: kafkawire.APIKeyMetadata}, {Key: kafkawire.APIKeyFindCoordinator}},
 	Assumed:     true,
 	Release:     "before 0.10",
-	apiVersions: noAPIVersions,
+	APIVersions: noAPIVersions,
 }
 
 // maxAPIs is far more than the APIs of any broker. It bounds the memory that a list can take.
@@ -42,7 +44,7 @@ const maxAPIs = 1000
 
 // newVersions takes the versions from the broker's list. answered is the version of the response.
 func newVersions(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) *Versions {
-	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), apiVersions: answered}
+	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: answered}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {
 		v.APIs = append(v.APIs, kafkawire.APIVersionRange{Key: kafkawire.APIKeyAPIVersions, Min: answered, Max: answered})
 	}

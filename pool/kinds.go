@@ -1,0 +1,144 @@
+package pool
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// MadeUpKey is the prefix of the groups and transactional ids that coordsvc invents to probe a partition. They don't
+// exist, so a request for them never waits for a commit.
+const MadeUpKey = "coordsvc-probe"
+
+// A wait says what a request can wait for inside a broker. A greater one does more harm.
+type wait uint8
+
+const (
+	never        wait = iota // the broker responds from memory
+	inQueue                  // it waits for the controller or a commit, without holding a thread
+	onThread                 // it waits for a disk or a lock, and holds one of the broker's few threads
+	forZooKeeper             // it holds a thread until ZooKeeper returns
+)
+
+// A requestKind says how the pool treats some requests of an API.
+type requestKind struct {
+	api kafkawire.APIKey
+	// only limits the row to some requests of the API. Nil matches all of them.
+	only  func(*Lease, kafkawire.Request) bool
+	waits wait
+	// slow allows a large response, and keeps a late one from counting against the broker's health.
+	slow bool
+	// likePing marks a request that costs the broker no more than a ping, so it needs no ping before it.
+	likePing bool
+}
+
+// requestKinds has at least one row for each API that a lease can send. The first row that matches counts. Choose a
+// wait only after reading Kafka's source, both for ZooKeeper and for KRaft. A test compares this table with the one in
+// docs/operations.md.
+var requestKinds = []requestKind{
+	{api: kafkawire.APIKeyFindCoordinator}, // unless it creates its topic, see [Lease.ExpectZooKeeper]
+	{api: kafkawire.APIKeyAPIVersions, likePing: true},
+	{api: kafkawire.APIKeyMetadata, only: isAsSmallAsAPing, likePing: true},
+	{api: kafkawire.APIKeyMetadata, only: countsMemory, slow: true},
+	{api: kafkawire.APIKeyMetadata},
+	{api: kafkawire.APIKeyDescribeACLs},
+	{api: kafkawire.APIKeyDescribeCluster},
+	{api: kafkawire.APIKeyDescribeConfigs, only: isForBrokerConfigs, likePing: true},
+	{api: kafkawire.APIKeyDescribeConfigs, only: usesZooKeeper, waits: forZooKeeper, slow: true},
+	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true},
+	{api: kafkawire.APIKeyDescribeQuorum, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyListPartitionReassignments, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyListGroups, waits: inQueue},
+	{api: kafkawire.APIKeyListTransactions, waits: onThread},
+	{api: kafkawire.APIKeyOffsetFetch, only: isForMadeUpKey, waits: inQueue},
+	{api: kafkawire.APIKeyOffsetFetch, only: queuesGroups, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyOffsetFetch, waits: onThread, slow: true},
+	{api: kafkawire.APIKeyDescribeTransactions, only: isForMadeUpKey, waits: inQueue},
+	{api: kafkawire.APIKeyDescribeTransactions, waits: onThread, slow: true},
+	{api: kafkawire.APIKeyDescribeGroups, only: queuesGroups, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyDescribeGroups, waits: onThread, slow: true},
+	{api: kafkawire.APIKeyConsumerGroupDescribe, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyShareGroupDescribe, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyStreamsGroupDescribe, waits: inQueue, slow: true},
+	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
+}
+
+// kindOf returns the kind of the request that can do the most harm. For an API without a row, it assumes the worst.
+func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
+	for n, req := range reqs {
+		api := req.APIKey()
+		kind := requestKind{api: api, waits: onThread}
+		if row := slices.IndexFunc(requestKinds, func(k requestKind) bool { return k.api == api && (k.only == nil || k.only(l, req)) }); row >= 0 {
+			kind = requestKinds[row]
+		}
+		if n == 0 || kind.waits > worst.waits {
+			worst = kind
+		}
+	}
+	if l.expectsZooKeeper {
+		worst.waits = forZooKeeper
+	}
+	worst.slow = worst.slow || l.expectsSlow
+	worst.likePing = worst.likePing && !worst.slow && len(reqs) == 1
+	return worst
+}
+
+// isAsSmallAsAPing is always true in Metadata v0, where even a ping lists all topics.
+func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
+	const fewTopics = 10
+	r, ok := req.(*kafkawire.MetadataRequest)
+	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
+}
+
+// countsMemory reports whether the caller limits the memory of its responses, as inspections do and lookups don't.
+func countsMemory(l *Lease, _ kafkawire.Request) bool { return l.yields }
+
+func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {
+	r, ok := req.(*kafkawire.DescribeConfigsRequest)
+	return ok && !slices.ContainsFunc(r.Resources, func(r kafkawire.ConfigResource) bool { return r.Type != kafkawire.ConfigResourceBroker })
+}
+
+func isForMadeUpKey(_ *Lease, req kafkawire.Request) bool {
+	switch r := req.(type) {
+	case *kafkawire.OffsetFetchRequest:
+		return strings.HasPrefix(r.GroupID, MadeUpKey)
+	case *kafkawire.DescribeTransactionsRequest:
+		return len(r.TransactionalIDs) == 1 && strings.HasPrefix(r.TransactionalIDs[0], MadeUpKey)
+	default:
+		return false
+	}
+}
+
+// queuesGroups reports whether the broker has the group coordinator of Kafka 4.0, which came with DescribeCluster v2.
+func queuesGroups(l *Lease, _ kafkawire.Request) bool {
+	return l.conn.Versions().Common(kafkawire.APIKeyDescribeCluster) >= 2
+}
+
+func usesZooKeeper(l *Lease, _ kafkawire.Request) bool { return l.UsesZooKeeper() }
+
+// UsesZooKeeper reports whether the broker keeps the state of the cluster in ZooKeeper.
+func (l *Lease) UsesZooKeeper() bool {
+	const (
+		leaderAndIsr kafkawire.APIKey  = 4  // KRaft does not offer it
+		firstOfKRaft kafkawire.Version = 10 // of Metadata
+	)
+	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
+}
+
+// ExpectZooKeeper treats all requests until Release like those for topic configs, which wait for ZooKeeper. Call it
+// before a lookup that may create its internal topic, if [Lease.UsesZooKeeper] is true.
+func (l *Lease) ExpectZooKeeper() {
+	l.mustBeHeld("ExpectZooKeeper")
+	l.expectsZooKeeper = true
+	l.expectsSlow = true
+}
+
+// ExpectSlow allows responses of 32 MiB until Release, and keeps a late one from making the pool avoid the broker.
+//
+// Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
+func (l *Lease) ExpectSlow() {
+	l.mustBeHeld("ExpectSlow")
+	l.expectsSlow = true
+}
