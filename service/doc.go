@@ -1,11 +1,20 @@
-// Package service implements the RPCs, in the files rpc_*.go. The other files are the Finder,
-// which looks up keys, and reasons.go with the error contract. internal/inspect reads the
-// partitions behind the keys, and internal/verdict decides whether brokers may stop.
+// Package service finds the Kafka brokers that coordinate keys, and implements the RPCs of coordsvc.
 //
-// The path of a key from [Finder.Find] to its result:
+// To look up keys in your own program, put a [Finder] on a pool of connections:
+//
+//	finder := service.NewFinder(cluster, service.FinderConfig{})
+//	defer finder.Close(ctx)
+//	results, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{"orders", "billing"})
+//
+// Each [Result] has a coordinator or an error. To serve the gRPC API, add a [CoordinatorService] for each Kafka cluster
+// to [Clusters], and register that with your server.
+package service
+
+// The files rpc_*.go implement the RPCs, and reasons.go has the contract of their errors. The other files are the
+// Finder, which imports neither gRPC nor protobuf. A key takes this path from Find to its result:
 //
 //  1. Find makes a lookup for each key. If two calls want the same key at the same time, the
-//     second joins the lookup of the first, unless that was sent already (pending.go).
+//     second joins the lookup of the first, unless that was already sent (pending.go).
 //  2. The first pending key starts a batch. If the Finder is busy, the batch waits up to
 //     0.5 ms for more keys.
 //  3. The batch waits for a connection, and only then takes keys. From here on no call can
@@ -14,14 +23,11 @@
 //  5. Find returns when all of its keys have a final result, or at its deadline. retry.go has
 //     the table of what is final.
 //  6. Every other key becomes pending again, and avoids the brokers that it has tried.
-//  7. If a broker is slow, the keys go to another one, too: after at most 1 s if it is silent,
-//     else after half of the call's time. The first final result counts (hedge.go).
-//  8. Keys whose requests were lost twice in a row are looked up apart, to find the one to
-//     blame (isolate.go).
+//  7. If a broker is slow, the keys also go to another broker: after at most 1 s if it is silent,
+//     and otherwise after half of the call's time. The first final result counts (hedge.go).
+//  8. Keys whose requests were lost twice in a row are looked up separately, to find the key
+//     that breaks them (isolate.go).
 //
 // A call with 200 or more groups or transactional ids takes this path with a few keys of each
 // partition. If the brokers have no authorizer, the other keys get the result of their
 // partition (by_partition.go).
-//
-// The files of the Finder import neither gRPC nor protobuf. A linter rule checks this.
-package service

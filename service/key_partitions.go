@@ -78,12 +78,12 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 	ctx, end := s.memory.BeginCall(ctx)
 	defer end() //nolint:errcheck // a read without memory counts nothing
 	w := new(watched)
-	view, quorum, err := watch.Read(ctx)
+	view, err := watch.Read(ctx)
 	if err != nil || view.Doubted() {
 		return w
 	}
 	w.health.QuorumUp = !view.Evidence.Frozen
-	w.health.QuorumKnown = view.Evidence.Frozen || showsQuorum(view, quorum)
+	w.health.QuorumKnown = view.Evidence.Frozen || showsQuorum(view)
 	s.roster.Refresh(ctx)
 	disks := s.roster.FailedDisks()
 	for n := range view.Topics {
@@ -100,7 +100,8 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 }
 
 // showsQuorum reports whether a read would have noticed an outage. Only the settings of topics need ZooKeeper.
-func showsQuorum(view *inspect.View, q *inspect.Quorum) bool {
+func showsQuorum(view *inspect.View) bool {
+	q := view.Quorum
 	if q != nil && q.ZooKeeper {
 		return slices.ContainsFunc(view.Topics, func(t inspect.Topic) bool { return t.MinInSync > 0 })
 	}

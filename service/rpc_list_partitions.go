@@ -30,7 +30,6 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		if err != nil {
 			return nil, inspectionFailure(err)
 		}
-		s.inspector.AddQuorum(ctx, view)
 		return s.adviser().listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
 	}
 	facts, err := s.inspector.Facts(ctx)

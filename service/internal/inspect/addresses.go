@@ -35,13 +35,12 @@ func (i *Inspector) confirm(ctx context.Context, view *View) {
 	}
 }
 
-// acquireBehind returns a connection to a broker. If its address is at fault, it returns one to the broker that
-// coordsvc reaches instead.
-func (i *Inspector) acquireBehind(ctx context.Context, view *View, node int32) (*pool.Lease, error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
+// askBehind is askNode, but if the address of the broker is at fault, it asks the broker that coordsvc reaches instead.
+func askBehind[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
+	value, err := askNode(ctx, cluster, node, ask)
 	p, misled := errors.AsType[*AddressProblem](err)
 	if !misled {
-		return lease, err
+		return value, err
 	}
 	var want pool.Want
 	for _, a := range view.addresses {
@@ -49,7 +48,7 @@ func (i *Inspector) acquireBehind(ctx context.Context, view *View, node int32) (
 			want.Addr = net.JoinHostPort(a.Host, decimal(a.Port))
 		}
 	}
-	return i.cluster.AcquireFor(ctx, want)
+	return askAt(ctx, cluster, want, ask)
 }
 
 // Unidentified returns a gap for the brokers whose addresses may lead to other brokers, if an ACL would show it.
@@ -90,11 +89,9 @@ func (i *Inspector) mayMislead(view *View, topic *Topic, node int32) bool {
 
 // misleads returns a problem if the list that came from the address of a broker is that of another broker.
 func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err == nil {
-		defer lease.Release()
-		err = lease.Identify(ctx, t, sample(list))
-	}
+	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
+		return nil, lease.Identify(ctx, t, sample(list))
+	})
 	errors.As(err, &p)
 	return p
 }
@@ -122,9 +119,7 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	ctx, cancel := context.WithTimeout(reads.WithoutLinger(ctx), searchTimeout)
 	defer cancel()
 	var p *AddressProblem
-	l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
-		return i.list(ctx, topic.KeyType, node)
-	})
+	l, err := i.list(ctx, topic.KeyType, node, view.began)
 	if !errors.As(err, &p) && err == nil && !l.loading {
 		p = i.misleads(ctx, topic.KeyType, node, l.keys)
 	}

@@ -2,12 +2,10 @@ package inspect
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
@@ -20,10 +18,45 @@ const (
 	hedgeAfter = time.Second
 )
 
-// anyBroker calls ask with a connection to any broker that the context allows (withSources). If ask fails, it tries another
-// broker, because the first one may be starting or stopping. If ask is slow, it runs a second
-// time meanwhile, and the first success counts. An error comes with the last value of ask.
-func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(context.Context, *pool.Lease) (T, error)) (T, error) {
+// A request sends something on a connection, and returns what it has learned.
+type request[T any] func(context.Context, *pool.Lease) (T, error)
+
+// askNode sends a request to one broker.
+func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask request[T]) (T, error) {
+	return askAt(ctx, cluster, pool.Want{Node: &node}, ask)
+}
+
+// askAt sends a request to a broker that want accepts.
+func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, ask request[T]) (value T, err error) {
+	lease, err := cluster.AcquireFor(ctx, want)
+	if err != nil {
+		return value, err
+	}
+	defer lease.Release()
+	return ask(ctx, lease)
+}
+
+// askShared is askNode for a large response, which concurrent calls share if they use the same id.
+func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
+	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
+	return value, cluster.NameQuota(err, pool.Want{Node: &node})
+}
+
+// each calls f for all elements of a list at the same time, and returns the results in the order of the list.
+func each[E, R any](list []E, f func(E) R) []R {
+	results := make([]R, len(list))
+	var wait sync.WaitGroup
+	for n, element := range list {
+		wait.Go(func() { results[n] = f(element) })
+	}
+	wait.Wait()
+	return results
+}
+
+// askAny sends a request to one of the sources, which are usually [View.sources]. Without sources, it uses any broker.
+// If the request fails, it tries the next broker, because the first may be starting or stopping. If the request is
+// slow, a second broker gets it meanwhile, and the first success counts. An error comes with the last value of ask.
+func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -33,18 +66,14 @@ func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(conte
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan result, 2)
-	brokers := &attempts{cluster: cluster, sources: sourcesOf(ctx)}
+	brokers := &attempts{sources: sources}
 	try := func() {
-		var r result
-		r.err = brokers.inTurn(ctx, func(lease *pool.Lease) (err error) {
-			r.value, err = ask(ctx, lease)
-			return err
-		})
-		results <- r
+		value, err := askInTurn(ctx, cluster, brokers, ask)
+		results <- result{value, err}
 	}
 	running.Go(try)
 	var hedge <-chan time.Time
-	if cluster.Known() > 1 && len(sourcesOf(ctx)) != 1 {
+	if cluster.Known() > 1 && len(sources) != 1 {
 		hedge = time.After(hedgeAfter)
 	}
 	var r result
@@ -61,47 +90,32 @@ func anyBroker[T any](ctx context.Context, cluster *pool.Cluster, ask func(conte
 	return r.value, r.err
 }
 
-// attempts remembers which brokers have got a request.
-type attempts struct {
-	cluster *pool.Cluster
-	mu      sync.Mutex
-	tried   []string
-	sources []int32 // the next one comes first; empty for all brokers
-}
-
-// inTurn calls ask with one broker after the other, until it succeeds.
-func (a *attempts) inTurn(ctx context.Context, ask func(*pool.Lease) error) error {
+// askInTurn asks one broker after the other, until the request succeeds.
+func askInTurn[T any](ctx context.Context, cluster *pool.Cluster, brokers *attempts, ask request[T]) (value T, err error) {
 	for attempt := 1; ; attempt++ {
-		lease, err := a.acquire(ctx)
-		if err != nil && len(sourcesOf(ctx)) < 2 { // the pool has tried all brokers that may be used
-			return err
+		var lease *pool.Lease
+		lease, err = cluster.AcquireFor(ctx, brokers.next())
+		if err != nil && len(brokers.sources) < 2 { // the pool has tried all brokers that we may use
+			return value, err
 		}
 		if err == nil {
-			err = ask(lease)
+			brokers.note(lease.Addr())
+			value, err = ask(ctx, lease)
 			lease.Release()
 		}
 		if err == nil || attempt == maxAttempts || isFinal(err) || pause(ctx, retryPause) != nil {
-			return err
+			return value, err
 		}
 	}
 }
 
-// isFinal reports whether another broker would not help: the release cannot serve the request, the response does
-// not fit, or the request needs ZooKeeper.
-func isFinal(err error) bool {
-	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
-	return unsupported || errors.As(err, new(*reads.MemoryError)) || waitsForZooKeeper(err)
-}
+// attempts chooses the broker for each attempt of askAny.
+type attempts struct {
+	sources []int32
 
-func (a *attempts) acquire(ctx context.Context) (*pool.Lease, error) {
-	want := a.next()
-	lease, err := a.cluster.AcquireFor(ctx, want)
-	if err == nil && !slices.Contains(want.Avoid, lease.Addr()) {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.tried = append(a.tried, lease.Addr())
-	}
-	return lease, err
+	mu    sync.Mutex
+	count int
+	tried []string // addresses
 }
 
 func (a *attempts) next() pool.Want {
@@ -110,7 +124,12 @@ func (a *attempts) next() pool.Want {
 	if len(a.sources) == 0 {
 		return pool.Want{Avoid: slices.Clone(a.tried)}
 	}
-	node := a.sources[0]
-	a.sources = rotate(a.sources, 1)
-	return pool.Want{Node: &node}
+	a.count++
+	return pool.Want{Node: &a.sources[(a.count-1)%len(a.sources)]}
+}
+
+func (a *attempts) note(addr string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.tried = append(a.tried, addr)
 }

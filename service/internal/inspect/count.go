@@ -10,6 +10,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -147,8 +148,10 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	// No permission on the cluster shows all transactional ids. But if coordsvc may
 	// describe an id that nobody has heard of, it may describe all. Every broker checks
 	// the permission, whether it coordinates the id or not.
-	code, err := i.Probe(ctx, topic.KeyType, "coordsvc-probe", view.Brokers[0])
-	if err != nil || !denied(code) {
+	codes, err := askNode(ctx, i.cluster, view.Brokers[0], func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
+		return probe(ctx, lease, topic.KeyType, []string{probeKey})
+	})
+	if err != nil || !denied(codes[0]) {
 		return nil
 	}
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}

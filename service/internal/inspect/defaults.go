@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -27,12 +28,12 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 // readDefault needs a topic that inherits the default. It requests that topic only from the brokers that have not shown
 // their own settings, because with ZooKeeper only one broker at a time may get such a request.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
-	f.ownDefaults.done.Wait()
+	own := f.ownDefaults()
 	var highest int32
 	var others []int32
 	for _, node := range f.Brokers {
-		if n := slices.Index(f.roll.responded, node); n >= 0 && f.ownDefaults.values[n] > 0 {
-			highest = max(highest, f.ownDefaults.values[n])
+		if n := slices.Index(f.roll.responded, node); n >= 0 && own[n] > 0 {
+			highest = max(highest, own[n])
 		} else {
 			others = append(others, node)
 		}
@@ -41,42 +42,43 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
 
-// ownDefaults has min.insync.replicas from the settings of each broker that has responded to a roll call.
-type ownDefaults struct {
-	values []int32 // after done
-	done   sync.WaitGroup
+// beginOwnDefaults reads min.insync.replicas from the broker configs of all brokers that responded to the roll call. The
+// returned function waits for the values, which are 0 if a broker does not report them.
+func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() []int32 {
+	// Servers of other vendors may close the connection, so we ask only brokers whose configs have shown their id.
+	mayAsk := !i.cluster.IDsDenied() && len(roll.responded) > 1 // a single broker always counts as identified
+	var values []int32
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		ctx, cancel := halfOf(ctx)
+		defer cancel()
+		values = each(roll.responded, func(node int32) (minInSync int32) {
+			if mayAsk && i.cluster.Identified(node) {
+				minInSync, _ = askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))
+			}
+			return minInSync
+		})
+	})
+	return func() []int32 {
+		reading.Wait()
+		return values
+	}
 }
 
-// beginOwnDefaults asks only brokers that have shown their id in their settings. Other vendors may close the connection.
-func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) *ownDefaults {
-	d := &ownDefaults{values: make([]int32, len(roll.responded))}
-	if i.cluster.IDsDenied() || len(roll.responded) < 2 { // a single broker counts as identified
-		return d
-	}
-	for n, node := range roll.responded {
-		if i.cluster.Identified(node) {
-			d.done.Go(func() { d.values[n] = i.ownDefault(ctx, node) })
+// brokerConfig returns the request for a broker config that is a positive number. Its result is 0 if there is none.
+func brokerConfig(name string) request[int32] {
+	return func(ctx context.Context, lease *pool.Lease) (int32, error) {
+		if lease.Node() == kafkawire.NoNode {
+			return 0, errors.New("the node id of this broker is not known yet")
 		}
+		broker := kafkawire.ConfigResource{Type: kafkawire.ConfigResourceBroker, Name: decimal(lease.Node()), Settings: []string{name}}
+		var resp kafkawire.DescribeConfigsResponse
+		err := lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{broker}}, &resp)
+		if err != nil || len(resp.Resources) != 1 || resp.Resources[0].ErrorCode != kafkawire.ErrNone {
+			return 0, err
+		}
+		return positive(resp.Resources[0].Settings, name), nil
 	}
-	return d
-}
-
-// ownDefault returns 0 if the broker does not tell.
-func (i *Inspector) ownDefault(ctx context.Context, node int32) int32 {
-	ctx, cancel := halfOf(ctx)
-	defer cancel()
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return 0
-	}
-	defer lease.Release()
-	broker := kafkawire.ConfigResource{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{minInSyncSetting}}
-	var resp kafkawire.DescribeConfigsResponse
-	err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{broker}}, &resp)
-	if err != nil || len(resp.Resources) != 1 {
-		return 0
-	}
-	return readSettings(&resp.Resources[0]).MinInSync
 }
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
@@ -85,27 +87,25 @@ func (i *Inspector) ownDefault(ctx context.Context, node int32) int32 {
 func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	var mu sync.Mutex
-	var wait sync.WaitGroup
-	for _, node := range brokers {
-		wait.Go(func() {
-			lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-			if err != nil {
-				return
-			}
-			defer lease.Release()
-			if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
-				return
-			}
-			settings, err := describeSettings(ctx, lease, []string{topic})
-			mu.Lock()
-			defer mu.Unlock()
-			highest = max(highest, settings[topic].MinInSync)
-			if timedOut(err) && !notSeen.ZooKeeper {
-				notSeen = failed(err)
-			}
-		})
+	ask := func(ctx context.Context, lease *pool.Lease) (d brokerDefault, err error) {
+		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
+			return d, err
+		}
+		settings, err := describeSettings(ctx, lease, []string{topic})
+		if timedOut(err) {
+			d.notSeen = failed(err)
+		}
+		d.highest = settings[topic].MinInSync
+		return d, err
 	}
-	wait.Wait()
+	for _, d := range each(brokers, func(node int32) brokerDefault {
+		d, _ := askNode(ctx, i.cluster, node, ask)
+		return d
+	}) {
+		highest = max(highest, d.highest)
+		if d.notSeen.Failed && !notSeen.ZooKeeper {
+			notSeen = d.notSeen
+		}
+	}
 	return highest, notSeen
 }

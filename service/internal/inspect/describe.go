@@ -54,15 +54,6 @@ func descriptionGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the key exists, and its state", Cause: why}
 }
 
-// whyNotDescribed returns the cause for a request about keys that has failed.
-func whyNotDescribed(err error) Cause {
-	cause := failed(err)
-	if timedOut(err) && !cause.Overdue && !isThrottled(err) {
-		cause.Text = "the call ran out of time"
-	}
-	return cause
-}
-
 // Thousands of keys share each gap.
 var (
 	tooOldForGroups = descriptionGap(Cause{Text: "the broker offers no version of DescribeGroups that coordsvc speaks"})
@@ -75,7 +66,6 @@ var (
 
 // describe adds the descriptions of keys that one broker coordinates. An error for a key changes its finding.
 func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
-	lease.ExpectSlow()
 	for some := range slices.Chunk(all, describedPerRequest) {
 		var err error
 		if t == kafkawire.KeyTypeTransaction {

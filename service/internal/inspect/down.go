@@ -117,13 +117,10 @@ func (r *Roster) read(before *members, avoid []string) {
 	defer a.Release()
 	ctx, cancel := context.WithTimeout(a.Yielding(context.Background()), reads.Timeout)
 	defer cancel()
-	var m *members
-	lease, err := r.cluster.AcquireFor(ctx, pool.Want{Avoid: avoid})
-	if err == nil {
-		m, err = readMembers(ctx, lease, before)
+	m, err := askAt(ctx, r.cluster, pool.Want{Avoid: avoid}, func(ctx context.Context, lease *pool.Lease) (*members, error) {
 		avoid = []string{lease.Addr()}
-		lease.Release()
-	}
+		return readMembers(ctx, lease, before)
+	})
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.err = err
@@ -144,7 +141,6 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 			return before, err
 		}
 	}
-	lease.ExpectSlow()
 	m := &members{at: time.Now(), all: map[int32]kafkawire.MetadataBroker{}, hidden: true}
 	all := &eachTopic{visit: m.add}
 	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, all)

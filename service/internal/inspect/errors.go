@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
-	"github.com/coordsvc/coordsvc/pool"
 )
 
 // ErrNoTopic means that the cluster has no internal topic yet, so no broker coordinates
@@ -21,10 +20,6 @@ func (e *WrongPartitionError) Error() string { return e.Problem }
 type WrongBrokersError struct{ Problem string }
 
 func (e *WrongBrokersError) Error() string { return e.Problem }
-
-func isInvalid(err error) bool { return pool.KindOf(err) == pool.InvalidAnswer }
-
-func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) }
 
 // codeError is an error code in a response.
 type codeError kafkawire.ErrorCode

@@ -2,8 +2,8 @@ package inspect
 
 import (
 	"context"
+	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,7 +33,7 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	if i.seen[t].Load() {
 		return nil, nil //nolint:nilnil // nil is the good result
 	}
-	view, err := i.bareView(ctx, []kafkawire.KeyType{t})
+	view, err := i.bareView(ctx, nil, []kafkawire.KeyType{t})
 	if err == nil {
 		err = i.findMissing(ctx, view)
 	}
@@ -98,42 +98,37 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, key
 	}
 	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
 	defer cancel()
-	var mu sync.Mutex
-	refused := map[string]kafkawire.ErrorCode{}
 	var serves atomic.Bool
-	var wait sync.WaitGroup
-	for _, node := range view.Brokers {
-		wait.Go(func() {
-			if lease, err := i.acquireBehind(ctx, view, node); err == nil {
-				probeUntil(ctx, lease, topic.KeyType, keys, &serves, func(key string, code kafkawire.ErrorCode) {
-					mu.Lock()
-					defer mu.Unlock()
-					refused[key] = code
-				})
-				lease.Release()
-			}
-			if !serves.Load() && len(i.Keys(ctx, view, topic, []int32{node})[0].List) > 0 {
-				serves.Store(true)
-			}
-		})
+	refused := map[string]kafkawire.ErrorCode{}
+	for _, denials := range each(view.Brokers, func(node int32) map[string]kafkawire.ErrorCode {
+		denials, _ := askBehind(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
+		if !serves.Load() && len(i.Keys(ctx, view, topic, []int32{node})[0].List) > 0 {
+			serves.Store(true)
+		}
+		return denials
+	}) {
+		maps.Copy(refused, denials)
 	}
-	wait.Wait()
 	return serves.Load(), refused
 }
 
-// probeUntil probes keys at one broker until serves is true, and reports the denied ones.
-func probeUntil(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string, serves *atomic.Bool, refuse func(string, kafkawire.ErrorCode)) {
-	for some := range slices.Chunk(keys, probesPerRound) {
-		codes, err := probe(ctx, lease, t, some)
-		for n, code := range codes {
-			if denied(code) {
-				refuse(some[n], code)
-			} else if served(code) || code == kafkawire.ErrCoordinatorLoadInProgress {
-				serves.Store(true)
+// probeUntil returns a request that probes keys until any broker has set serves. Its result has the denied keys.
+func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
+	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
+		denials := map[string]kafkawire.ErrorCode{}
+		for some := range slices.Chunk(keys, probesPerRound) {
+			codes, err := probe(ctx, lease, t, some)
+			for n, code := range codes {
+				if denied(code) {
+					denials[some[n]] = code
+				} else if served(code) || code == kafkawire.ErrCoordinatorLoadInProgress {
+					serves.Store(true)
+				}
+			}
+			if err != nil || serves.Load() {
+				return denials, err
 			}
 		}
-		if err != nil || serves.Load() {
-			return
-		}
+		return denials, nil
 	}
 }

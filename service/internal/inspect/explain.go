@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -140,7 +139,6 @@ func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, err
 		if err != nil {
 			return nil, err
 		}
-		ctx := view.within(ctx)
 		all, err := i.explain(ctx, view, q)
 		settled := !slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding == PartitionsChanged })
 		if err != nil || settled {
@@ -172,10 +170,7 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		i.checkOtherType(ctx, view, all, q)
 		return all, nil
 	}
-	var quorum sync.WaitGroup
-	defer quorum.Wait()
-	quorum.Go(func() { i.AddQuorum(ctx, view) })
-	found, err := i.find(ctx, q.KeyType, q.Keys, q.LookUp)
+	found, err := i.find(ctx, view, q.KeyType, q.Keys, q.LookUp)
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +180,6 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		all[n].setFinding(compare(all[n].Partition, &found[n]))
 	}
 	i.askCoordinators(ctx, view, all, q.detail())
-	quorum.Wait()
 	for n := range all {
 		all[n].addHealth(view)
 	}

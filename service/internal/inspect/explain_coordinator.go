@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -50,36 +49,30 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 
 func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, how detail) {
 	began := time.Now()
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err == nil {
-		defer lease.Release()
-		err = probeAll(ctx, lease, t, all)
-	}
-	if err != nil {
-		open := withFinding(all, "")
-		excused := len(open) < len(all) || time.Since(began) < fairWait
-		finding, trouble := blame(err, excused)
-		for _, e := range open {
-			e.Finding, e.Trouble = finding, trouble
-			e.response = responseAfter(err, excused)
+	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
+		if err := probeAll(ctx, lease, t, all); err != nil {
+			return nil, err
 		}
-	}
-	if !Listable(t) {
-		if err == nil {
+		if !Listable(t) {
 			i.askShareCoordinator(ctx, lease, node, all)
+			return nil, nil
 		}
+		return nil, describe(ctx, lease, t, withFinding(all, Serving), how)
+	})
+	if err == nil {
 		return
 	}
-	serving := withFinding(all, Serving)
-	if err == nil {
-		err = describe(ctx, lease, t, serving, how)
+	open := withFinding(all, "")
+	excused := len(open) < len(all) || time.Since(began) < fairWait
+	finding, trouble := blame(err, excused)
+	for _, e := range open {
+		e.Finding, e.Trouble = finding, trouble
+		e.response = responseAfter(err, excused)
 	}
-	if err != nil {
-		gap := descriptionGap(whyNotDescribed(err))
-		for _, e := range serving {
-			if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
-				e.DescriptionNotSeen = gap
-			}
+	gap := descriptionGap(whyNotDescribed(err))
+	for _, e := range withFinding(all, Serving) {
+		if Listable(t) && e.Description == nil && e.DescriptionNotSeen == nil {
+			e.DescriptionNotSeen = gap
 		}
 	}
 }
@@ -110,28 +103,6 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 
 func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
-}
-
-// fairWait is how long a broker must be silent before coordsvc calls it unreachable.
-const fairWait = time.Second
-
-// blame returns the finding for keys whose request failed. A timeout is not the fault of a broker
-// that is excused: it answered other requests, or had too little time.
-func blame(err error, excused bool) (Finding, Trouble) {
-	if isThrottled(err) {
-		return NotChecked, Trouble{Text: reason(err)}
-	}
-	ranOutOfTime := excused && timedOut(err) && !failed(err).Overdue
-	if pool.KindOf(err) == pool.Exhausted || ranOutOfTime {
-		return NotChecked, Trouble{}
-	}
-	trouble := Trouble{Text: reason(err), NoAddress: errors.Is(err, pool.ErrUnknownBroker), Invalid: isInvalid(err)}
-	errors.As(err, &trouble.Problem)
-	return Unreachable, trouble
-}
-
-func timedOut(err error) bool {
-	return errors.Is(err, context.DeadlineExceeded) || pool.KindOf(err) == pool.Timeout
 }
 
 // probeAll asks a coordinator whether it serves the keys. It loads and serves whole partitions, so one key of

@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"errors"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -38,24 +37,12 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 		brokers int
 		kraft   bool
 	}
-	f, _ := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (f facts, err error) {
-		setting := FactorSetting(topic.KeyType)
-		node := lease.Node()
-		if node == kafkawire.NoNode {
-			return f, errors.New("the node id of this broker is not known yet")
-		}
-		var resp kafkawire.DescribeConfigsResponse
-		err = lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
-			{Type: kafkawire.ConfigResourceBroker, Name: decimal(node), Settings: []string{setting}},
-		}}, &resp)
+	f, _ := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
+		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {
-			return f, err
+			return facts{}, err
 		}
-		if len(resp.Resources) == 1 {
-			f.factor = positive(resp.Resources[0].Settings, setting)
-		}
-		f.brokers, f.kraft = registered(ctx, lease), !lease.UsesZooKeeper()
-		return f, nil
+		return facts{factor, registered(ctx, lease), !lease.UsesZooKeeper()}, nil
 	})
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
 	if int(e.Factor) > e.Brokers {

@@ -3,9 +3,9 @@ package inspect
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
@@ -32,33 +32,24 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	ctx, cancel := context.WithTimeout(reads.Optional(ctx), confirmTimeout)
 	defer cancel()
 	other := &Topic{KeyType: OtherType(q.KeyType)}
-	var mu sync.Mutex
-	var wait sync.WaitGroup
-	for _, node := range view.Brokers {
-		if slices.Contains(view.Evidence.Silent, node) {
-			continue
+	ask := func(ctx context.Context, lease *pool.Lease) ([]*Explanation, error) {
+		asked := make([]*Explanation, len(absent))
+		for k, n := range absent {
+			asked[k] = &Explanation{Key: q.Keys[n], Topic: other}
 		}
-		wait.Go(func() {
-			asked := make([]*Explanation, len(absent))
-			for k, n := range absent {
-				asked[k] = &Explanation{Key: q.Keys[n], Topic: other}
-			}
-			lease, err := i.acquireBehind(ctx, view, node)
-			if err != nil {
-				return
-			}
-			defer lease.Release()
-			_ = describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName}) // after an error, the hint is missing
-			mu.Lock()
-			defer mu.Unlock()
-			for k, n := range absent {
-				if d := asked[k].Description; d != nil && d.Exists {
-					all[n].Description = &Description{OtherType: true} // keys can share the old one
-				}
-			}
-		})
+		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
 	}
-	wait.Wait()
+	brokers := slices.DeleteFunc(slices.Clone(view.Brokers), func(node int32) bool { return slices.Contains(view.Evidence.Silent, node) })
+	for _, asked := range each(brokers, func(node int32) []*Explanation {
+		asked, _ := askBehind(ctx, i.cluster, view, node, ask) // after an error, only the hint is missing
+		return asked
+	}) {
+		for k, e := range asked {
+			if e.Description != nil && e.Description.Exists {
+				all[absent[k]].Description = &Description{OtherType: true} // a new one, because keys can share the old one
+			}
+		}
+	}
 }
 
 func anyName(string) bool { return true }

@@ -76,13 +76,10 @@ func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation
 	}
 	var waited time.Duration
 	for next := firstPause; ; next = min(2*next, window-waited) {
-		lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-		if err != nil {
-			return open, err
-		}
-		lease.ExpectSlow()
-		open, err = look(ctx, lease, open)
-		lease.Release()
+		_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (_ any, err error) {
+			open, err = look(ctx, lease, open)
+			return nil, err
+		})
 		if err != nil || len(open) == 0 || waited >= window {
 			return open, err
 		}

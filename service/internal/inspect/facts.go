@@ -20,7 +20,6 @@ var AllKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeT
 type Facts struct {
 	*View
 
-	Quorum *Quorum
 	Survey *Survey
 	// CutOff are brokers that respond, although they are behind the quorum or the others do not list them.
 	CutOff []int32
@@ -41,73 +40,42 @@ type Facts struct {
 	// AddressProblems may be why brokers of the survey are silent.
 	AddressProblems []AddressProblem
 
-	snapshot    *snapshot // nil until a fact needs one
-	ownDefaults *ownDefaults
-	fenced      []int32 // only if a node that is not listed follows the quorum
+	snapshot    *snapshot      // nil until a fact needs one
+	ownDefaults func() []int32 // see beginOwnDefaults
+	fenced      []int32        // only if a node that is not listed follows the quorum
 }
 
-// Facts reads the quorum, and the internal topics of all key types from a broker that keeps up with it. On a slow link,
-// each request that waits for another one counts, so it also begins to read all topics.
+// Facts reads the quorum and the internal topics of all key types. On a slow link, every request that waits for
+// another costs a round trip, so Facts also begins to read all topics and the brokers' defaults.
 func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	began := time.Now()
 	i.cluster.Prepare()
-	first, err := i.askFirst(ctx, AllKeyTypes)
+	f := new(Facts)
+	view, err := i.currentView(ctx, viewPlan{
+		types: AllKeyTypes, quorum: quorumAlways, complete: i.completeView,
+		afterFirst: func(first firstResponse) { i.beginSnapshot(ctx, first, began) },
+		afterRoll:  func(roll *rollCall) { f.ownDefaults = i.beginOwnDefaults(ctx, roll) },
+		read: func(ctx context.Context, roll *rollCall, began time.Time) (view *View, err error) {
+			f.snapshot = nil
+			if view, err = askAny(ctx, i.cluster, roll.sources, readSmallView); view != nil || err != nil {
+				return view, err
+			}
+			if f.snapshot, err = i.currentSnapshot(ctx, roll, began); err != nil {
+				return nil, err
+			}
+			return f.snapshot.view.clone(), nil
+		},
+	})
 	if err != nil {
 		return nil, err
 	}
-	if first.view == nil || !first.view.Redpanda {
-		i.beginSnapshot(withSources(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node))), began)
-	}
-	roll := i.callRoll(ctx, first)
-	defaults := i.beginOwnDefaults(ctx, roll)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	quorums := make(chan *Quorum, 1)
-	elsewhere := withSources(ctx, rotate(roll.sources, 1)) // so that it needs no second connection to a broker
-	go func() { quorums <- i.quorum(elsewhere, began) }()
-	f, err := i.readFacts(ctx, roll, began)
-	if err != nil {
-		return nil, err
-	}
-	quorum := <-quorums
-	if roll.dropBehind(quorum) && len(roll.sources) > 0 { // the view may be from that broker
-		roll.view = nil
-		if f, err = i.readFacts(ctx, roll, time.Now()); err != nil {
-			return nil, err
-		}
-	}
-	f.Quorum = quorum.seenWith(f.View)
-	f.ownDefaults = defaults
-	f.addRollCall(roll)
-	f.addQuorum(quorum)
+	f.View = view
 	f.CutOff = f.cutOff()
-	i.findFenced(f.within(ctx), f)
+	i.findFenced(ctx, f)
 	return f, nil
 }
 
-// readFacts returns facts that have only a view, which comes from a source and was requested after began.
-func (i *Inspector) readFacts(ctx context.Context, roll *rollCall, began time.Time) (f *Facts, err error) {
-	ctx = withSources(ctx, roll.sources)
-	f = &Facts{View: roll.view}
-	if f.View == nil {
-		f.View, err = anyBroker(ctx, i.cluster, readSmallView)
-	}
-	if err == nil && f.View == nil {
-		if f.snapshot, err = i.currentSnapshot(ctx, roll, began); err == nil {
-			f.View = f.snapshot.view.clone()
-		}
-	}
-	if err != nil {
-		return nil, err
-	}
-	f.began = began
-	if err := i.completeView(ctx, f.View); err != nil {
-		return nil, err
-	}
-	return f, nil
-}
-
-// readSmallView returns nil if the broker would have to list all topics. Calls share that read.
+// readSmallView returns nil if the broker would have to list all topics, because calls share that read as a snapshot.
 func readSmallView(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
 		return nil, nil //nolint:nilnil // the caller then takes the view of a snapshot
@@ -126,7 +94,6 @@ func (view *View) clone() *View {
 // Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
 // counted returns the brokers whose keys of a topic the survey counts.
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32, lookUp LookUp) {
-	ctx = f.within(ctx)
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
 	var raised []int32
@@ -167,7 +134,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		f.TopicsNotSeen = failed(err)
 		return nil
 	}
-	wait.Go(func() { f.Visibility = i.visibility(ctx, s, f.began, brokers) })
+	wait.Go(func() { f.Visibility = i.visibility(ctx, f, brokers) })
 
 	reader := &partitions.Reader{Release: s.release, Running: s.running}
 	f.UserTopics = make([]UserTopic, 0, len(s.Topics))
@@ -205,7 +172,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 
 // agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
 func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []string, internal <-chan brokerDefault) (_ []Settings, defaultsNotSeen Cause) {
-	list := i.settings(ctx, f.snapshot, topics)
+	list := i.settings(ctx, f, topics)
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })
 	if first < 0 {
 		return list, Cause{}

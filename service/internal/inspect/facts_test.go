@@ -234,10 +234,10 @@ func TestNodesByName(t *testing.T) {
 		View: &View{Brokers: []int32{1, 2, 3}, addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},
 		}},
-		Quorum: &Quorum{Voters: []int32{1, 8, 9}, addresses: []kafkawire.MetadataBroker{
-			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9093}, {NodeID: 8, Host: "10.0.0.2", Port: 9093}, {NodeID: 9, Host: "kafka-10.eu.example", Port: 9093},
-		}},
 	}
+	f.Quorum = &Quorum{Voters: []int32{1, 8, 9}, addresses: []kafkawire.MetadataBroker{
+		{NodeID: 1, Host: "kafka-1.eu.example", Port: 9093}, {NodeID: 8, Host: "10.0.0.2", Port: 9093}, {NodeID: 9, Host: "kafka-10.eu.example", Port: 9093},
+	}}
 	for host, want := range map[string][]int32{
 		"kafka-1": {1}, "KAFKA-1.eu.example.": {1}, "kafka-10.eu": {9}, "10.0.0.2": {2, 8}, "10.0.0.2:9092": {2}, "::1": {3}, "[::1]:9092": {3},
 		"10.0": nil, "kafka": nil, "kafka-1.us.example": nil, "kafka-1:1": nil,

@@ -1,11 +1,5 @@
 package inspect
 
-import (
-	"errors"
-
-	"github.com/coordsvc/coordsvc/pool"
-)
-
 // A Gap is a fact that coordsvc could not see.
 type Gap struct {
 	Kind GapKind
@@ -59,17 +53,5 @@ type Cause struct {
 	unserved bool // it has returned the keys of all partitions that it serves
 	unlisted bool // the broker never lists the keys
 }
-
-func failed(err error) Cause {
-	cause := Cause{Text: reason(err), Failed: true, Responds: isInvalid(err) || isThrottled(err)}
-	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
-		cause.Overdue = true
-		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final
-	}
-	return cause
-}
-
-// waitsForZooKeeper reports whether a request failed because it needs ZooKeeper.
-func waitsForZooKeeper(err error) bool { return err != nil && failed(err).ZooKeeper }
 
 var stillLoading = Cause{Text: "still loading", loading: true}

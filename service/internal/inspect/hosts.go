@@ -51,21 +51,23 @@ func hostsOf(m *metadata) (h Hosts) {
 	return h
 }
 
-// beginSnapshot starts a read of all topics, and does not wait for it. Its broker may turn out to be cut off, or
-// out of reach.
-func (i *Inspector) beginSnapshot(ctx context.Context, began time.Time) {
+// beginSnapshot starts to read all topics from the broker that responded first, and does not wait for the result. That
+// broker may turn out to be cut off, so currentSnapshot checks it later.
+func (i *Inspector) beginSnapshot(ctx context.Context, first firstResponse, began time.Time) {
+	if first.view != nil && first.view.Redpanda {
+		return
+	}
 	ctx, cancel := context.WithCancel(reads.Optional(ctx))
 	cancel()
-	_, _ = i.snapshot(ctx, began)
+	_, _ = i.snapshot(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node)), began)
 }
 
 var errNoCurrentSnapshot = errors.New("only a broker that is not up to date has listed the topics")
 
 // currentSnapshot returns a snapshot from a source, if there is one. Calls share snapshots, also those of beginSnapshot.
 func (i *Inspector) currentSnapshot(ctx context.Context, roll *rollCall, began time.Time) (*snapshot, error) {
-	ctx = withSources(ctx, roll.sources)
 	for attempt := range maxAttempts {
-		s, err := i.snapshot(ctx, began)
+		s, err := i.snapshot(ctx, roll.sources, began)
 		switch {
 		case err == nil && (len(roll.sources) == 0 || roll.isSource(s.addr)):
 			return s, nil
@@ -95,7 +97,7 @@ func (i *Inspector) CheckObservers(ctx context.Context, f *Facts, nodes []int32)
 	if !f.snapshot.authorizer || !slices.ContainsFunc(nodes, f.OnlyObserves) {
 		return
 	}
-	denied, err := i.deniedTopics(f.within(ctx), []string{rand.Text()})
+	denied, err := i.deniedTopics(ctx, f.View, []string{rand.Text()})
 	switch {
 	case err != nil:
 		f.HostsNotSeen = failed(err)
@@ -119,7 +121,7 @@ func (i *Inspector) findFenced(ctx context.Context, f *Facts) {
 	}
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	fenced, err := anyBroker(ctx, i.cluster, readFenced)
+	fenced, err := askAny(ctx, i.cluster, f.sources(), readFenced)
 	if err != nil {
 		f.fenced = f.Quorum.observers // any of them may be a broker
 	}

@@ -1,44 +1,36 @@
-// Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys.
-// It sends requests that never create a topic.
+// Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys. Its requests never
+// create a topic. A result says what coordsvc could not check, and never treats "not allowed to look" as "nothing there".
 //
-//	metadata.go             the requests for Metadata
-//	rollcall.go             which brokers respond, and which of them are up to date
-//	view.go                 the partitions behind keys, and the settings and permissions that matter for them
-//	exists.go               whether an internal topic exists, even if Metadata does not show it
-//	creation.go             keeps lookups from piling up while Kafka cannot create an internal topic
-//	keys.go                 groups and transactional ids of one broker
-//	listkeys.go, listing.go the keys of all brokers as one sorted list
-//	probe.go                whether a broker serves a key
-//	serving.go              whether the leaders serve their partitions
-//	watch.go                the same again and again, for the metrics
-//	count.go                the number of keys in each partition
-//	explain.go              the findings of explain, also from the next nine files
-//	explain_missing.go      why an internal topic does not exist
-//	explain_coordinator.go  what the coordinators say about the keys
-//	describe.go             the state and the members of a key
-//	explain_members.go      which members keep a group from working, and its topics
-//	explain_transactions.go transactions that do not end
-//	explain_offsets.go      the offsets that such a transaction holds
-//	explain_other_type.go   a key of the other type with the same name
-//	share_groups.go         the second internal topic of share groups
-//	similar.go              a close name for a key that does not exist
-//	facts.go                everything that a verdict needs, from the files below
-//	nodes.go                brokers and controllers by id, host and rack
-//	hosts.go                which nodes have replicas, and which have a failed disk
-//	quorum.go               the voters of KRaft
-//	survey.go               which brokers respond, and which are loading
-//	topics.go               the partitions of users' topics, and their reassignments
-//	settings.go             min.insync.replicas of these topics
-//	defaults.go             the brokers' defaults for it
-//	resized.go              internal topics whose number of partitions has changed
-//	visibility.go           topics that ACLs hide
-//	gap.go, acl.go          facts that coordsvc could not see, and the permissions that show them
-//	down.go                 brokers that are down and still have replicas
-//	addresses.go            addresses that lead to another broker or cluster
+// Every answer starts from a [View], which current.go builds. To add a fact to a verdict:
 //
-// A result says what coordsvc could not see. It never treats "not allowed to look" as
-// "nothing there".
+//  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. If the Kafka API is
+//     new to coordsvc, add it to kafkawire and give it a row in pool/kinds.go, which chooses its lane.
+//  2. Send it from [Inspector.Complete], with the context that Complete gets. That context has the call's deadline and
+//     counts the response against the memory limit. Use askAny with f.sources() for a fact about the cluster, so that
+//     it comes from a broker that is up to date. Use askNode for a fact about one broker, and each for many brokers.
+//  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after the survey has
+//     ended. Such a gap makes the verdict UNKNOWN even if no rule knows its kind.
+//  4. Judge the fact with a rule in package verdict.
 package inspect
+
+// These files reach the brokers and build the view:
+//
+//	ask.go, failure.go    how requests are sent, and what their errors mean
+//	current.go            the steps of every view; view.go and metadata.go read the internal topics
+//	rollcall.go           which brokers respond, and which of them are up to date
+//	quorum.go             the KRaft voters
+//	exists.go             whether an internal topic exists; creation.go guards lookups while it doesn't
+//	addresses.go          addresses that lead to another broker or cluster
+//	gap.go, acl.go        facts that coordsvc could not check, and the permissions that would show them
+//
+// These files use the view:
+//
+//	keys.go, count.go     the keys of each broker and partition; listkeys.go and listing.go merge them into one list
+//	serving.go, probe.go  whether the leaders serve their partitions; watch.go repeats that for the metrics
+//	explain*.go           the findings of explain, with describe.go, share_groups.go and similar.go
+//	facts.go              everything that a verdict needs, from survey.go, topics.go, settings.go, defaults.go,
+//	                      hosts.go, nodes.go, resized.go and visibility.go
+//	down.go               the brokers that are down and still have replicas, for the list of brokers
 
 import (
 	"context"

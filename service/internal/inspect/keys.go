@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
-	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Key is a group or a transactional id.
@@ -65,15 +63,11 @@ func Listable(t kafkawire.KeyType) bool {
 // It returns one element for each broker, in their order. While a broker loads its keys, it
 // waits as long as ctx allows. The lists are shared and must not be changed.
 func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []int32) []Keys {
-	all := make([]Keys, len(nodes))
-	var wait sync.WaitGroup
-	for n, node := range nodes {
-		wait.Go(func() {
-			all[n] = i.keysOf(ctx, view, topic, node)
-			i.checkList(ctx, view, topic, &all[n])
-		})
-	}
-	wait.Wait()
+	all := each(nodes, func(node int32) Keys {
+		keys := i.keysOf(ctx, view, topic, node)
+		i.checkList(ctx, view, topic, &keys)
+		return keys
+	})
 	topic.dropCopies(all)
 	return all
 }
@@ -94,15 +88,12 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		if !verified {
 			asking.Go(func() { why, late = i.askLeader(ctx, topic, node) })
 		}
-		l, err := i.lists.Get(ctx, listID{node: node, keyType: topic.KeyType}, began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
-			return i.list(ctx, topic.KeyType, node)
-		})
+		l, err := i.list(ctx, topic.KeyType, node, began)
 		asking.Wait()
 		switch {
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
 		case err != nil:
-			err = i.cluster.NameQuota(err, pool.Want{Node: &node})
 			keys.Incomplete = Cause{Text: reason(err), unlisted: pool.KindOf(err) == pool.Unsupported}
 			return keys
 		case l.denied:
@@ -165,42 +156,17 @@ func Plural(t kafkawire.KeyType) string {
 	return "groups"
 }
 
-// reason returns the text of an error, without the name of the pool's operation.
-func reason(err error) string {
-	var e *pool.Error
-	var overdue *pool.OverdueError
-	var quota *pool.QuotaError
-	switch {
-	case errors.As(err, &overdue):
-		return overdue.Error()
-	case errors.As(err, &quota):
-		return quota.Error()
-	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		return lateText
-	case errors.As(err, &e):
-		return e.Err.Error()
-	default:
-		return err.Error()
-	}
-}
-
 func (t *Topic) leads(node int32) bool {
 	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
 }
 
-const lateText = "it did not respond in time"
-
-// list sends one request.
-func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32) (*keyList, error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return nil, err
-	}
-	defer lease.Release()
+// list returns the keys of one broker, from a request that was sent after began.
+func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32, began time.Time) (*keyList, error) {
+	ask := listGroups
 	if t == kafkawire.KeyTypeTransaction {
-		return listTransactions(ctx, lease)
+		ask = listTransactions
 	}
-	return listGroups(ctx, lease)
+	return askShared(ctx, i.cluster, node, i.lists, listID{node: node, keyType: t}, began, ask)
 }
 
 func listGroups(ctx context.Context, lease *pool.Lease) (*keyList, error) {

@@ -16,11 +16,10 @@ import (
 // a broker that is not running, a [*WrongPartitionError], or [ErrNoTopic].
 func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (*Listing, error) {
 	began := time.Now()
-	view, err := i.View(ctx, t)
+	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, complete: i.completeView, quorum: quorumIfQuick})
 	if err != nil {
 		return nil, err
 	}
-	ctx = view.within(ctx)
 	topic := &view.Topics[0]
 	if topic.State == Missing {
 		return nil, ErrNoTopic

@@ -26,10 +26,10 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 
 var errDoubtful = errors.New("another broker may have better results")
 
-// find looks up the keys at any broker. If all attempts have doubtful results, the last one counts.
+// find looks up the keys at one of the sources. If all attempts have doubtful results, the last one counts.
 // The internal topic must exist.
-func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
-	found, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
+func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
+	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		found, err := lookUp(ctx, lease, t, keys)
 		if slices.ContainsFunc(found, func(f Found) bool { return f.Doubtful }) {
 			err = errDoubtful
@@ -45,11 +45,12 @@ func (i *Inspector) find(ctx context.Context, t kafkawire.KeyType, keys []string
 // checkKeyType returns an error that wraps [kafkawire.ErrKeyType] if the brokers do not
 // support the type of the key.
 func (i *Inspector) checkKeyType(ctx context.Context, t kafkawire.KeyType, key string) error {
-	return (&attempts{cluster: i.cluster}).inTurn(ctx, func(lease *pool.Lease) error {
+	_, err := askInTurn(ctx, i.cluster, new(attempts), func(_ context.Context, lease *pool.Lease) ([]byte, error) {
 		v, err := lease.Version(kafkawire.APIKeyFindCoordinator)
-		if err == nil {
-			_, err = (&kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}).Encode(nil, v)
+		if err != nil {
+			return nil, err
 		}
-		return err
+		return (&kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}).Encode(nil, v)
 	})
+	return err
 }

@@ -11,20 +11,6 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Probe is [pool.Lease.Probe] for one key and one broker.
-func (i *Inspector) Probe(ctx context.Context, t kafkawire.KeyType, key string, node int32) (kafkawire.ErrorCode, error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return 0, err
-	}
-	defer lease.Release()
-	codes, err := probe(ctx, lease, t, []string{key})
-	if err != nil {
-		return 0, err
-	}
-	return codes[0], nil
-}
-
 // probe is [pool.Lease.Probe], also for the empty transactional id.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
@@ -68,7 +54,6 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafka
 	defer cancelHalf()
 	ctx, cancel := context.WithTimeout(half, shareTimeout)
 	defer cancel()
-	lease.ExpectSlow()
 	if _, err := lease.Exchange(ctx, reqs, resps, v, len(reqs)); err != nil {
 		return nil, err
 	}
@@ -101,7 +86,7 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 const likeEmpty = "f5a5a608"
 
 // probeKey is a key that nobody uses.
-const probeKey = "coordsvc-probe"
+const probeKey = pool.MadeUpKey
 
 // served reports whether a broker that returns the code to a probe serves the key.
 func served(code kafkawire.ErrorCode) bool {

@@ -44,25 +44,14 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.silent || q.Voters != nil
 }
 
-// seenWith returns a quorum that asks for no permission that the view shows. Calls share q, so it does not change.
-func (q *Quorum) seenWith(view *View) *Quorum {
-	if q.NotSeen != missing(describeCluster) {
-		return q
-	}
-	return &Quorum{NotSeen: view.refusal("describe the quorum")}
-}
-
-// AddQuorum completes the evidence of a view. It sends no request that Kafka would deny, and returns nil then.
-func (i *Inspector) AddQuorum(ctx context.Context, view *View) *Quorum {
-	if !view.SeesAllGroups || view.Redpanda || view.ZooKeeper.Failed { // lists and the quorum need the same permission
-		return nil
-	}
-	q := i.quorum(view.within(ctx), view.began)
-	view.addQuorum(q)
-	return q
-}
-
+// addQuorum adds a quorum to the view and its evidence. q may be nil.
 func (view *View) addQuorum(q *Quorum) {
+	if view.Quorum = q; q == nil {
+		return
+	}
+	if q.NotSeen == missing(describeCluster) { // the view may show that coordsvc has this permission
+		view.Quorum = &Quorum{NotSeen: view.refusal("describe the quorum")}
+	}
 	if works, known := q.Works(); known && !works {
 		view.Evidence.Frozen = true
 		return
@@ -71,16 +60,26 @@ func (view *View) addQuorum(q *Quorum) {
 	view.Evidence.Behind = q.behind
 }
 
-// quorum waits for half of the remaining time at most.
-func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
+// quickQuorum is how long a list of keys waits for the quorum, in addition to twice the time of the first request.
+const quickQuorum = 200 * time.Millisecond
+
+// quorumFor waits for at most half of the remaining time. It returns nil if it does not ask.
+func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, sources []int32, began time.Time) *Quorum {
+	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda) // both need DESCRIBE on CLUSTER
+	if wouldBeDenied && use != quorumAlways {
+		return nil
+	}
 	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
 	defer cancel()
-	asked := time.Now()
-	sources := sourcesOf(ctx)
-	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
-		ctx, cancel := context.WithTimeout(withSources(ctx, sources), controllerTimeout)
+	if use == quorumIfQuick {
+		ctx, cancel = context.WithTimeout(ctx, quickQuorum+2*first.took)
 		defer cancel()
-		return anyBroker(ctx, i.cluster, readQuorum)
+	}
+	asked := time.Now()
+	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
+		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
+		defer cancel()
+		return askAny(ctx, i.cluster, sources, readQuorum)
 	})
 	if err != nil {
 		err = i.cluster.NameQuota(err, pool.Want{})
@@ -92,7 +91,6 @@ func (i *Inspector) quorum(ctx context.Context, began time.Time) *Quorum {
 var errNoLeader = errors.New("it has no leader")
 
 func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
-	lease.ExpectSlow()
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
 	case pool.KindOf(err) == pool.Unsupported && showsZooKeeper(lease):

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -31,47 +30,41 @@ const sampleSize = 32
 
 // resizes checks each topic of the view that exists.
 func (i *Inspector) resizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
-	var all []Resize
-	for n := range view.Topics {
-		if view.Topics[n].Size() > 0 {
-			all = append(all, Resize{Topic: &view.Topics[n]})
-		}
-	}
-	var wait sync.WaitGroup
-	for n := range all {
-		wait.Go(func() { all[n].Changed, all[n].NotSeen = i.resized(ctx, all[n].Topic, view.Brokers, lookUp) })
-	}
-	wait.Wait()
-	return all
+	existing := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.Size() == 0 })
+	return each(existing, func(t *Topic) Resize {
+		changed, notSeen := i.resized(ctx, t, view.Brokers, lookUp)
+		return Resize{t, changed, notSeen}
+	})
 }
 
 // resized asks all brokers, because some may have restarted already. It leaves a silent one to the survey.
 func (i *Inspector) resized(ctx context.Context, topic *Topic, brokers []int32, lookUp LookUp) (changed bool, notSeen Cause) {
 	s := newKeySample(topic.KeyType, lookUp)
-	found, causes := make([][]Found, len(brokers)), make([]Cause, len(brokers))
 	half, cancel := halfOf(ctx)
 	defer cancel()
-	var wait sync.WaitGroup
-	for n, node := range brokers {
-		wait.Go(func() { found[n], causes[n] = s.lookUpAt(half, i.cluster, node, &i.mayProbe[topic.KeyType]) })
+	replies := each(brokers, func(node int32) sampleReply {
+		reply, err := askNode(half, i.cluster, node, s.lookUpAll(&i.mayProbe[topic.KeyType]))
+		if err != nil {
+			reply.notSeen = failed(err)
+		}
+		return reply
+	})
+	if !slices.ContainsFunc(replies, func(r sampleReply) bool { return r.found != nil }) {
+		denial := slices.IndexFunc(replies, func(r sampleReply) bool { return !r.notSeen.Failed })
+		return false, replies[max(denial, 0)].notSeen
 	}
-	wait.Wait()
-	if !slices.Contains(causes, Cause{}) {
-		denial := slices.IndexFunc(causes, func(c Cause) bool { return !c.Failed })
-		return false, causes[max(denial, 0)]
-	}
 	for n, node := range brokers {
-		if !s.disagrees(found[n], topic) {
+		if !s.disagrees(replies[n].found, topic) {
 			continue
 		}
-		changed, current, err := s.confirm(ctx, i.cluster, node)
+		current, err := askNode(ctx, i.cluster, node, s.confirm)
 		switch {
 		case err != nil:
 			return false, failed(err)
-		case changed:
+		case current.Changed:
 			return true, Cause{}
-		case current.Size() > 0: // the newer leaders probably explain the other brokers too
-			topic = current
+		case current.Topic.Size() > 0: // the newer leaders probably explain the other brokers too
+			topic = current.Topic
 		}
 	}
 	return false, Cause{}
@@ -100,25 +93,28 @@ func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
 // onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka shows it only to brokers"}
 
-// lookUpAt sends one key first, unless Kafka allowed the last made-up key, because Kafka logs each key that it denies.
-func (s *keySample) lookUpAt(ctx context.Context, cluster *pool.Cluster, node int32, allowed *atomic.Bool) ([]Found, Cause) {
-	lease, err := cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return nil, failed(err)
-	}
-	defer lease.Release()
-	if !allowed.Load() {
-		if why := s.whyNotFound(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); why != (Cause{}) {
-			return nil, why
+// A sampleReply has the coordinators that one broker names for a sample, or says why it names none.
+type sampleReply struct {
+	found   []Found
+	notSeen Cause
+}
+
+// lookUpAll sends one key first, unless Kafka allowed the last made-up key, because Kafka logs each key that it denies.
+func (s *keySample) lookUpAll(allowed *atomic.Bool) request[sampleReply] {
+	return func(ctx context.Context, lease *pool.Lease) (sampleReply, error) {
+		if !allowed.Load() {
+			if why := s.whyNotFound(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); why != (Cause{}) {
+				return sampleReply{notSeen: why}, nil
+			}
 		}
+		found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
+		why := s.whyNotFound(found, err)
+		allowed.Store(why == Cause{})
+		if why != (Cause{}) {
+			return sampleReply{notSeen: why}, nil
+		}
+		return sampleReply{found: found}, nil
 	}
-	found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
-	why := s.whyNotFound(found, err)
-	allowed.Store(why == Cause{})
-	if why != (Cause{}) {
-		return nil, why
-	}
-	return found, Cause{}
 }
 
 func (s *keySample) whyNotFound(found []Found, err error) Cause {
@@ -155,23 +151,17 @@ func (s *keySample) disagrees(found []Found, topics ...*Topic) bool {
 	return false
 }
 
-// confirm repeats the lookup between two reads of Metadata on one connection, because leaders may have moved. It also
-// returns the topic that it has read.
-func (s *keySample) confirm(ctx context.Context, cluster *pool.Cluster, node int32) (changed bool, current *Topic, err error) {
-	lease, err := cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return false, nil, err
-	}
-	defer lease.Release()
-	lease.ExpectSlow()
+// confirm repeats the lookup between two reads of Metadata on one connection, because leaders may have moved. The
+// result has the topic as the broker last described it.
+func (s *keySample) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {
-		return false, nil, err
+		return Resize{}, err
 	}
 	found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
 	if err != nil || !s.disagrees(found, before) {
-		return false, before, err
+		return Resize{Topic: before}, err
 	}
 	after, err := readTopic(ctx, lease, s.keyType)
-	return err == nil && s.disagrees(found, before, after), after, err
+	return Resize{Topic: after, Changed: err == nil && s.disagrees(found, before, after)}, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -26,6 +25,13 @@ type rollCall struct {
 	view *View
 }
 
+// A rollReply is the list of brokers that one broker returned, or the error.
+type rollReply struct {
+	listed []int32
+	addr   string
+	err    error
+}
+
 // A firstResponse names the brokers for a roll call.
 type firstResponse struct {
 	nodes []int32 // sorted
@@ -40,7 +46,7 @@ type firstResponse struct {
 // up to date.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
-	first, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
+	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
 		if !lease.UsesZooKeeper() { // else a lookup would wait behind this call twice, the first time to learn that
 			i.kraft.Store(true)
 		}
@@ -68,52 +74,37 @@ func (i *Inspector) callRoll(ctx context.Context, first firstResponse) *rollCall
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	lists := make([][]int32, len(nodes))
-	addrs := make([]string, len(nodes))
-	errs := make([]error, len(nodes))
-	var all sync.WaitGroup
-	for n, node := range nodes {
-		all.Go(func() { lists[n], addrs[n], errs[n] = i.listBrokersAt(ctx, node) })
-	}
-	all.Wait()
+	replies := each(nodes, func(node int32) rollReply {
+		reply, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (rollReply, error) {
+			listed, err := listBrokers(ctx, lease)
+			return rollReply{listed: listed, addr: lease.Addr()}, err
+		})
+		reply.err = err
+		return reply
+	})
 	r := &rollCall{addrs: map[int32]string{}}
 	for n, node := range nodes {
-		omits := func(list []int32) bool { return list != nil && !selects(list, node) }
+		reply := replies[n]
+		omits := func(other rollReply) bool { return !selects(other.listed, node) }
 		switch {
-		case errs[n] == nil && slices.ContainsFunc(lists, omits):
+		case reply.err == nil && slices.ContainsFunc(replies, omits):
 			r.responded = append(r.responded, node)
-		case errs[n] == nil:
+		case reply.err == nil:
 			r.responded = append(r.responded, node)
 			r.sources = append(r.sources, node)
-			r.addrs[node] = addrs[n]
-		case isSilence(errs[n], wait < fairWait):
+			r.addrs[node] = reply.addr
+			if reply.addr == first.addr && slices.Equal(reply.listed, nodes) {
+				r.view = first.view
+			}
+		case isSilence(reply.err, wait < fairWait):
 			r.silent = append(r.silent, node)
 		default:
 			r.unreached = append(r.unreached, node)
 		}
 	}
-	if n := slices.Index(addrs, first.addr); n >= 0 && r.isSource(first.addr) && slices.Equal(lists[n], nodes) {
-		r.view = first.view
-	}
 	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
 	r.sources = rotate(r.sources, slices.Index(r.sources, first.node)+1) // it may still be listing all topics
 	return r
-}
-
-// isSilence reports whether an error is the fault of the broker, and not of its address or of coordsvc.
-func isSilence(err error, excused bool) bool {
-	finding, trouble := blame(err, excused)
-	return finding == Unreachable && !trouble.NoAddress && !trouble.Invalid && trouble.Problem == nil
-}
-
-func (i *Inspector) listBrokersAt(ctx context.Context, node int32) (nodes []int32, addr string, err error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return nil, "", err
-	}
-	defer lease.Release()
-	nodes, err = listBrokers(ctx, lease)
-	return nodes, lease.Addr(), err
 }
 
 // listBrokers returns sorted node ids.
@@ -153,21 +144,9 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-type sourcesKey struct{}
-
-// withSources returns a context in which anyBroker uses only these brokers. Without any, it uses all.
-func withSources(ctx context.Context, nodes []int32) context.Context {
-	return context.WithValue(ctx, sourcesKey{}, nodes)
-}
-
-func sourcesOf(ctx context.Context) []int32 {
-	nodes, _ := ctx.Value(sourcesKey{}).([]int32)
-	return nodes
-}
-
-// addRollCall gives the view its evidence. The view must come from the sources of r.
-func (view *View) addRollCall(r *rollCall) {
-	view.roll = r
+// addRollCall adds the results of the roll call to the evidence of the view.
+func (view *View) addRollCall() {
+	r := view.roll
 	view.Evidence.Silent = r.silent
 	view.Evidence.Unreached = r.unreached
 	if len(r.sources) == 0 && len(r.responded) > 0 {
@@ -177,12 +156,12 @@ func (view *View) addRollCall(r *rollCall) {
 	}
 }
 
-// within returns a context for further requests about the view.
-func (view *View) within(ctx context.Context) context.Context {
+// sources returns the brokers that further requests about the view may go to. Nil means any broker.
+func (view *View) sources() []int32 {
 	if view.roll == nil {
-		return ctx
+		return nil
 	}
-	return withSources(ctx, view.roll.sources)
+	return view.roll.sources
 }
 
 // cutOff returns the brokers that respond, although they are behind the quorum or the view does not list them.

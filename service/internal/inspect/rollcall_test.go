@@ -66,10 +66,35 @@ func TestFactsComeFromABrokerThatIsUpToDate(t *testing.T) {
 					require.Equal(t, c.inSync, f.Topics[0].Partitions[0].InSync)
 					require.False(t, f.Doubted())
 					require.Equal(t, c.inSync, f.snapshot.Topics[0].Partitions[0].ISR, "the list of all topics")
+
+					view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
+					require.NoError(t, err)
+					require.Equal(t, c.inSync, view.Topics[0].Partitions[0].InSync, "View")
+					view, err = i.NewWatch(0).Read(t.Context())
+					require.NoError(t, err)
+					require.Equal(t, c.inSync, view.Topics[0].Partitions[0].InSync, "Watch")
+					listing, err := i.ListKeys(t.Context(), kafkawire.KeyTypeGroup, nil, nil)
+					require.NoError(t, err)
+					require.Equal(t, c.inSync, listing.topic.Partitions[0].InSync, "ListKeys")
 				}
 			})
 		})
 	}
+}
+
+func TestKeysDoNotWaitLongForASilentQuorum(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		s := newScript(t)
+		s.everywhere(kafkawire.APIKeyDescribeQuorum, nil)
+		i := s.inspector(t)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		began := time.Now()
+		listing, err := i.ListKeys(ctx, kafkawire.KeyTypeGroup, nil, nil)
+		require.NoError(t, err)
+		require.False(t, listing.Incomplete)
+		require.Less(t, time.Since(began), 400*time.Millisecond)
+	})
 }
 
 func TestTopicsAreReadAlthoughNoBrokerCanBeAskedByItsID(t *testing.T) {

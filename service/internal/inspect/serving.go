@@ -83,8 +83,11 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 	patience, cancel := halfOf(ctx)
 	defer cancel()
 	for open := led; ; late = true {
-		why, err := i.askLeaderOnce(ctx, topic, node, open)
+		why, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (Cause, error) {
+			return i.askLeaderOn(ctx, lease, topic, node, open)
+		})
 		if err != nil {
+			why = failed(err)
 			topic.Responses.set(open, responseAfter(err, time.Since(began) < fairWait))
 		}
 		if why != (Cause{}) {
@@ -101,30 +104,7 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 	}
 }
 
-// responseAfter returns what a failed request says about a leader. excused is that of blame.
-func responseAfter(err error, excused bool) partitions.Response {
-	switch {
-	case isInvalid(err):
-		return partitions.Invalid
-	case isThrottled(err):
-		return partitions.Throttled
-	case isSilence(err, excused):
-		return partitions.NoResponse
-	default:
-		return partitions.NotReached
-	}
-}
-
-func (i *Inspector) askLeaderOnce(ctx context.Context, topic *Topic, node int32, indexes []int32) (Cause, error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return failed(err), err
-	}
-	defer lease.Release()
-	return i.askLeaderOn(ctx, lease, topic, node, indexes)
-}
-
-// askLeaderOn is askLeaderOnce on a connection to the broker.
+// askLeaderOn probes some partitions once, and records the responses in the topic.
 func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	keys := topic.madeUpKeys(indexes)
 	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
@@ -136,7 +116,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return Cause{Text: "broker " + decimal(node) + " did not tell, perhaps because its commits are waiting: " + reason(err)}, nil
 	case err != nil:
-		return failed(err), err
+		return Cause{}, err
 	case codes[0] == kafkawire.ErrClusterAuthorizationFailed:
 		return onlyForBrokers, nil
 	case denied(codes[0]):
@@ -145,7 +125,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	for n, code := range codes {
 		topic.Responses.set(indexes[n:n+1], responseOf(code))
 	}
-	if why := topic.excuseNew(node); why != (Cause{}) {
+	if why := topic.allowForCreation(node); why != (Cause{}) {
 		return why, nil
 	}
 	var elsewhere []int32
@@ -154,13 +134,13 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 			elsewhere = append(elsewhere, indexes[n])
 		}
 	}
-	topic.excuse(ctx, lease, node, elsewhere)
+	topic.checkLeadership(ctx, lease, node, elsewhere)
 	return Cause{}, nil
 }
 
-// excuseNew is for share partitions that a broker does not serve yet, because it is still creating them. That can take
+// allowForCreation is for share partitions that a broker does not serve yet, because it is still creating them. That can take
 // seconds. A partition in its first leader epoch was empty when its leader got it, so its load cannot have failed.
-func (t *Topic) excuseNew(node int32) Cause {
+func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
 	}
@@ -198,14 +178,13 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kaf
 	return append(codes, rest...), err
 }
 
-// excuse is for partitions whose keys a broker refuses because it names another coordinator. Either it no longer
-// leads them, or it puts the keys into other partitions (resized.go). Its own Metadata shows which.
-func (t *Topic) excuse(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
+// checkLeadership is for partitions whose keys a broker refuses because it names another coordinator. Either it no
+// longer leads them, or it puts the keys into other partitions (resized.go). Its own Metadata shows which.
+func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
 	if indexes == nil {
 		return
 	}
 	t.Responses.set(indexes, partitions.HasLeft)
-	lease.ExpectSlow()
 	own, err := readTopic(ctx, lease, t.KeyType)
 	if err != nil {
 		return

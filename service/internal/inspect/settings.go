@@ -30,12 +30,12 @@ type Settings struct {
 	deleted   bool // the topic does not exist
 }
 
-// describeAtAny is describeSettings at any broker. It waits for ZooKeeper for half of the remaining time at most.
-func (i *Inspector) describeAtAny(ctx context.Context, topics []string) (map[string]Settings, error) {
+// describeAtAny is describeSettings at one of the sources. It waits for ZooKeeper for half of the remaining time at most.
+func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics []string) (map[string]Settings, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+	return askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
 		if lease.UsesZooKeeper() {
 			var cancel context.CancelFunc
 			ctx, cancel = halfOf(ctx)
@@ -47,7 +47,6 @@ func (i *Inspector) describeAtAny(ctx context.Context, topics []string) (map[str
 
 // describeSettings returns an entry for each topic, unless the request fails.
 func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
-	lease.ExpectSlow()
 	var req kafkawire.DescribeConfigsRequest
 	names := []string{minInSyncSetting, uncleanSetting}
 	for _, topic := range topics {
@@ -117,7 +116,8 @@ const (
 
 // settings returns the settings of the topics, in their order. It requests only those that no other
 // call on this snapshot has read.
-func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) []Settings {
+func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []Settings {
+	s := f.snapshot
 	list := make([]Settings, len(topics))
 	if err := s.lock(ctx); err != nil {
 		return fill(list, Settings{NotSeen: new(failed(err))})
@@ -130,7 +130,7 @@ func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) 
 		}
 	}
 	var failure *Cause
-	if err := i.readSettings(ctx, s, unread); err != nil {
+	if err := i.readSettings(ctx, f.sources(), s, unread); err != nil {
 		failure = new(failed(err))
 	}
 	for n, topic := range topics {
@@ -143,7 +143,7 @@ func (i *Inspector) settings(ctx context.Context, s *snapshot, topics []string) 
 }
 
 // readSettings adds the settings of topics to the snapshot, whose lock is held. It ends at the first error.
-func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []string) error {
+func (i *Inspector) readSettings(ctx context.Context, sources []int32, s *snapshot, topics []string) error {
 	requests, ctx := errgroup.WithContext(ctx)
 	requests.SetLimit(requestsInFlight)
 	perRequest := topicsPerRequest
@@ -154,7 +154,7 @@ func (i *Inspector) readSettings(ctx context.Context, s *snapshot, topics []stri
 	var mu sync.Mutex
 	for some := range slices.Chunk(topics, perRequest) {
 		requests.Go(func() error {
-			read, err := i.describeAtAny(ctx, some)
+			read, err := i.describeAtAny(ctx, sources, some)
 			i.confirmDeleted(ctx, s, read)
 			mu.Lock()
 			defer mu.Unlock()
@@ -177,12 +177,9 @@ func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[st
 	if unknown == nil {
 		return
 	}
-	var again map[string]Settings
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Addr: s.addr})
-	if err == nil {
-		defer lease.Release()
-		again, err = describeSettings(ctx, lease, unknown)
-	}
+	again, err := askAt(ctx, i.cluster, pool.Want{Addr: s.addr}, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+		return describeSettings(ctx, lease, unknown)
+	})
 	for _, topic := range unknown {
 		read[topic] = again[topic]
 		if err != nil {

@@ -32,9 +32,6 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	if err != nil {
 		return nil, &Gap{Kind: GapPartitions, Fact: "the partitions of " + partitions.Topic(kafkawire.KeyTypeShare), Cause: failed(err)}
 	}
-	if len(view.Evidence.Silent) > 0 {
-		i.AddQuorum(ctx, view)
-	}
 	topic := &view.Topics[0]
 	if topic.State == Missing {
 		if e := i.explainMissing(ctx, view, topic); e.Finding == TopicCannotBeCreated {

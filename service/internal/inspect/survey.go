@@ -9,7 +9,6 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
-	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // A Survey has what the brokers say about themselves. Metadata is not enough for a verdict: it lists
@@ -29,15 +28,11 @@ type Survey struct {
 // Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond
 // and have loaded their groups. It asks every leader whether it serves its partitions.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) []int32, nodes []int32) *Survey {
-	ctx = view.within(ctx)
 	s := &Survey{Silent: map[int32]string{}}
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	check := func(node int32) {
-		l, err := i.lists.Get(ctx, listID{node: node, keyType: kafkawire.KeyTypeGroup, loadingOnly: true}, view.began, func(ctx context.Context, _ *reads.Account) (*keyList, error) {
-			return i.askLoading(ctx, node)
-		})
-		err = i.cluster.NameQuota(err, pool.Want{Node: &node})
+		l, err := askShared(ctx, i.cluster, node, i.lists, listID{node: node, loadingOnly: true}, view.began, askLoading)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
@@ -100,20 +95,12 @@ func (s *Survey) addSilent(node int32, why Cause) {
 // askLeaders asks the leaders of a topic at the same time, except some. If a leader may not or cannot tell, the
 // cause says why. A leader whose request failed shows in the responses of the topic.
 func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) Cause {
-	leaders := topic.Leaders()
-	causes := make([]Cause, len(leaders))
-	var wait sync.WaitGroup
-	for n, node := range leaders {
-		if !slices.Contains(except, node) {
-			wait.Go(func() {
-				if why, _ := i.askLeader(ctx, topic, node); !why.Failed {
-					causes[n] = why
-				}
-			})
-		}
-	}
-	wait.Wait()
-	return cmp.Or(causes...)
+	leaders := slices.DeleteFunc(topic.Leaders(), func(node int32) bool { return slices.Contains(except, node) })
+	causes := each(leaders, func(node int32) Cause {
+		why, _ := i.askLeader(ctx, topic, node)
+		return why
+	})
+	return cmp.Or(slices.DeleteFunc(causes, func(why Cause) bool { return why.Failed })...)
 }
 
 // addResponses adds the leaders that load a partition of the topic, or that did not say whether they serve it.
@@ -152,12 +139,7 @@ func (s *Survey) discount(topic *Topic) {
 
 // askLoading returns a list without keys. A broker returns an error for its whole list of groups
 // while it loads one partition.
-func (i *Inspector) askLoading(ctx context.Context, node int32) (*keyList, error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return nil, err
-	}
-	defer lease.Release()
+func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp kafkawire.ListGroupsResponse
 	if v, err := lease.Version(kafkawire.APIKeyListGroups); err == nil { // Kafka 0.9 and later
 		req := new(kafkawire.ListGroupsRequest)

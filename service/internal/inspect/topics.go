@@ -40,19 +40,18 @@ func (s *snapshot) lock(ctx context.Context) error {
 func (s *snapshot) unlock() { <-s.locked }
 
 // snapshot returns Metadata that was requested after the call began.
-func (i *Inspector) snapshot(ctx context.Context, began time.Time) (*snapshot, error) {
-	sources := sourcesOf(ctx)
+func (i *Inspector) snapshot(ctx context.Context, sources []int32, began time.Time) (*snapshot, error) {
 	s, err := i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
-		return i.readSnapshot(withSources(ctx, sources), a)
+		return i.readSnapshot(ctx, sources, a)
 	})
 	return s, i.cluster.NameQuota(err, pool.Want{})
 }
 
-// readSnapshot asks another broker too if one does not respond to a small request. The large request
+// readSnapshot asks a second broker if the first does not respond to a small request. The large request
 // goes to one broker at a time, because it may take seconds and megabytes.
-func (i *Inspector) readSnapshot(ctx context.Context, a *reads.Account) (*snapshot, error) {
+func (i *Inspector) readSnapshot(ctx context.Context, sources []int32, a *reads.Account) (*snapshot, error) {
 	turn := make(chan struct{}, 1)
-	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
+	return askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
 		if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 always has all topics
 			if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
 				return nil, err
@@ -74,7 +73,6 @@ func (i *Inspector) readSnapshot(ctx context.Context, a *reads.Account) (*snapsh
 }
 
 func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
-	lease.ExpectSlow()
 	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}, zooKeeper: lease.UsesZooKeeper(), addr: lease.Addr()}
 	if s.authorizer, err = lease.HasAuthorizer(ctx); err != nil {
 		return nil, err
@@ -157,7 +155,7 @@ func (s *snapshot) lags() bool {
 
 // moves asks the controller only if a replica lags, and only once for a snapshot.
 func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
-	if !s.lags() {
+	if !s.lags() || s.view.controller == kafkawire.NoNode {
 		return Moves{}
 	}
 	ctx, cancel := halfOf(ctx)
@@ -167,7 +165,8 @@ func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
 	}
 	defer s.unlock()
 	if s.moves == nil {
-		moves, err := i.readMoves(ctx, s.view)
+		// With KRaft, Metadata names any broker as the controller, and that broker forwards the request.
+		moves, err := askNode(ctx, i.cluster, s.view.controller, s.view.readMoves)
 		if err != nil {
 			return Moves{NotSeen: failed(err)}
 		}
@@ -176,18 +175,7 @@ func (i *Inspector) moves(ctx context.Context, s *snapshot) Moves {
 	return *s.moves
 }
 
-// readMoves asks the broker that Metadata names as controller. With KRaft, it forwards the request.
-func (i *Inspector) readMoves(ctx context.Context, view *View) (Moves, error) {
-	controller := view.controller
-	if controller == kafkawire.NoNode {
-		return Moves{}, nil
-	}
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &controller})
-	if err != nil {
-		return Moves{}, err
-	}
-	defer lease.Release()
-	lease.ExpectSlow()
+func (view *View) readMoves(ctx context.Context, lease *pool.Lease) (Moves, error) {
 	var resp kafkawire.ListPartitionReassignmentsResponse
 	switch err := lease.Do(ctx, &kafkawire.ListPartitionReassignmentsRequest{TimeoutMillis: int32(controllerTimeout.Milliseconds())}, &resp); {
 	case pool.KindOf(err) == pool.Unsupported: // before Kafka 2.4

@@ -33,6 +33,8 @@ type View struct {
 	Redpanda bool
 	// Evidence is also in each topic.
 	Evidence *partitions.Evidence
+	// Quorum is nil if coordsvc did not ask for it, because Kafka would deny the request.
+	Quorum *Quorum
 
 	roll       *rollCall         // nil in a bare view
 	version    kafkawire.Version // of Metadata
@@ -113,51 +115,10 @@ const (
 	Unlisted
 )
 
-// View reads the topics behind keys of the given types, from a broker that is up to date.
-func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	view, err := i.currentView(ctx, types)
-	if err != nil {
-		return nil, err
-	}
-	if err := i.completeView(view.within(ctx), view); err != nil {
-		return nil, err
-	}
-	return view, nil
-}
-
-// completeView adds the settings to a current view, and confirms it meanwhile.
-func (i *Inspector) completeView(ctx context.Context, view *View) error {
-	if view.unrestricted { // so Kafka is unlikely to deny and log the made-up keys
-		for t := range i.mayProbe {
-			i.mayProbe[t].Store(true)
-		}
-	}
-	return i.addSettings(ctx, view, func() { i.confirm(ctx, view) })
-}
-
-// currentView returns a view without settings. A topic that it calls Missing may be Unlisted.
-func (i *Inspector) currentView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
-	began := time.Now()
-	first, err := i.askFirst(ctx, types)
-	if err != nil {
-		return nil, err
-	}
-	roll := i.callRoll(ctx, first)
-	view := roll.view
-	if view == nil {
-		if view, err = i.bareView(withSources(ctx, roll.sources), types); err != nil {
-			return nil, err
-		}
-	}
-	view.began = began
-	view.addRollCall(roll)
-	return view, nil
-}
-
 // bareView returns only what Metadata of one broker shows. It never needs ZooKeeper.
-func (i *Inspector) bareView(ctx context.Context, types []kafkawire.KeyType) (*View, error) {
+func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
-	view, err := anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (*View, error) {
+	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
 		return readView(ctx, lease, types)
 	})
 	if err != nil {
@@ -178,7 +139,7 @@ func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType)
 
 // Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
 func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
-	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
+	return askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
 		topic, err := readTopic(ctx, lease, t)
 		if err != nil {
 			return nil, err
@@ -303,7 +264,7 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.unclear {
 		return nil
 	}
-	settings, err := i.describeAtAny(ctx, view.names(Hidden))
+	settings, err := i.describeAtAny(ctx, view.sources(), view.names(Hidden))
 	for n := range view.Topics {
 		if settings[view.Topics[n].Name].deleted {
 			view.Topics[n].State = Missing
@@ -320,6 +281,15 @@ func (view *View) noteZooKeeper(err error) error {
 	view.ZooKeeper = failed(err)
 	view.Evidence.Frozen = true
 	return nil
+}
+
+// topics returns pointers to the elements of view.Topics.
+func (view *View) topics() []*Topic {
+	list := make([]*Topic, len(view.Topics))
+	for n := range list {
+		list[n] = &view.Topics[n]
+	}
+	return list
 }
 
 // names returns the names of the topics in a state.
@@ -346,7 +316,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	var err error
 	var wait sync.WaitGroup
 	present := view.names(Present)
-	wait.Go(func() { settings, err = i.describeAtAny(ctx, present) })
+	wait.Go(func() { settings, err = i.describeAtAny(ctx, view.sources(), present) })
 	meanwhile()
 	wait.Wait()
 	if err := view.noteZooKeeper(err); err != nil {

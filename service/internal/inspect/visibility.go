@@ -6,11 +6,9 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
-	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // Visibility says whether ACLs hide topics of a broker. Metadata omits them without an error.
@@ -32,30 +30,22 @@ var DescribeTopics = missing(ACL{"DESCRIBE", "TOPIC", "*"})
 
 // visibility compares Metadata with the log directories of the brokers, which list every topic
 // whatever the ACLs of topics say.
-func (i *Inspector) visibility(ctx context.Context, s *snapshot, began time.Time, brokers []int32) map[int32]Visibility {
+func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) map[int32]Visibility {
 	all := map[int32]Visibility{}
-	if !s.authorizer {
+	if !f.snapshot.authorizer {
 		return all
 	}
 	wildcard := sync.OnceValues(func() (bool, error) {
-		denied, err := i.deniedTopics(ctx, []string{rand.Text()})
+		denied, err := i.deniedTopics(ctx, f.View, []string{rand.Text()})
 		return denied == nil, err
 	})
-	var mu sync.Mutex
-	var wait sync.WaitGroup
-	for _, node := range brokers {
-		wait.Go(func() {
-			v := i.hiddenOn(ctx, s, began, node)
-			if v.Unlisted != (Cause{}) {
-				v = v.guess(wildcard())
-				v.NoACLs = i.cluster.OffersNoACLs()
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			all[node] = v
-		})
+	for n, v := range each(brokers, func(node int32) Visibility { return i.hiddenOn(ctx, f, node) }) {
+		if v.Unlisted != (Cause{}) {
+			v = v.guess(wildcard())
+			v.NoACLs = i.cluster.OffersNoACLs()
+		}
+		all[brokers[n]] = v
 	}
-	wait.Wait()
 	return all
 }
 
@@ -73,21 +63,23 @@ func (v Visibility) guess(wildcard bool, err error) Visibility {
 	}
 }
 
-func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, node int32) Visibility {
+// hiddenOn returns the topics that a broker stores and that coordsvc may not describe.
+func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibility {
+	s := f.snapshot
 	soon, cancel := halfOf(ctx)
 	defer cancel()
-	stored, err := i.stored.Get(soon, node, began, func(ctx context.Context, _ *reads.Account) ([]string, error) { return i.readStored(ctx, node) })
+	stored, err := askShared(soon, i.cluster, node, i.stored, node, f.began, readStored)
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return Visibility{Unlisted: s.view.refusal("list its log directories")}
 	case pool.KindOf(err) == pool.Unsupported:
 		return Visibility{Unlisted: Cause{Text: reason(err)}}
 	case err != nil:
-		return Visibility{Unlisted: failed(i.cluster.NameQuota(err, pool.Want{Node: &node}))}
+		return Visibility{Unlisted: failed(err)}
 	}
 	// A topic is also missing if somebody has just created or deleted it. So we ask again, by name.
 	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })
-	hidden, err := i.deniedTopics(ctx, omitted)
+	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {
 		return Visibility{Unlisted: failed(err)}
 	}
@@ -95,13 +87,7 @@ func (i *Inspector) hiddenOn(ctx context.Context, s *snapshot, began time.Time, 
 }
 
 // readStored returns the names of the topics in the log directories of a broker.
-func (i *Inspector) readStored(ctx context.Context, node int32) (topics []string, err error) {
-	lease, err := i.cluster.AcquireFor(ctx, pool.Want{Node: &node})
-	if err != nil {
-		return nil, err
-	}
-	defer lease.Release()
-	lease.ExpectSlow()
+func readStored(ctx context.Context, lease *pool.Lease) (topics []string, err error) {
 	var resp kafkawire.DescribeLogDirsResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), &resp); {
 	case err != nil:
@@ -121,12 +107,11 @@ func (i *Inspector) readStored(ctx context.Context, node int32) (topics []string
 }
 
 // deniedTopics returns the topics that coordsvc may not describe. It creates none of them.
-func (i *Inspector) deniedTopics(ctx context.Context, topics []string) ([]string, error) {
+func (i *Inspector) deniedTopics(ctx context.Context, view *View, topics []string) ([]string, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	return anyBroker(ctx, i.cluster, func(ctx context.Context, lease *pool.Lease) (denied []string, err error) {
-		lease.ExpectSlow()
+	return askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (denied []string, err error) {
 		m, err := readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: topics})
 		if err != nil {
 			return nil, err

@@ -3,7 +3,6 @@ package inspect
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -37,33 +36,22 @@ func (w *Watch) deny(t kafkawire.KeyType, kind GapKind) {
 	w.denied[watchedFact{t, kind}] = time.Now().Add(w.deniedFor)
 }
 
-// Read returns a view whose topics know their health. The quorum is nil if coordsvc did not ask for it.
-func (w *Watch) Read(ctx context.Context) (*View, *Quorum, error) {
-	i := w.inspector
+// Read returns a view whose topics know their health.
+func (w *Watch) Read(ctx context.Context) (*View, error) {
 	ctx = pool.OneHandler(ctx)
-	view, err := i.currentView(ctx, slices.DeleteFunc(slices.Clone(AllKeyTypes), func(t kafkawire.KeyType) bool { return !w.mayAsk(t, GapPartitions) }))
+	types := slices.DeleteFunc(slices.Clone(AllKeyTypes), func(t kafkawire.KeyType) bool { return !w.mayAsk(t, GapPartitions) })
+	view, err := w.inspector.currentView(ctx, viewPlan{types: types, complete: w.addSettings})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	ctx = view.within(ctx)
-	if err := w.addSettings(ctx, view); err != nil {
-		return nil, nil, err
-	}
-	untold := make([]Cause, len(view.Topics))
-	var wait sync.WaitGroup
-	for n := range view.Topics {
-		if topic := &view.Topics[n]; w.mayAsk(topic.KeyType, GapServing) {
-			wait.Go(func() { untold[n] = i.askLeaders(ctx, topic, slices.Concat(view.roll.silent, view.roll.unreached)) })
+	topics := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return !w.mayAsk(t.KeyType, GapServing) })
+	skipped := slices.Concat(view.roll.silent, view.roll.unreached)
+	for n, why := range each(topics, func(t *Topic) Cause { return w.inspector.askLeaders(ctx, t, skipped) }) {
+		if why.MissingACL != (ACL{}) || why == onlyForBrokers {
+			w.deny(topics[n].KeyType, GapServing)
 		}
 	}
-	quorum := i.AddQuorum(ctx, view)
-	wait.Wait()
-	for n := range view.Topics {
-		if untold[n].MissingACL != (ACL{}) || untold[n] == onlyForBrokers {
-			w.deny(view.Topics[n].KeyType, GapServing)
-		}
-	}
-	return view, quorum, nil
+	return view, nil
 }
 
 func (w *Watch) addSettings(ctx context.Context, view *View) error {

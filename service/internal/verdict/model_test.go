@@ -99,8 +99,7 @@ func (m model) healed() model {
 
 func (m model) facts() *inspect.Facts {
 	f := &inspect.Facts{
-		View:   &inspect.View{Brokers: members(m.running)},
-		Quorum: &inspect.Quorum{Voters: members(m.voters), Lagging: members(m.voters &^ m.current)},
+		View:   &inspect.View{Brokers: members(m.running), Quorum: &inspect.Quorum{Voters: members(m.voters), Lagging: members(m.voters &^ m.current)}},
 		Survey: &inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {}}},
 		Moves:  inspect.Moves{ByTopic: map[string]map[int32]kafkawire.Reassignment{}},
 	}

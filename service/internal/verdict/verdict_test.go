@@ -28,10 +28,11 @@ var release = partitions.Release{Metadata: 10, CapsMinInSync: true}
 
 func newJudge(changes ...change) *Judge {
 	c := &cluster{
-		Facts:  inspect.Facts{Quorum: &inspect.Quorum{Leader: 1, Voters: []int32{1, 2, 3}}},
 		view:   inspect.View{Brokers: []int32{1, 2, 3}, Topics: []inspect.Topic{{Name: "__consumer_offsets", MinInSync: 2}}},
 		survey: inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {Keys: map[int32]uint32{0: 500, 1: 1000, 2: 1500}}}},
 	}
+	c.View, c.Survey = &c.view, &c.survey
+	c.Quorum = &inspect.Quorum{Leader: 1, Voters: []int32{1, 2, 3}}
 	for i, replicas := range [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}} {
 		c.parts = append(c.parts, kafkawire.MetadataPartition{Partition: int32(i), Leader: replicas[0], Replicas: replicas, ISR: replicas})
 	}
@@ -39,7 +40,6 @@ func newJudge(changes ...change) *Judge {
 		apply(c)
 	}
 	c.view.Topics[0].Partitions, _ = partitions.Read(&kafkawire.MetadataResponse{Topics: []kafkawire.MetadataTopic{{Partitions: c.parts}}}, release, "")
-	c.View, c.Survey = &c.view, &c.survey
 	return judgeOf(&c.Facts, c.options)
 }
 

@@ -1,0 +1,103 @@
+package inspect
+
+import (
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A viewPlan has the steps in which the callers of currentView differ. Only types and complete must be set.
+type viewPlan struct {
+	types []kafkawire.KeyType
+	// afterFirst and afterRoll begin requests that need not wait for the view, which saves round trips.
+	afterFirst func(firstResponse)
+	afterRoll  func(*rollCall)
+	// read replaces bareView, for a view that the first response did not bring.
+	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
+	// complete adds to the view while the quorum's response is on its way.
+	complete func(context.Context, *View) error
+	quorum   quorumUse
+}
+
+// A quorumUse says how much a caller depends on the quorum.
+type quorumUse int
+
+const (
+	quorumIfAllowed quorumUse = iota // ask unless Kafka would deny it, and wait long enough to notice an outage
+	quorumIfQuick                    // the same, but wait only a few round trips
+	quorumAlways                     // ask even if Kafka will deny it, because a verdict must name the permission
+)
+
+// currentView gives every answer its view. It takes no facts from a broker that is cut off or lags the quorum:
+//
+//  1. Any broker names the brokers.
+//  2. A roll call shows which of them respond and list each other. These are the sources.
+//  3. A source returns the view, while another returns the quorum.
+//  4. If the quorum shows that a source is behind, the view is read again without that source.
+func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
+	began := time.Now()
+	first, err := i.askFirst(ctx, plan.types)
+	if err != nil {
+		return nil, err
+	}
+	if plan.afterFirst != nil {
+		plan.afterFirst(first)
+	}
+	roll := i.callRoll(ctx, first)
+	if plan.afterRoll != nil {
+		plan.afterRoll(roll)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	quorums := make(chan *Quorum, 1)
+	elsewhere := rotate(roll.sources, 1) // so that it needs no second connection to a broker
+	go func() { quorums <- i.quorumFor(ctx, plan.quorum, first, elsewhere, began) }()
+	view, err := i.readPlanned(ctx, plan, roll, began)
+	if err != nil {
+		return nil, err
+	}
+	quorum := <-quorums
+	if quorum != nil && roll.dropBehind(quorum) && len(roll.sources) > 0 {
+		roll.view = nil
+		if view, err = i.readPlanned(ctx, plan, roll, time.Now()); err != nil {
+			return nil, err
+		}
+	}
+	view.addRollCall()
+	view.addQuorum(quorum)
+	return view, nil
+}
+
+// readPlanned returns a complete view that comes from a source and was requested after began.
+func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
+	switch {
+	case roll.view != nil:
+		view = roll.view
+	case plan.read != nil:
+		view, err = plan.read(ctx, roll, began)
+	default:
+		view, err = i.bareView(ctx, roll.sources, plan.types)
+	}
+	if err != nil {
+		return nil, err
+	}
+	view.roll = roll
+	view.began = began
+	return view, plan.complete(ctx, view)
+}
+
+// View reads the internal topics of the given key types, their configs and the quorum.
+func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
+	return i.currentView(ctx, viewPlan{types: types, complete: i.completeView})
+}
+
+// completeView adds the topic configs to a view, and confirms the view meanwhile.
+func (i *Inspector) completeView(ctx context.Context, view *View) error {
+	if view.unrestricted { // so Kafka is unlikely to deny and log the made-up keys
+		for t := range i.mayProbe {
+			i.mayProbe[t].Store(true)
+		}
+	}
+	return i.addSettings(ctx, view, func() { i.confirm(ctx, view) })
+}
