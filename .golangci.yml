@@ -51,7 +51,7 @@ linters:
         pool:
           files: ["**/pool/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/text]
+          allow: [github.com/coordsvc/coordsvc/internal/text, github.com/coordsvc/coordsvc/internal/waits]
           deny:
             - {pkg: github.com/coordsvc/coordsvc/service, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
             - {pkg: github.com/coordsvc/coordsvc/internal, desc: "imports go cmd -> internal/server -> service -> pool -> kafkawire"}
@@ -63,7 +63,7 @@ linters:
         service:
           files: ["**/service/*.go", "!$test"]
           list-mode: lax
-          allow: [github.com/coordsvc/coordsvc/internal/text]
+          allow: [github.com/coordsvc/coordsvc/internal/text, github.com/coordsvc/coordsvc/internal/waits]
           deny:
             - {pkg: github.com/prometheus, desc: "metrics are made in internal/telemetry, of what service.Observer is told"}
             - {pkg: go.opentelemetry.io, desc: "spans are made in internal/telemetry, of what service.Tracer is told"}

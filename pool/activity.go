@@ -22,6 +22,7 @@ type activity struct {
 	waitingSince   atomic.Int64  // when the first of them began, or the last response came
 	respondedAt    atomic.Int64  // when the last response came
 	dialedAt       atomic.Int64  // when the first dial after a response began
+	abandoned      atomic.Int64  // the longest wait that ended without a response, since the last response
 	latency        atomic.Int64  // of responses, see Took
 	throttledUntil atomic.Int64  // a quota of the broker throttles us
 	cluster        *atomic.Int64 // when any broker last responded on a ready connection
@@ -37,7 +38,12 @@ func (a *activity) Begin() {
 }
 
 // End notes the end of an exchange.
-func (a *activity) End() { a.inFlight.Add(-1) }
+func (a *activity) End() {
+	if silence := int64(a.silentFor(a.clock.now())); silence > a.abandoned.Load() {
+		a.abandoned.Store(silence)
+	}
+	a.inFlight.Add(-1)
+}
 
 // Responded notes a response. On a connection that is not ready yet, it shows that the broker runs, but
 // not that it serves us: it may be about to reject a password.
@@ -45,6 +51,7 @@ func (a *activity) Responded(ready bool) {
 	now := a.clock.now()
 	a.waitingSince.Store(now)
 	a.respondedAt.Store(now)
+	a.abandoned.Store(0)
 	if ready {
 		a.cluster.Store(now)
 	}
@@ -69,11 +76,13 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// dialing notes that a dial begins.
-func (a *activity) dialing() {
+// dialing notes that a dial begins. If the pool itself cancels the dial, it must call undo.
+func (a *activity) dialing() (undo func()) {
+	now := a.clock.now()
 	if a.unansweredDial() == 0 {
-		a.dialedAt.Store(a.clock.now())
+		a.dialedAt.Store(now)
 	}
+	return func() { a.dialedAt.CompareAndSwap(now, 0) }
 }
 
 // unansweredDial returns since when the pool has been dialing the broker without getting any response, or 0.
@@ -90,4 +99,13 @@ func (a *activity) silentFor(now int64) time.Duration {
 		return 0
 	}
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
+}
+
+// silence is silentFor, but also counts dials and the waits that have ended. It lasts until the next response.
+func (a *activity) silence(now int64) time.Duration {
+	silence := max(a.silentFor(now), time.Duration(a.abandoned.Load()))
+	if dialed := a.unansweredDial(); dialed != 0 {
+		return max(silence, time.Duration(now-dialed))
+	}
+	return silence
 }

@@ -90,8 +90,11 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	ctx, cancel := context.WithTimeout(ctx, connectSteps*c.cfg.DialTimeout)
 	defer cancel()
 	created := c.clock.now()
-	b.activity.dialing()
+	undo := b.activity.dialing()
 	ready, err := b.dialer.Connect(ctx)
+	if errors.Is(ctx.Err(), context.Canceled) {
+		undo()
+	}
 	if err != nil {
 		return nil, err
 	}

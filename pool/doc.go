@@ -33,7 +33,7 @@ package pool
 //	send.go         the steps that every request takes
 //	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has forgotten
-//	lanes.go        lets requests that can wait pass one at a time; overdue.go handles those without a response
+//	lanes.go        lets requests that can hold a thread pass one at a time; overdue.go handles those without a response
 //
 // These files discover the brokers and track their health:
 //
@@ -42,7 +42,7 @@ package pool
 //	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
 //	identity.go     notices a broker of another cluster
 //	cutoff.go       notices a broker that the others no longer list
-//	lost.go         names the brokers that have stopped responding
+//	contact.go      tells callers whether a broker has stopped responding
 //	address_*.go    check whether each address leads to the broker that it stands for
 //
 // state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package

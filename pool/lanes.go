@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -19,7 +20,7 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
 	if l.broker.lanes[kind.api] == nil {
-		l.broker.lanes[kind.api] = newLane(fmt.Sprintf("the broker has not responded to an earlier request (%s)", kind.api))
+		l.broker.lanes[kind.api] = newLane(fmt.Sprintf("coordsvc is not asking, because the broker has not responded to an earlier request (%s)", kind.api))
 	}
 	return l.broker.lanes[kind.api]
 }
@@ -56,7 +57,10 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 // exchangeIn waits for the turn in a lane, and then exchanges the requests.
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
-	if err := ln.enter(ctx, l, ln.zooKeeper && oneHandler); err != nil {
+	entered := l.beginWait(ctx, waits.Lane, x.api())
+	err := ln.enter(ctx, l, ln.zooKeeper && oneHandler)
+	entered()
+	if err != nil {
 		return 0, err
 	}
 	done, err := l.exchange(ctx, x)

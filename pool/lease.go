@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/puddle/v2"
 
+	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
@@ -93,8 +94,8 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // released, with one exception: if a request cannot be encoded, Exchange returns that error after the responses
 // to the requests before it. It has sent nothing of that request and those after it.
 //
-// Some requests can wait inside a broker, for ZooKeeper, a disk or a lock. The pool sends one of each kind at a time,
-// after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError]. If the broker
+// Some requests can hold a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends one of each
+// kind at a time, after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError]. If the broker
 // throttles coordsvc, a timeout wraps a [QuotaError].
 //
 // If a firewall has forgotten the connection before the first exchange, the lease gets a new one. This does not apply
@@ -188,7 +189,9 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 			if until.IsZero() {
 				until = time.Now().Add(c.cfg.AcquireTimeout)
 			}
+			end := waits.Begin(ctx, waits.Wait{Cause: waits.Connection, Broker: w.want.String()})
 			g = c.wait(ctx, w, until)
+			end()
 		}
 		if g.err != nil {
 			return nil, c.NameQuota(g.err, want)

@@ -8,13 +8,15 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps requests from piling up at a sick broker. A broker has a few threads for all clients, its handlers.
-// If a request waits for ZooKeeper, a disk or a lock, it holds its handler, even after its connection has closed.
+// This file keeps requests from piling up at a sick broker. A broker has only a few threads for all of its clients. If a
+// request waits for ZooKeeper, a disk or a lock, it holds its thread even after its connection has closed.
 //
-//  1. Each request that may wait passes a lane, which lets one request pass at a time. lanes.go chooses the lane.
+//  1. Each such request passes a lane, which admits one request at a time. kinds.go says which requests these are.
 //  2. If the caller leaves before the response, the request keeps its lane. Its connection leaves the pool and
 //     waits for the response, without a time limit. The next callers get an [OverdueError].
-//  3. If that connection is lost, the request may still hold its handler. So the lane pauses, longer after each loss.
+//  3. If that connection is lost, the request may still hold its thread. So the lane pauses, longer after each loss.
+//
+// All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
 
 const (
 	// slowAfter is the age from which a request without a response probably waits for something.
@@ -23,7 +25,7 @@ const (
 	// may be large, so they are overdue only after their own caller has left.
 	overdueAfter = time.Second
 	// The pause after a lost connection begins with firstPause, and grows by pauseFactor until a request succeeds.
-	// So even an outage of a day costs fewer handlers than the eight of one broker.
+	// So even an outage of a day costs fewer threads than the eight of one broker.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
@@ -31,7 +33,7 @@ const (
 // An OverdueError says that a broker owes the response to a request, so the pool sends no other of its kind. The
 // [Error] around it has the kind [Timeout].
 type OverdueError struct {
-	// ZooKeeper reports that the request needs ZooKeeper.
+	// ZooKeeper reports that the request needs ZooKeeper and had enough time, so ZooKeeper is probably down.
 	ZooKeeper bool
 	// Final reports that the pool will not send such a request for this caller, see [Config.OneHandler].
 	Final bool
@@ -51,6 +53,7 @@ type lane struct {
 	broker    *broker         // of the last request; nil if it has left the cluster since
 	conn      *kafkaconn.Conn // of the open request
 	sent      time.Time       // of the open request; zero if there is none
+	allowance time.Duration   // for the way of the open request and its response over a slow link
 	overdue   chan struct{}   // closed while the open request is overdue
 	isOverdue bool            // overdue is closed
 	timer     *time.Timer     // closes overdue
@@ -60,6 +63,7 @@ type lane struct {
 	lostAt  time.Time     // when a connection was last lost before its response
 	pause   time.Duration // after the last loss of a slow request
 	retryAt time.Time
+	wasLate bool // a lost request was late even with its allowance
 }
 
 func newLane(stuck string) *lane {
@@ -95,16 +99,17 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	ln.broker = l.broker
 	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
+	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
 	}
 	return nil
 }
 
-// startTimer makes the open request overdue when it is old enough. ln.mu is held.
+// startTimer makes the open request overdue when it is old enough. The caller holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
-	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter)), func() {
+	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter+ln.allowance)), func() {
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
 		if ln.sent.Equal(sent) {
@@ -115,22 +120,29 @@ func (ln *lane) startTimer(b *broker) {
 	})
 }
 
-// refusal returns an error if a lost request keeps the lane closed. ln.mu is held.
+// refusal returns an error if a lost request keeps the lane closed. The caller holds ln.mu.
 func (ln *lane) refusal(once bool) error {
+	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.stuck + ", and its connection was lost"}
+	if ln.zooKeeper && !ln.wasLate {
+		e.text = "coordsvc is not asking, because a connection was lost during a request that needs ZooKeeper"
+	}
+	until := ln.retryAt
+	if once { // after a quick loss, the broker has most likely stopped, and forget will follow
+		until = ln.lostAt.Add(firstPause)
+	}
 	switch {
 	case once && ln.pause > 0:
-		return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: true, Final: true, text: ln.stuck + ", and its connection was lost"}}
-	case once && time.Since(ln.lostAt) < firstPause: // most likely the broker has stopped, and forget will follow
-		return ln.overdueError("a connection was lost during a request that needs ZooKeeper")
-	case time.Now().Before(ln.retryAt):
-		return ln.overdueError(ln.stuck + ", and its connection was lost; coordsvc asks again after " + ln.retryAt.UTC().Format(time.DateTime) + " UTC")
+		e.Final = true
+	case time.Now().Before(until):
+		e.text += "; coordsvc asks again after " + until.UTC().Format(time.DateTime) + " UTC"
 	default:
 		return nil
 	}
+	return &Error{Kind: Timeout, Err: e}
 }
 
 // stuckError says why the open request has no response. A silent broker keeps the lane too, because ZooKeeper may
-// hold all of its handlers. ln.mu is held.
+// hold all of its threads. The caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it hangs, or ZooKeeper is probably down")
@@ -146,14 +158,18 @@ func (ln *lane) overdueError(text string) error {
 func (ln *lane) explain(err error) error {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
-	if ln.zooKeeper && KindOf(err) == Timeout && ln.isSlow() {
+	if ln.zooKeeper && KindOf(err) == Timeout && ln.isLate() {
 		return ln.stuckError()
 	}
 	return err
 }
 
-// isSlow reports whether a request has been open for slowAfter. ln.mu is held.
+// isSlow reports whether a request has been open for slowAfter. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter }
+
+// isLate is isSlow with an allowance for the link. A slow request may hold a thread, but only a late one is evidence
+// of an outage. The caller holds ln.mu.
+func (ln *lane) isLate() bool { return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.allowance }
 
 // leave ends the open request. If it shows that the cause of earlier losses is gone, they no longer count.
 func (ln *lane) leave(recovered bool) {
@@ -184,6 +200,7 @@ func (ln *lane) clearLosses() {
 	ln.lostAt = time.Time{}
 	ln.pause = 0
 	ln.retryAt = time.Time{}
+	ln.wasLate = false
 }
 
 // noteEnd notes how a request has ended whose caller had left. It reports whether the broker has recovered. The loss
@@ -195,6 +212,7 @@ func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 		return ln.isSlow()
 	}
 	ln.lostAt = time.Now()
+	ln.wasLate = ln.wasLate || ln.isLate()
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
@@ -203,7 +221,7 @@ func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 	return false
 }
 
-// forget is for a broker that has left the cluster. Its handlers no longer matter, and ZooKeeper has just worked.
+// forget is for a broker that has left the cluster. Its threads no longer matter, and ZooKeeper has just worked.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

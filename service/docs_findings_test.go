@@ -33,19 +33,19 @@ var ruleMeanings = map[string]string{
 	"DISK_FAILED":          "A log directory of a running broker has failed. Only a repair helps.",
 	"NOT_SERVED":           "The leader of a partition of an internal topic refuses its keys. Only a repair helps.",
 	"BROKER_CUT_OFF":       "A broker responds, but lags the quorum, or the other brokers do not list it.",
-	"BROKER_DOWN":          "A broker is not running.",
+	"BROKER_DOWN":          "A broker is down. It also counts if only a reassignment waits for it.",
 	"VOTERS_LAGGING":       "A KRaft voter is down or behind.",
 	"MIXED_CLUSTERS":       "The addresses in `kafka.brokers` belong to different clusters. No other reason is checked.",
 	"REDPANDA":             "Redpanda assigns keys to partitions by rules of its own.",
 	"NO_CONTROLLER":        "The cluster has no controller, so no leader can move.",
 	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](operations.md#if-zookeeper-is-down).",
-	"QUORUM_SILENT":        "The KRaft quorum does not respond.",
+	"QUORUM_SILENT":        "The controller quorum does not respond, or coordsvc could not check it. The message says which.",
 	"PARTITIONS_NOT_SEEN":  "An ACL or the vendor hides an internal topic.",
 	"TOPICS_NOT_SEEN":      "A request for topics or their settings failed, or, with `--strict`, ACLs hide some.",
 	"QUORUM_NOT_SEEN":      "An ACL hides the quorum, or the brokers do not offer DescribeQuorum. Only with `--strict`.",
 	"FACT_NOT_SEEN":        "Another fact is missing. The message names it.",
 	"WRONG_ADDRESS":        "coordsvc cannot ask a broker, because its [address is wrong](#wrong-addresses).",
-	"BROKER_SILENT":        "Kafka lists a broker as running, but it does not respond.",
+	"BROKER_SILENT":        "Kafka still lists a broker that does not respond, or coordsvc could not check a broker. The message says which.",
 	"ALREADY_FAILING":      "A partition has no leader or too few in-sync replicas, whatever stops.",
 	"REPLICAS_LAGGING":     "Replicas are not in sync.",
 	"LOADING":              "A coordinator is still loading its keys.",
@@ -157,7 +157,14 @@ func ruleRows(t *testing.T) string {
 			if name == "NO_BROKER_REMAINS" {
 				onlyIn = "`GET /v1/partitions`"
 			}
-			rows[verdict] += fmt.Sprintf("| `%s` | `%s` | %s | %s |\n", name, verdict, onlyIn, ruleMeanings[name])
+			row := func(onlyIn string) string {
+				return fmt.Sprintf("| `%s` | `%s` | %s | %s |\n", name, verdict, onlyIn, ruleMeanings[name])
+			}
+			if stopRow := row(commands["stopRules"]); strings.Contains(rows[verdict], stopRow) { // both commands have the rule
+				rows[verdict] = strings.Replace(rows[verdict], stopRow, row(""), 1)
+				continue
+			}
+			rows[verdict] += row(onlyIn)
 		}
 	}
 	require.Equal(t, slices.Compact(slices.Sorted(slices.Values(names))), slices.Sorted(maps.Keys(ruleMeanings)), "ruleMeanings needs one entry for each rule")

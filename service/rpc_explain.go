@@ -38,7 +38,7 @@ func (s *CoordinatorService) explain(ctx context.Context, t kafkawire.KeyType, k
 	resp, x := toProto(t, results), newExplanations(t, s.adviser())
 	for i, key := range keys {
 		resp.Results[i].Explanation = x.toProto(key, &all[i])
-		if all[i].Trouble.NoAddress && all[i].Trouble.Problem == nil {
+		if all[i].Coordinator.Advice != "" { // it may name settings
 			resp.Results[i].Explanation.Advice = s.cluster.WithSettingNames(resp.GetResults()[i].GetExplanation().GetAdvice())
 		}
 	}
@@ -89,6 +89,7 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 	t := x.keyType
 	m := &coordsvcv1.Explanation{Finding: string(e.Finding), Cause: cause(t, e), Partition: x.partition(e)}
 	m.Message, m.Advice = words(t, nameKey(t, key), e)
+	m.Message += downSentence(e)
 	if e.Finding == inspect.NotAllowed {
 		m.Advice, m.Command = x.grant(e.MissingACL)
 	}

@@ -15,6 +15,7 @@ import (
 
 func TestExplanationTexts(t *testing.T) {
 	group := &inspect.Topic{Name: "__consumer_offsets", MinInSync: 2, Partitions: make([]partitions.Partition, 50), Evidence: new(partitions.Evidence)}
+	group.Evidence.Set(2, partitions.Broker{State: partitions.BrokerDown})
 	at := func(node int32, code kafkawire.ErrorCode) *inspect.Found {
 		return &inspect.Found{Coordinator: kafkawire.Coordinator{NodeID: node, ErrorCode: code}, Addr: "kafka-1.example:9092"}
 	}
@@ -40,13 +41,13 @@ func TestExplanationTexts(t *testing.T) {
 			"If enough brokers are only stopped, start a client that uses the key. " +
 				"Otherwise start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 2 on every broker and restart them, " +
 				"because the topic keeps its number of replicas.", ""},
-		"no address": {inspect.Explanation{Finding: inspect.Unreachable, Found: at(2, 0), Trouble: inspect.Trouble{Text: "unknown broker", NoAddress: true}},
-			`Broker 2 coordinates group "billing's", but coordsvc cannot ask it: unknown broker.`,
-			"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers.", ""},
+		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
+			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
+			`Broker 2 coordinates group "billing's", but coordsvc cannot ask it: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
-			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1}}},
-			`Broker 1 coordinates group "billing's", but cannot store its offsets. The partition has 1 in-sync replica and needs 2 (min.insync.replicas).`,
-			"Wait until broker 2 is back in sync, or start it if it is down.", ""},
+			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 3}, InSync: []int32{1}}},
+			`Broker 1 coordinates group "billing's", but cannot store its offsets. The partition has 1 in-sync replica and needs 2 (min.insync.replicas). Broker 2 is down.`,
+			"Wait until broker 3 is back in sync.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := newExplanations(kafkawire.KeyTypeGroup, &adviser{server: "kafka-1.example:9092"}).toProto("billing's", &c.explanation)
@@ -64,6 +65,7 @@ func TestEveryFindingHasWords(t *testing.T) {
 	} {
 		got := newExplanations(kafkawire.KeyTypeTransaction, new(adviser)).toProto("tx", &inspect.Explanation{
 			Finding: finding, Topic: &inspect.Topic{Evidence: new(partitions.Evidence), Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},
+			Coordinator: partitions.Broker{State: partitions.BrokerSilent},
 		})
 		require.Regexp(t, `^[A-Z_].*\.$`, got.GetMessage(), finding)
 		require.Equal(t, finding == inspect.Serving, got.GetAdvice() == "", finding)
@@ -82,19 +84,33 @@ func TestExplainMissingTopic(t *testing.T) {
 	require.Zero(t, stub.Count(kafkawire.APIKeyFindCoordinator), "a broker that gets a lookup creates the topic")
 }
 
+// topicWith returns a topic whose brokers have these states.
+func topicWith(states map[int32]partitions.BrokerState) *inspect.Topic {
+	t := &inspect.Topic{Name: "__consumer_offsets", Evidence: new(partitions.Evidence)}
+	for node, state := range states {
+		t.Evidence.Set(node, partitions.Broker{State: state})
+	}
+	return t
+}
+
 func TestCommitsFailAdvice(t *testing.T) {
-	require.Equal(t, "Start broker 3.", tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}, Offline: []int32{3}}))
-	require.Equal(t, "Wait until brokers 1 and 3 are back in sync, or start them if they are down.",
-		tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}))
+	p := &partitions.Partition{Replicas: []int32{2, 3, 1}, InSync: []int32{2}}
+	require.Equal(t, "Start broker 3.", tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerDown}), p))
+	require.Equal(t, "Broker 3 is cut off from the controllers. Check the network between broker 3 and the controllers.",
+		tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerCutOff}), p))
+	require.Equal(t, "Wait until brokers 1 and 3 are back in sync.", tooFewAdvice(topicWith(nil), p))
 	require.Equal(t, "Give __consumer_offsets more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
-		tooFewAdvice("__consumer_offsets", &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
+		tooFewAdvice(topicWith(nil), &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 
 func TestNoLeaderAdvice(t *testing.T) {
+	topic := topicWith(map[int32]partitions.BrokerState{2: partitions.BrokerDown, 3: partitions.BrokerDown, 4: partitions.BrokerDown})
 	p := &partitions.Partition{Replicas: []int32{4, 3, 2}, InSync: []int32{3, 2}, Offline: []int32{4, 3, 2}}
-	require.Equal(t, "Start one of brokers 2 and 3.", adviceWithoutLeader(p))
+	_, advice := healthWords(topic, p, partitions.NoLeader)
+	require.Equal(t, "Start brokers 2, 3 and 4.", advice)
 	p.InSync = nil // from Kafka 4.1 on; broker 4 cannot lead, because it stopped first
-	require.Contains(t, adviceWithoutLeader(p), "Start brokers 2, 3 and 4.")
+	_, advice = healthWords(topic, p, partitions.NoLeader)
+	require.Contains(t, advice, "one broker may not be enough")
 }
 
 // Kafka 0.10 does not show whether it has ACLs. It has no transactions, and 0.10.0 lists no group without members.
@@ -128,9 +144,4 @@ func TestReleasesBefore011(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: a broker that does not offer Metadata v2 may not list them"), keys)
 	}
-}
-
-func adviceWithoutLeader(p *partitions.Partition) string {
-	_, advice := healthWords(nil, p, partitions.NoLeader)
-	return advice
 }

@@ -52,24 +52,12 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	case inspect.PartitionsChanged:
 		return partitionsChangedWords(t, name, e)
 	case inspect.Unreachable:
-		if p := e.Trouble.Problem; p != nil {
-			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, p.Message), p.Advice
-		}
-		if e.Trouble.Invalid {
-			return fmt.Sprintf("%s coordinates %s, but its response is invalid: %s.", broker, name, e.Trouble.Text),
-				"Try again. If this persists, check the broker and any proxy in front of it."
-		}
-		if e.Trouble.NoAddress {
-			return fmt.Sprintf("%s coordinates %s, but coordsvc cannot ask it: %s.", broker, name, e.Trouble.Text),
-				"Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
-		}
-		return fmt.Sprintf("%s coordinates %s, but does not respond: %s.", broker, name, e.Trouble.Text), silentAdvice(e.Topic.Evidence)
+		return unreachableWords(name, e)
 	case inspect.NotChecked:
-		if quota := e.Trouble.Text; quota != "" {
-			return fmt.Sprintf("the call ran out of time before coordsvc could check %s, because %s.", name, quota),
-				"Ask again with a longer timeout, or raise the quota if the broker has spare capacity."
+		if why := e.Coordinator; why.Cause != "" {
+			return fmt.Sprintf("coordsvc could not check %s at %s: %s.", name, broker, why.Cause), why.Advice
 		}
-		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer timeout, or with fewer keys."
+		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer --timeout, or with fewer keys."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
 	case inspect.NotServing:
@@ -87,6 +75,39 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
+}
+
+// unreachableWords blames the coordinator only if its state is a fact about Kafka.
+func unreachableWords(name string, e *inspect.Explanation) (message, advice string) {
+	b, evidence := e.Coordinator, e.Topic.Evidence
+	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
+	if !b.Fails() {
+		return coordinates + ", but coordsvc cannot ask it: " + b.Cause + ".", b.Advice
+	}
+	message = coordinates + ", but " + failureOf(b) + "."
+	if evidence.Frozen {
+		message += " " + english.Capitalized(evidence.FrozenClause()) + ", so Kafka cannot choose another coordinator."
+	}
+	return message, silentAdvice(e.Found.NodeID, evidence)
+}
+
+// downSentence names all brokers that are down, if a key fails and its own message names at most some of them.
+func downSentence(e *inspect.Explanation) string {
+	fails := e.Finding == inspect.NoLeader || e.Finding == inspect.CommitsFail || e.Coordinator.Fails()
+	if !fails {
+		return ""
+	}
+	down := e.Topic.Evidence.In(partitions.BrokerDown)
+	var named []int32
+	if e.Finding == inspect.NoLeader {
+		named = e.Partition.ToStart()
+	} else if e.Coordinator.Fails() {
+		named = []int32{e.Found.NodeID}
+	}
+	if down.Without(named) == nil {
+		return ""
+	}
+	return " " + english.Capitalized(partitions.DownClause(down)) + "."
 }
 
 func refusedAdvice(e *inspect.Explanation) string {
@@ -124,10 +145,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.NoLeader)
 		return problem
 	case inspect.Unreachable:
-		if p := e.Trouble.Problem; p != nil {
-			return english.Capitalized(p.Message) + "."
-		}
-		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Trouble.Text)
+		return fmt.Sprintf("The request to broker %d failed: %s.", e.Found.NodeID, e.Coordinator.Cause)
 	case inspect.CommitsFail:
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
 		return problem

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,11 +10,6 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
-)
-
-const (
-	frozenProblem = "The quorum of the controllers or ZooKeeper does not respond"
-	frozenAdvice  = "Start the controllers that are down, until a majority runs. With ZooKeeper, bring it back."
 )
 
 // healthWords returns what is wrong with a partition and what to do, as sentences. They do not name the partition, so
@@ -47,9 +43,9 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 		if start == nil {
 			return "", ""
 		}
-		return whyNoLeader(start, p), noLeaderAdvice(start, p.InSync)
+		return whyNoLeader(start, p, t.Evidence), noLeaderAdvice(start, p.InSync, t.Evidence)
 	case partitions.LeaderSilent:
-		return "The leader, " + leader + ", does not respond.", silentAdvice(t.Evidence)
+		return "The leader, " + leader + ", " + failureOf(t.Evidence.Broker(p.Leader)) + ".", silentAdvice(p.Leader, t.Evidence)
 	case partitions.Loading:
 		return english.Capitalized(leader) + " is still loading the partition.", "Wait until the partition is loaded. This can take minutes."
 	case partitions.NotServed:
@@ -64,78 +60,102 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 	}
 }
 
-func silentAdvice(e *partitions.Evidence) string {
-	if e.Frozen {
-		return frozenProblem + ", so Kafka cannot choose another broker. " + frozenAdvice
+// failureOf returns the predicate for a broker that fails.
+func failureOf(b partitions.Broker) string {
+	if b.State == partitions.BrokerDown {
+		return "is down"
 	}
-	return "Wait 20 seconds, until Kafka has noticed this and chosen another broker. If this persists, check that the cluster has a controller and that coordsvc can reach the broker."
+	return "does not respond"
+}
+
+// silentAdvice is for a leader that fails, although Kafka still lists it.
+func silentAdvice(leader int32, e *partitions.Evidence) string {
+	if e.Frozen {
+		return outageAction(e)
+	}
+	const wait = " Kafka should choose another leader within 20 seconds."
+	if e.Broker(leader).State == partitions.BrokerDown {
+		return outageAction(e) + wait
+	}
+	return partitions.SilentAdvice([]int32{leader}) + wait
+}
+
+// outageAction returns the same action as the verdicts.
+func outageAction(e *partitions.Evidence) string { return e.Action(e.In(partitions.BrokerDown)) }
+
+// bringBack returns the advice for brokers that a partition needs, or "" if none of them is down or cut off.
+func bringBack(nodes []int32, e *partitions.Evidence) string {
+	if slices.ContainsFunc(nodes, e.In(partitions.BrokerDown).Has) {
+		return outageAction(e)
+	}
+	if cutOff := e.In(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has); cutOff != nil {
+		return english.Capitalized(partitions.CutOffClause(cutOff)) + ". " + partitions.CutOffAdvice(cutOff)
+	}
+	return ""
 }
 
 func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advice string) {
-	blocking := slices.Sorted(slices.Values(p.Blocking(t.Evidence)))
+	blocking := p.Blocking(t.Evidence)
 	if blocking == nil {
-		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t.Name, p)
+		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
 	}
 	problem = "Commits wait for " + english.Brokers(blocking) + english.Form(len(blocking), ", which is in sync but does", ", which are in sync but do") + " not respond."
-	advice = "Start " + english.Brokers(blocking) + "."
 	if t.Evidence.Frozen {
-		return problem + " " + frozenProblem + ", so Kafka cannot change the in-sync replicas.", advice + " " + frozenAdvice
+		return problem + " " + english.Capitalized(t.Evidence.FrozenClause()) + ", so Kafka cannot change the in-sync replicas.", outageAction(t.Evidence)
 	}
-	return problem, advice + " Otherwise Kafka changes the in-sync replicas within a minute."
+	return problem, cmp.Or(bringBack(blocking, t.Evidence), partitions.SilentAdvice(blocking)) + " Otherwise Kafka changes the in-sync replicas within a minute."
 }
 
 // doubtWords returns nothing if coordsvc only lacks a fact. A gap or a problem of an address says that.
 func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advice string) {
-	silent := slices.Sorted(slices.Values(p.SilentFollowers(e)))
+	silent := p.SilentFollowers(e)
 	switch {
 	case e.Frozen:
-		return frozenProblem + ", so commits fail as soon as one in-sync replica does.", frozenAdvice
+		return english.Capitalized(e.FrozenClause()) + ", so commits fail as soon as one in-sync replica does.", outageAction(e)
 	case silent != nil:
-		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc. If it is down, commits fail until Kafka drops it.",
-			"Check " + english.Brokers(silent) + " and the controllers."
+		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc, so commits may stall until Kafka drops it.",
+			cmp.Or(bringBack(silent, e), partitions.SilentAdvice(silent))
 	default:
 		return "", ""
 	}
 }
 
-func tooFewAdvice(topic string, p *partitions.Partition) string {
+func tooFewAdvice(t *inspect.Topic, p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give " + topic + " more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
+		return "Give " + t.Name + " more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
 	}
 	lagging = without(lagging, p.OnFailedDisk)
 	if len(lagging) == 0 {
 		return ""
 	}
-	if down := slices.DeleteFunc(slices.Clone(lagging), func(n int32) bool { return !slices.Contains(p.Offline, n) }); len(down) > 0 {
-		return "Start " + english.Brokers(down) + "."
-	}
-	return "Wait until " + english.Brokers(lagging) +
-		english.Form(len(lagging), " is back in sync, or start it if it is down.", " are back in sync, or start them if they are down.")
+	wait := "Wait until " + english.Brokers(lagging) + english.Form(len(lagging), " is", " are") + " back in sync."
+	return cmp.Or(bringBack(lagging, t.Evidence), wait)
 }
 
 // noLeaderAdvice names all brokers if no replica is in sync. Metadata then does not show which ones can lead: the
 // eligible leader replicas from Kafka 4.1 on, or the last in-sync replica up to Kafka 1.0.
-func noLeaderAdvice(start, inSync []int32) string {
+func noLeaderAdvice(start, inSync []int32, e *partitions.Evidence) string {
+	advice := cmp.Or(bringBack(start, e), "Wait until Kafka has elected a leader. If this takes a minute, check "+english.Brokers(start)+" and the controllers.")
 	if len(start) > 1 && len(inSync) == 0 {
-		return "Start " + english.Brokers(start) + ". Kafka waits for a replica that has all records, so one broker may not be enough."
+		advice += " Kafka waits for a replica that has all records, so one broker may not be enough."
 	}
-	return "Start " + anyOf(start) + "."
+	return advice
 }
 
 // whyNoLeader says what the partition waits for.
-func whyNoLeader(start []int32, p *partitions.Partition) string {
+func whyNoLeader(start []int32, p *partitions.Partition, e *partitions.Evidence) string {
 	who := english.Capitalized(english.Brokers(start))
+	state := english.Form(len(start), "is down", "are down")
+	if partitions.NodesOf(start).Without(e.In(partitions.BrokerDown)) != nil {
+		state = english.Form(len(start), "is offline", "are offline")
+	}
 	switch {
 	case len(p.Replicas) == 1:
-		return who + " has its only replica and is down."
-	case len(start) > 1 && len(p.InSync) > 0:
-		return who + " have the only in-sync replicas and are down."
-	case len(start) > 1:
-		return who + " are down, and no other replica is complete."
+		return who + " has its only replica and " + state + "."
 	case len(p.InSync) > 0:
-		return who + " has the only in-sync replica and is down."
+		return who + english.Form(len(start), " has the only in-sync replica", " have the only in-sync replicas") + " and " + state + "."
 	default:
-		return who + " is down, and no other replica is complete."
+		return who + " " + state + ", and no other replica is complete."
 	}
 }

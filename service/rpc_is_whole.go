@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/verdict"
 )
 
@@ -33,7 +34,7 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 			absent = append(absent, quoteKey(host))
 		}
 	}
-	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) []int32 { return nil }, s.finder.findOnce)
+	s.inspector.Complete(ctx, facts, facts.Brokers, func(*inspect.Topic) partitions.Nodes { return nil }, s.finder.findOnce)
 	judge, err := verdict.NewJudge(facts, options, interrupted)
 	if err != nil {
 		return nil, err
@@ -41,8 +42,9 @@ func (s *CoordinatorService) IsWhole(ctx context.Context, req *coordsvcv1.IsWhol
 	r := judge.Whole(nodes, absent)
 	resp := &coordsvcv1.IsWholeResponse{
 		Whole: r.Verdict == verdict.Safe, Message: r.Message, Advice: r.Advice, Reasons: reasonsToProto(r.Reasons), WaitingHelps: r.WaitingHelps,
-		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings, Summary: summaryToProto(r.Summary()),
+		Ignored: ignoredToProto(r.Ignored), Warnings: r.Warnings, Summary: summaryToProto(r.Summary()), BrokerHealth: brokerHealth(facts.View),
 	}
+	resp.Warnings = append(resp.Warnings, outOfTime(ctx, r)...)
 	adviser := s.adviser()
 	resp.Gaps, resp.NotSeen = adviser.gapsToProto(r.Gaps)
 	resp.NotChecked, _ = adviser.gapsToProto(r.NotChecked)

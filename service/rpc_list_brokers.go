@@ -20,16 +20,39 @@ import (
 // ListBrokers implements the RPC of that name.
 func (s *CoordinatorService) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	brokers, gaps := s.checkedBrokers(ctx)
+	cutOff := s.markCutOff(ctx, brokers)
 	resp := &coordsvcv1.ListBrokersResponse{Brokers: brokersToProto(brokers), Departed: brokersToProto(s.cluster.Departed()), Problems: s.addressProblems()}
 	if disks := s.roster.FailedDisks(); len(disks) > 0 {
 		resp.Problems = append(resp.Problems, &coordsvcv1.AddressProblem{
 			Kind: "DISK_FAILED", Message: english.Capitalized(partitions.DiskProblem(disks)) + ".", Advice: partitions.DiskAdvice(disks), Brokers: disks,
 		})
 	}
+	if cutOff != nil {
+		resp.Problems = append(resp.Problems, &coordsvcv1.AddressProblem{
+			Kind: "BROKER_CUT_OFF", Message: english.Capitalized(partitions.CutOffClause(cutOff)) + ".", Advice: partitions.CutOffAdvice(cutOff), Brokers: cutOff,
+		})
+	}
 	adviser := s.adviser()
 	resp.Gaps, _ = adviser.gapsToProto(gaps)
 	resp.GrantCommand = adviser.tool()
 	return resp, nil
+}
+
+// markCutOff returns the brokers that Metadata does not list although they are running, and corrects their state.
+func (s *CoordinatorService) markCutOff(ctx context.Context, brokers []pool.BrokerStatus) (cutOff partitions.Nodes) {
+	missing := s.roster.Missing()
+	for n, err := range s.inspector.Visit(ctx, nil, missing) {
+		if err == nil {
+			cutOff = append(cutOff, missing[n])
+		}
+	}
+	for n := range brokers {
+		if b := &brokers[n]; cutOff.Has(b.NodeID) {
+			b.State = pool.BrokerSuspect
+			b.Reachable = false
+		}
+	}
+	return cutOff
 }
 
 // checkedBrokers checks again if the pool reaches or loses a broker meanwhile, as it does after a start.

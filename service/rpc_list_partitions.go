@@ -30,6 +30,7 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		if err != nil {
 			return nil, inspectionFailure(err)
 		}
+		s.inspector.VisitMissing(ctx, view)
 		return s.adviser().listPartitions(view, s.inspector.Survey(ctx, view, (*inspect.Topic).Leaders, nil)), nil
 	}
 	facts, err := s.inspector.Facts(ctx)
@@ -47,13 +48,14 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 		if err := interrupted(); err != nil {
 			return nil, err
 		}
-		resp.Brokers = append(resp.Brokers, adviser.runningBroker(node, judge.Stop([]int32{node}), facts.Survey))
+		resp.Brokers = append(resp.Brokers, adviser.runningBroker(node, judge.Stop([]int32{node}), facts))
 	}
 	return resp, nil
 }
 
 func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *coordsvcv1.ListPartitionsResponse {
-	resp, gaps := new(coordsvcv1.ListPartitionsResponse), view.Gaps
+	resp := &coordsvcv1.ListPartitionsResponse{BrokerHealth: brokerHealth(view)}
+	gaps := view.Gaps
 	for i := range view.Topics {
 		topic := &view.Topics[i]
 		count := survey.Counts[topic.KeyType]
@@ -71,22 +73,22 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 	return resp
 }
 
-func (a *adviser) runningBroker(node int32, r *verdict.Report, survey *inspect.Survey) *coordsvcv1.RunningBroker {
+func (a *adviser) runningBroker(node int32, r *verdict.Report, facts *inspect.Facts) *coordsvcv1.RunningBroker {
 	atRisk := r.Partitions.WithFate(partitions.NoCoordinator, partitions.CommitsFail)
 	m := &coordsvcv1.RunningBroker{
 		NodeId: node, Verdict: verdicts[r.Verdict], Reasons: reasonsToProto(r.Reasons), WorstFate: coordsvcv1.Fate_STAYS,
 		GroupsAtRisk: atRisk.Keys(kafkawire.KeyTypeGroup), TransactionalIdsAtRisk: atRisk.Keys(kafkawire.KeyTypeTransaction),
 		TopicsAtRisk: uint32(r.Topics.AtRisk),
 	}
-	if !slices.Contains(survey.Responding, node) {
-		m.NoResponse = survey.Silent[node]
+	if b := facts.Evidence.Broker(node); b.Fails() {
+		m.NoResponse = b.Cause
 	}
 	m.NotChecked, _ = a.gapsToProto(r.NotChecked)
 	for i := range r.Partitions {
 		m.WorstFate = max(m.WorstFate, coordsvcv1.Fate(r.Partitions[i].Fate))
 	}
 	for _, t := range inspect.AllKeyTypes {
-		if slices.Contains(survey.Counts[t].Incomplete, m.GetNodeId()) {
+		if slices.Contains(facts.Survey.Counts[t].Incomplete, m.GetNodeId()) {
 			m.NotCounted = append(m.NotCounted, keyTypeToProto(t))
 		}
 	}

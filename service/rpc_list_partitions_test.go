@@ -58,15 +58,15 @@ func serviceAt(t *testing.T, bootstrap []string) *CoordinatorService {
 
 func TestListPartitions(t *testing.T) {
 	s, _ := serviceOver(t, kafkawire.MetadataTopic{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{
-		{Partition: 1, Leader: kafkawire.NoNode, ErrorCode: kafkawire.ErrLeaderNotAvailable, Replicas: []int32{2}, ISR: []int32{2}, OfflineReplicas: []int32{2}},
+		{Partition: 1, Leader: kafkawire.NoNode, ErrorCode: kafkawire.ErrLeaderNotAvailable, Replicas: []int32{3}, ISR: []int32{3}, OfflineReplicas: []int32{3}},
 		{Partition: 0, Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1, 2}},
 	}})
 	resp, err := s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{})
 	require.NoError(t, err)
 	want := []string{
 		`{"keyType":"GROUP","topic":"__consumer_offsets","partitionCount":2,"leader":1,"replicas":[1,2],"inSync":[1,2],"nextLeader":2,"fate":"MOVES","keysNotCounted":true,"health":"NOT_CHECKED"}`,
-		`{"keyType":"GROUP","topic":"__consumer_offsets","partition":1,"partitionCount":2,"replicas":[2],"inSync":[2],"offline":[2],"fate":"NO_COORDINATOR","keysNotCounted":true,` +
-			`"health":"NO_LEADER","problem":"Broker 2 has its only replica and is down.","advice":"Start broker 2."}`,
+		`{"keyType":"GROUP","topic":"__consumer_offsets","partition":1,"partitionCount":2,"replicas":[3],"inSync":[3],"offline":[3],"fate":"NO_COORDINATOR","keysNotCounted":true,` +
+			`"health":"NO_LEADER","problem":"Broker 3 has its only replica and is down.","advice":"Start broker 3."}`,
 	}
 	require.Len(t, resp.GetPartitions(), len(want))
 	for i, p := range resp.GetPartitions() {

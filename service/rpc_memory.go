@@ -6,7 +6,9 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
+	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
@@ -37,13 +39,27 @@ func Call[Request, Response any](
 	if IsList(req) {
 		ctx = reads.ForList(ctx)
 	}
+	if waits.Of(ctx) == nil { // a server brings its own record, for its log
+		ctx = waits.With(ctx, new(waits.Record))
+	}
 	ctx, end := s.memory.BeginCall(ctx)
 	defer func() {
 		if refusal := end(); refusal != nil {
 			resp, err = nil, noMemory(refusal)
 		}
 	}()
-	return method(s, ctx, req)
+	resp, err = method(s, ctx, req)
+	return resp, withLongestWait(err, waits.Of(ctx).Longest())
+}
+
+// withLongestWait adds the longest wait to the status of a call that has run out of time.
+func withLongestWait(err error, longest waits.Wait) error {
+	if status.Code(err) != codes.DeadlineExceeded || longest.Took == 0 {
+		return err
+	}
+	late := status.Convert(err).Proto()
+	late.Message += "; the longest wait was " + longest.String()
+	return status.ErrorProto(late)
 }
 
 // noMemory returns OVERLOADED if the call may fit later, and REQUEST_TOO_LARGE if it does not even fit alone.

@@ -35,7 +35,7 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 		return nil, inspectionFailure(err)
 	}
 	nodes, err := s.stoppingNodes(ctx, facts, ids, hosts, racks)
-	brokers := slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return !facts.IsBroker(node) })
+	brokers := partitions.NodesOf(nodes).Where(facts.IsBroker)
 	switch {
 	case facts.Mixed != nil: // the names may be right for the other cluster
 		nodes, brokers = ids, nil
@@ -48,7 +48,10 @@ func (s *CoordinatorService) OkToStop(ctx context.Context, req *coordsvcv1.OkToS
 	if err != nil {
 		return nil, err
 	}
-	return s.adviser().reportToProto(judge.Stop(nodes), facts), nil
+	r := judge.Stop(nodes)
+	resp := s.adviser().reportToProto(r, facts)
+	resp.Warnings = append(resp.Warnings, outOfTime(ctx, r)...)
+	return resp, nil
 }
 
 // stoppingNodes returns the nodes that a request names, sorted. The error is a status.
@@ -62,6 +65,7 @@ func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.F
 	if err := s.inspector.ReadHosts(ctx, facts); err != nil {
 		return nil, inspectionFailure(err)
 	}
+	s.inspector.VisitMissing(ctx, facts.View)
 	nodes, err = findNodes(facts, ids, hosts, racks)
 	if err != nil || len(without(facts.Brokers, nodes)) > 0 {
 		s.inspector.CheckObservers(ctx, facts, nodes)
@@ -77,7 +81,7 @@ func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.F
 }
 
 func without(nodes, others []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(nodes), func(node int32) bool { return slices.Contains(others, node) })
+	return partitions.NodesOf(nodes).Without(others)
 }
 
 // findNodes returns the status for the first wrong name, if there is one.

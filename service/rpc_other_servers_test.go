@@ -131,7 +131,7 @@ func TestRespondingBrokerIsNotSilent(t *testing.T) {
 		handler kafkatest.Handler
 		want    string
 	}{
-		"invalid probe":  {kafkawire.APIKeyOffsetFetch, invalid, "invalid"},
+		"invalid probe":  {kafkawire.APIKeyOffsetFetch, invalid, "cannot decode"},
 		"invalid list":   {kafkawire.APIKeyListGroups, invalid, "cannot decode"},
 		"invalid quorum": {kafkawire.APIKeyDescribeQuorum, invalid, "cannot decode"},
 		"quota":          {kafkawire.APIKeyOffsetFetch, throttles, "quota"},

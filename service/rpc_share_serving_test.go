@@ -77,7 +77,7 @@ func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
 		"no permission":     {changes{withoutClusterAction}, "only to brokers", 0},
 		"denied after all":  {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1},
 		"Kafka 4.1":         {changes{withKafka41}, "offers no request", 0},
-		"commits wait":      {changes{withWaitingCommits}, "commits are waiting", brokers},
+		"commits wait":      {changes{withWaitingCommits}, "commits are waiting", 2 * calls * brokers},
 		"a write timed out": {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1},
 		"a new topic":       {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1},
 		"a new topic loads": {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1},

@@ -159,7 +159,12 @@ func inspectionFailure(err error) error {
 		overdue.Happened, overdue.Do = err.Error(), "check the load and the logs of the brokers"
 		return errorStatus(overdue, wholeMessage(overdue), map[string]string{"cause": "REQUEST_OVERDUE"})
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
-		return statusOf(timeoutFailure(err, err.Error()))
+		late := timeoutFailure(err, err.Error())
+		if !errors.As(err, new(*pool.QuotaError)) {
+			late.Happened = "the call ran out of time"
+			late.Do = "ask again with a longer timeout (--timeout); if that doesn't help, check the network and the load of the brokers"
+		}
+		return statusOf(late)
 	case errors.As(err, &e):
 		return statusOf(&LookupError{Contract: contractOf(e), Detail: err.Error()})
 	default:

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/waits"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/verdict"
 )
@@ -104,4 +107,22 @@ func ignoredToProto(i verdict.Ignored) *coordsvcv1.Ignored {
 	return &coordsvcv1.Ignored{
 		Topics: i.Topics.Names, TopicCount: uint32(i.Topics.Count), Brokers: i.Brokers, Quorum: i.Quorum, PartitionCount: i.PartitionCount, Summary: i.String(),
 	}
+}
+
+// brokerHealth returns the brokers that are not simply up.
+func brokerHealth(view *inspect.View) (list []*coordsvcv1.BrokerHealth) {
+	for _, node := range view.Evidence.In(partitions.BrokerCutOff, partitions.BrokerDown, partitions.BrokerSilent, partitions.BrokerNotChecked) {
+		b := view.Evidence.Broker(node)
+		list = append(list, &coordsvcv1.BrokerHealth{NodeId: node, State: string(b.State), Cause: b.Cause, Advice: b.Advice})
+	}
+	return list
+}
+
+// outOfTime returns a warning that names the longest wait, if a verdict is unknown and its call has used up its time.
+func outOfTime(ctx context.Context, r *verdict.Report) []string {
+	longest := waits.Of(ctx).Longest()
+	if deadline, _ := ctx.Deadline(); r.Verdict != verdict.Unknown || time.Now().Before(deadline) || longest.Took == 0 {
+		return nil
+	}
+	return []string{"The call used up its time (--timeout). Its longest wait was " + longest.String() + "."}
 }

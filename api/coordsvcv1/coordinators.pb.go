@@ -340,7 +340,7 @@ func (x OkToStopResponse_Verdict) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use OkToStopResponse_Verdict.Descriptor instead.
 func (OkToStopResponse_Verdict) EnumDescriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27, 0}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28, 0}
 }
 
 // FindCoordinatorsRequest names keys of one type.
@@ -1475,6 +1475,7 @@ type AddressProblem struct {
 	//   - `WRONG_BROKER`: the address of a broker leads to another broker.
 	//   - `ADVERTISED_UNREACHABLE`: a broker runs, but coordsvc cannot reach the address that it advertises.
 	//   - `DISK_FAILED`: a broker runs, but one of its log directories has failed. Only in ListBrokers.
+	//   - `BROKER_CUT_OFF`: a broker is running, but the other brokers no longer list it. Only in ListBrokers.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
@@ -2228,7 +2229,9 @@ type ListPartitionsResponse struct {
 	// The entries of `not_seen` as fields, in the same order.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	// Whether a request to a broker failed or ran out of time, so that numbers of keys are missing.
-	Incomplete    bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	Incomplete bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// The brokers that are not simply up, by node id.
+	BrokerHealth  []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2298,6 +2301,91 @@ func (x *ListPartitionsResponse) GetIncomplete() bool {
 	return false
 }
 
+func (x *ListPartitionsResponse) GetBrokerHealth() []*BrokerHealth {
+	if x != nil {
+		return x.BrokerHealth
+	}
+	return nil
+}
+
+// BrokerHealth says what one call found out about a broker that is not simply up.
+type BrokerHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The node id of the broker. Example: `2`.
+	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// A stable name for programs. Only `NOT_CHECKED` is not a fact about Kafka.
+	//
+	//   - `CUT_OFF`: the broker responds, but the other brokers no longer list it, or it lags the controller quorum.
+	//   - `DOWN`: it does not respond and Kafka no longer lists it, or its address refuses connections.
+	//   - `SILENT`: Kafka lists it, and it did not respond although it had enough time.
+	//   - `NOT_CHECKED`: coordsvc ran out of time, could not log in, or cannot use the broker's address.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// Why the broker has this state.
+	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	// What to do about `NOT_CHECKED`. Empty for the other states.
+	Advice        string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokerHealth) Reset() {
+	*x = BrokerHealth{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerHealth) ProtoMessage() {}
+
+func (x *BrokerHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerHealth.ProtoReflect.Descriptor instead.
+func (*BrokerHealth) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *BrokerHealth) GetNodeId() int32 {
+	if x != nil {
+		return x.NodeId
+	}
+	return 0
+}
+
+func (x *BrokerHealth) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *BrokerHealth) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *BrokerHealth) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
 // RunningBroker says what happens if one broker stops alone. OkToStop has the details.
 type RunningBroker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2328,7 +2416,7 @@ type RunningBroker struct {
 
 func (x *RunningBroker) Reset() {
 	*x = RunningBroker{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2340,7 +2428,7 @@ func (x *RunningBroker) String() string {
 func (*RunningBroker) ProtoMessage() {}
 
 func (x *RunningBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[22]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2353,7 +2441,7 @@ func (x *RunningBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningBroker.ProtoReflect.Descriptor instead.
 func (*RunningBroker) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{22}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RunningBroker) GetNodeId() int32 {
@@ -2455,7 +2543,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2555,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[23]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2568,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{23}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListKeysRequest) GetKeyType() KeyType {
@@ -2571,7 +2659,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2671,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[24]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2684,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{24}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListKeysResponse) GetKeys() []*CoordinatedKey {
@@ -2663,7 +2751,7 @@ type CoordinatedKey struct {
 
 func (x *CoordinatedKey) Reset() {
 	*x = CoordinatedKey{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2763,7 @@ func (x *CoordinatedKey) String() string {
 func (*CoordinatedKey) ProtoMessage() {}
 
 func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[25]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2776,7 @@ func (x *CoordinatedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoordinatedKey.ProtoReflect.Descriptor instead.
 func (*CoordinatedKey) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{25}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CoordinatedKey) GetKey() string {
@@ -2764,7 +2852,7 @@ type OkToStopRequest struct {
 
 func (x *OkToStopRequest) Reset() {
 	*x = OkToStopRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2864,7 @@ func (x *OkToStopRequest) String() string {
 func (*OkToStopRequest) ProtoMessage() {}
 
 func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[26]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +2877,7 @@ func (x *OkToStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopRequest.ProtoReflect.Descriptor instead.
 func (*OkToStopRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{26}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OkToStopRequest) GetNodeIds() []int32 {
@@ -2918,7 +3006,7 @@ type OkToStopResponse struct {
 
 func (x *OkToStopResponse) Reset() {
 	*x = OkToStopResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3018,7 @@ func (x *OkToStopResponse) String() string {
 func (*OkToStopResponse) ProtoMessage() {}
 
 func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[27]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3031,7 @@ func (x *OkToStopResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OkToStopResponse.ProtoReflect.Descriptor instead.
 func (*OkToStopResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{27}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OkToStopResponse) GetVerdict() OkToStopResponse_Verdict {
@@ -3114,7 +3202,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3214,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[28]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3227,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{28}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Summary) GetHeadline() string {
@@ -3192,7 +3280,7 @@ type LastResort struct {
 
 func (x *LastResort) Reset() {
 	*x = LastResort{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3204,7 +3292,7 @@ func (x *LastResort) String() string {
 func (*LastResort) ProtoMessage() {}
 
 func (x *LastResort) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[29]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3217,7 +3305,7 @@ func (x *LastResort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastResort.ProtoReflect.Descriptor instead.
 func (*LastResort) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{29}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *LastResort) GetCondition() string {
@@ -3262,7 +3350,7 @@ type UserTopics struct {
 
 func (x *UserTopics) Reset() {
 	*x = UserTopics{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3362,7 @@ func (x *UserTopics) String() string {
 func (*UserTopics) ProtoMessage() {}
 
 func (x *UserTopics) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[30]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3375,7 @@ func (x *UserTopics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserTopics.ProtoReflect.Descriptor instead.
 func (*UserTopics) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{30}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UserTopics) GetCheckedTopics() uint32 {
@@ -3340,7 +3428,7 @@ type EffectTotal struct {
 
 func (x *EffectTotal) Reset() {
 	*x = EffectTotal{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3352,7 +3440,7 @@ func (x *EffectTotal) String() string {
 func (*EffectTotal) ProtoMessage() {}
 
 func (x *EffectTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[31]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3365,7 +3453,7 @@ func (x *EffectTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectTotal.ProtoReflect.Descriptor instead.
 func (*EffectTotal) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{31}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EffectTotal) GetEffect() Effect {
@@ -3415,7 +3503,7 @@ type AffectedTopic struct {
 
 func (x *AffectedTopic) Reset() {
 	*x = AffectedTopic{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3427,7 +3515,7 @@ func (x *AffectedTopic) String() string {
 func (*AffectedTopic) ProtoMessage() {}
 
 func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[32]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3440,7 +3528,7 @@ func (x *AffectedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AffectedTopic.ProtoReflect.Descriptor instead.
 func (*AffectedTopic) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{32}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AffectedTopic) GetTopic() string {
@@ -3512,7 +3600,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3612,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[33]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3625,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{33}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Quorum) GetVoters() []int32 {
@@ -3575,7 +3663,7 @@ type Ignored struct {
 
 func (x *Ignored) Reset() {
 	*x = Ignored{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3675,7 @@ func (x *Ignored) String() string {
 func (*Ignored) ProtoMessage() {}
 
 func (x *Ignored) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[34]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3688,7 @@ func (x *Ignored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ignored.ProtoReflect.Descriptor instead.
 func (*Ignored) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{34}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Ignored) GetTopics() []string {
@@ -3674,7 +3762,7 @@ type IsWholeRequest struct {
 
 func (x *IsWholeRequest) Reset() {
 	*x = IsWholeRequest{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3686,7 +3774,7 @@ func (x *IsWholeRequest) String() string {
 func (*IsWholeRequest) ProtoMessage() {}
 
 func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[35]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3699,7 +3787,7 @@ func (x *IsWholeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeRequest.ProtoReflect.Descriptor instead.
 func (*IsWholeRequest) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{35}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *IsWholeRequest) GetNodeIds() []int32 {
@@ -3789,14 +3877,16 @@ type IsWholeResponse struct {
 	// Sentences for the operator that do not change the answer.
 	Warnings []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The answer for people: the cause, the effects, and one action.
-	Summary       *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
+	Summary *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The brokers that are not simply up, by node id.
+	BrokerHealth  []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *IsWholeResponse) Reset() {
 	*x = IsWholeResponse{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3808,7 +3898,7 @@ func (x *IsWholeResponse) String() string {
 func (*IsWholeResponse) ProtoMessage() {}
 
 func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[36]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3821,7 +3911,7 @@ func (x *IsWholeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsWholeResponse.ProtoReflect.Descriptor instead.
 func (*IsWholeResponse) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{36}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *IsWholeResponse) GetWhole() bool {
@@ -3901,6 +3991,13 @@ func (x *IsWholeResponse) GetSummary() *Summary {
 	return nil
 }
 
+func (x *IsWholeResponse) GetBrokerHealth() []*BrokerHealth {
+	if x != nil {
+		return x.BrokerHealth
+	}
+	return nil
+}
+
 // StopReason is one objection to stopping brokers.
 type StopReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3923,7 +4020,7 @@ type StopReason struct {
 
 func (x *StopReason) Reset() {
 	*x = StopReason{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4032,7 @@ func (x *StopReason) String() string {
 func (*StopReason) ProtoMessage() {}
 
 func (x *StopReason) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[37]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4045,7 @@ func (x *StopReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopReason.ProtoReflect.Descriptor instead.
 func (*StopReason) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{37}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StopReason) GetName() string {
@@ -4018,7 +4115,7 @@ type StopOutcome struct {
 
 func (x *StopOutcome) Reset() {
 	*x = StopOutcome{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4030,7 +4127,7 @@ func (x *StopOutcome) String() string {
 func (*StopOutcome) ProtoMessage() {}
 
 func (x *StopOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[38]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4043,7 +4140,7 @@ func (x *StopOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutcome.ProtoReflect.Descriptor instead.
 func (*StopOutcome) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{38}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StopOutcome) GetFate() Fate {
@@ -4134,7 +4231,7 @@ type Gap struct {
 
 func (x *Gap) Reset() {
 	*x = Gap{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4243,7 @@ func (x *Gap) String() string {
 func (*Gap) ProtoMessage() {}
 
 func (x *Gap) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[39]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4256,7 @@ func (x *Gap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gap.ProtoReflect.Descriptor instead.
 func (*Gap) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{39}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Gap) GetKind() string {
@@ -4226,7 +4323,7 @@ type Acl struct {
 
 func (x *Acl) Reset() {
 	*x = Acl{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4238,7 +4335,7 @@ func (x *Acl) String() string {
 func (*Acl) ProtoMessage() {}
 
 func (x *Acl) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[40]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4251,7 +4348,7 @@ func (x *Acl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acl.ProtoReflect.Descriptor instead.
 func (*Acl) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{40}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Acl) GetOperation() string {
@@ -4343,7 +4440,7 @@ type KeyPartition struct {
 
 func (x *KeyPartition) Reset() {
 	*x = KeyPartition{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4452,7 @@ func (x *KeyPartition) String() string {
 func (*KeyPartition) ProtoMessage() {}
 
 func (x *KeyPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[41]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4465,7 @@ func (x *KeyPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyPartition.ProtoReflect.Descriptor instead.
 func (*KeyPartition) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{41}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *KeyPartition) GetKeyType() KeyType {
@@ -4664,7 +4761,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x124\n" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xea\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xaa\x02\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
@@ -4674,7 +4771,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x05 \x01(\bR\n" +
-	"incomplete\"\xe0\x03\n" +
+	"incomplete\x12>\n" +
+	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"k\n" +
+	"\fBrokerHealth\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06advice\x18\x04 \x01(\tR\x06advice\"\xe0\x03\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -4824,7 +4927,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xa1\x03\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xe1\x03\n" +
 	"\x0fIsWholeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4838,7 +4941,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\aignored\x18\t \x01(\v2\x14.coordsvc.v1.IgnoredR\aignored\x12\x1a\n" +
 	"\bwarnings\x18\n" +
 	" \x03(\tR\bwarnings\x12.\n" +
-	"\asummary\x18\v \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\"\xd2\x01\n" +
+	"\asummary\x18\v \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\x12>\n" +
+	"\rbroker_health\x18\f \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\xd2\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
@@ -4946,7 +5050,7 @@ func file_coordsvc_v1_coordinators_proto_rawDescGZIP() []byte {
 }
 
 var file_coordsvc_v1_coordinators_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_coordsvc_v1_coordinators_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(KeyType)(0),                     // 0: coordsvc.v1.KeyType
 	(BrokerState)(0),                 // 1: coordsvc.v1.BrokerState
@@ -4975,125 +5079,128 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*BrokerConnections)(nil),        // 24: coordsvc.v1.BrokerConnections
 	(*ListPartitionsRequest)(nil),    // 25: coordsvc.v1.ListPartitionsRequest
 	(*ListPartitionsResponse)(nil),   // 26: coordsvc.v1.ListPartitionsResponse
-	(*RunningBroker)(nil),            // 27: coordsvc.v1.RunningBroker
-	(*ListKeysRequest)(nil),          // 28: coordsvc.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),         // 29: coordsvc.v1.ListKeysResponse
-	(*CoordinatedKey)(nil),           // 30: coordsvc.v1.CoordinatedKey
-	(*OkToStopRequest)(nil),          // 31: coordsvc.v1.OkToStopRequest
-	(*OkToStopResponse)(nil),         // 32: coordsvc.v1.OkToStopResponse
-	(*Summary)(nil),                  // 33: coordsvc.v1.Summary
-	(*LastResort)(nil),               // 34: coordsvc.v1.LastResort
-	(*UserTopics)(nil),               // 35: coordsvc.v1.UserTopics
-	(*EffectTotal)(nil),              // 36: coordsvc.v1.EffectTotal
-	(*AffectedTopic)(nil),            // 37: coordsvc.v1.AffectedTopic
-	(*Quorum)(nil),                   // 38: coordsvc.v1.Quorum
-	(*Ignored)(nil),                  // 39: coordsvc.v1.Ignored
-	(*IsWholeRequest)(nil),           // 40: coordsvc.v1.IsWholeRequest
-	(*IsWholeResponse)(nil),          // 41: coordsvc.v1.IsWholeResponse
-	(*StopReason)(nil),               // 42: coordsvc.v1.StopReason
-	(*StopOutcome)(nil),              // 43: coordsvc.v1.StopOutcome
-	(*Gap)(nil),                      // 44: coordsvc.v1.Gap
-	(*Acl)(nil),                      // 45: coordsvc.v1.Acl
-	(*KeyPartition)(nil),             // 46: coordsvc.v1.KeyPartition
-	(*durationpb.Duration)(nil),      // 47: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),    // 48: google.protobuf.Timestamp
+	(*BrokerHealth)(nil),             // 27: coordsvc.v1.BrokerHealth
+	(*RunningBroker)(nil),            // 28: coordsvc.v1.RunningBroker
+	(*ListKeysRequest)(nil),          // 29: coordsvc.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),         // 30: coordsvc.v1.ListKeysResponse
+	(*CoordinatedKey)(nil),           // 31: coordsvc.v1.CoordinatedKey
+	(*OkToStopRequest)(nil),          // 32: coordsvc.v1.OkToStopRequest
+	(*OkToStopResponse)(nil),         // 33: coordsvc.v1.OkToStopResponse
+	(*Summary)(nil),                  // 34: coordsvc.v1.Summary
+	(*LastResort)(nil),               // 35: coordsvc.v1.LastResort
+	(*UserTopics)(nil),               // 36: coordsvc.v1.UserTopics
+	(*EffectTotal)(nil),              // 37: coordsvc.v1.EffectTotal
+	(*AffectedTopic)(nil),            // 38: coordsvc.v1.AffectedTopic
+	(*Quorum)(nil),                   // 39: coordsvc.v1.Quorum
+	(*Ignored)(nil),                  // 40: coordsvc.v1.Ignored
+	(*IsWholeRequest)(nil),           // 41: coordsvc.v1.IsWholeRequest
+	(*IsWholeResponse)(nil),          // 42: coordsvc.v1.IsWholeResponse
+	(*StopReason)(nil),               // 43: coordsvc.v1.StopReason
+	(*StopOutcome)(nil),              // 44: coordsvc.v1.StopOutcome
+	(*Gap)(nil),                      // 45: coordsvc.v1.Gap
+	(*Acl)(nil),                      // 46: coordsvc.v1.Acl
+	(*KeyPartition)(nil),             // 47: coordsvc.v1.KeyPartition
+	(*durationpb.Duration)(nil),      // 48: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),    // 49: google.protobuf.Timestamp
 }
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	47, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
+	48, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
-	47, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
+	48, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
 	9,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
 	13, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
 	14, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
 	10, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
-	46, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
+	47, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
 	11, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
-	44, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
-	34, // 12: coordsvc.v1.Explanation.last_resort:type_name -> coordsvc.v1.LastResort
+	45, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
+	35, // 12: coordsvc.v1.Explanation.last_resort:type_name -> coordsvc.v1.LastResort
 	12, // 13: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
-	48, // 14: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
+	49, // 14: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
 	18, // 15: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
 	18, // 16: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
 	17, // 17: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
-	44, // 18: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
+	45, // 18: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
 	23, // 19: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
 	24, // 20: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
 	1,  // 21: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
 	22, // 22: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
 	22, // 23: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	47, // 24: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	48, // 25: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	48, // 24: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	49, // 25: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
 	21, // 26: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	48, // 27: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	49, // 27: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
 	23, // 28: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
 	17, // 29: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
-	48, // 30: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	49, // 30: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
 	0,  // 31: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	47, // 32: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	46, // 33: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	27, // 34: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	44, // 35: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
-	4,  // 36: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 37: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 38: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	42, // 39: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
-	44, // 40: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
-	0,  // 41: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	47, // 42: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	30, // 43: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	44, // 44: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
-	47, // 45: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 46: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	46, // 47: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	44, // 48: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
-	42, // 49: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
-	43, // 50: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
-	35, // 51: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
-	38, // 52: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
-	44, // 53: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
-	39, // 54: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
-	33, // 55: coordsvc.v1.OkToStopResponse.summary:type_name -> coordsvc.v1.Summary
-	34, // 56: coordsvc.v1.Summary.last_resort:type_name -> coordsvc.v1.LastResort
-	36, // 57: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
-	37, // 58: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
-	2,  // 59: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
-	2,  // 60: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
-	47, // 61: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
-	42, // 62: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
-	44, // 63: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
-	44, // 64: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
-	39, // 65: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
-	33, // 66: coordsvc.v1.IsWholeResponse.summary:type_name -> coordsvc.v1.Summary
-	4,  // 67: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 68: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
-	0,  // 69: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 70: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
-	45, // 71: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
-	0,  // 72: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	3,  // 73: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	5,  // 74: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	7,  // 75: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	15, // 76: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	25, // 77: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	31, // 78: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	40, // 79: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
-	28, // 80: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	19, // 81: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	6,  // 82: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	8,  // 83: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	16, // 84: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	26, // 85: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	32, // 86: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	41, // 87: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
-	29, // 88: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	20, // 89: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	82, // [82:90] is the sub-list for method output_type
-	74, // [74:82] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	48, // 32: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	47, // 33: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	28, // 34: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	45, // 35: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	27, // 36: coordsvc.v1.ListPartitionsResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	4,  // 37: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 38: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 39: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	43, // 40: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	45, // 41: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
+	0,  // 42: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	48, // 43: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	31, // 44: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	45, // 45: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	48, // 46: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 47: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	47, // 48: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	45, // 49: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	43, // 50: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	44, // 51: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	36, // 52: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
+	39, // 53: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
+	45, // 54: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
+	40, // 55: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
+	34, // 56: coordsvc.v1.OkToStopResponse.summary:type_name -> coordsvc.v1.Summary
+	35, // 57: coordsvc.v1.Summary.last_resort:type_name -> coordsvc.v1.LastResort
+	37, // 58: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
+	38, // 59: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
+	2,  // 60: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
+	2,  // 61: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
+	48, // 62: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
+	43, // 63: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
+	45, // 64: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
+	45, // 65: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
+	40, // 66: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
+	34, // 67: coordsvc.v1.IsWholeResponse.summary:type_name -> coordsvc.v1.Summary
+	27, // 68: coordsvc.v1.IsWholeResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	4,  // 69: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 70: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 71: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 72: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	46, // 73: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 74: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	3,  // 75: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	5,  // 76: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	7,  // 77: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	15, // 78: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	25, // 79: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	32, // 80: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	41, // 81: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
+	29, // 82: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	19, // 83: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	6,  // 84: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	8,  // 85: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	16, // 86: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	26, // 87: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	33, // 88: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	42, // 89: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
+	30, // 90: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	20, // 91: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	84, // [84:92] is the sub-list for method output_type
+	76, // [76:84] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }
@@ -5109,17 +5216,17 @@ func file_coordsvc_v1_coordinators_proto_init() {
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[7].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[13].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[27].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[32].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[38].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[41].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[28].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[33].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[39].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coordsvc_v1_coordinators_proto_rawDesc), len(file_coordsvc_v1_coordinators_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

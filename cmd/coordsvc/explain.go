@@ -114,7 +114,7 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 		return nil
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN")
+	fmt.Fprintln(table, "\nPARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE")
 	printf(table, "%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p), nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p))
 	return table.Flush()
 }

@@ -126,7 +126,7 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 
 func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tDOWN\tKEYS\tIF THE LEADER STOPS")
+	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE\tKEYS\tIF THE LEADER STOPS")
 	for _, p := range list {
 		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
 		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),

@@ -104,7 +104,7 @@ If broker 1 is gone for good: --ignore-broker restores no replica. See "Replace 
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `Not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
   - 20 groups in 150 partitions could not commit.
-  - The quorum of the controllers would have 1 of its 3 voters and needs 2.
+  - The controller quorum would have 1 of its 3 voters and needs 2.
 Start broker 1.
 `, "NOT SAFE to stop broker 2"},
 	},
@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "does not respond", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "the controller quorum has just heard from it", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no internal topic yet", "SAFE to stop broker 2"},
@@ -179,8 +179,8 @@ Start broker 1.
 		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 runs, but one of its log directories has failed", "Repair the disk"},
 	},
 	"frozen": {
-		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The quorum", "The quorum"},
-		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The quorum", "The quorum"},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The controller quorum", "Start brokers 1 and 3"},
+		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The controller quorum", "The controller quorum"},
 		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "cannot change the in-sync replicas", "cannot change the in-sync replicas"},
 	},
 	"behind": {
@@ -192,7 +192,7 @@ Start broker 1.
 	},
 	"migration-frozen": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "cannot tell", "cannot tell"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not whole", "the controller quorum does not respond"},
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "Not safe to stop broker 4", "NOT SAFE to stop broker 4"},

@@ -35,6 +35,7 @@ type brokerRow struct {
 	Loads                  [2]load // as listedKinds
 
 	known   *coordsvcv1.Broker        // nil if coordsvc has no address
+	health  *coordsvcv1.BrokerHealth  // nil if the broker is up, or has no replicas
 	running *coordsvcv1.RunningBroker // nil if Kafka does not list the broker
 }
 
@@ -72,7 +73,12 @@ var (
 	stateUp           = mark{up, "Up"}
 	stateUnresponsive = mark{warn, "Unresponsive"}
 	stateUnreachable  = mark{bad, "Unreachable"}
+	stateCutOff       = mark{warn, "Cut off"}
+	stateNotChecked   = mark{warn, "Not checked"}
 	stateDown         = mark{bad, "Down"}
+
+	// brokerStates has the mark for each value of BrokerHealth.state.
+	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
 
 	severity = map[tone]int{warn: 1, bad: 2}
 )
@@ -147,6 +153,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	}
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		row := byNode[node]
+		row.health = healthOf(resp.GetBrokerHealth(), node)
 		row.State, row.Verdict = row.state(), shortVerdict(row.running)
 		if row.running != nil {
 			row.VerdictURL = p.Link("ok-to-stop", "nodeIds", node)
@@ -156,17 +163,19 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	return rows
 }
 
-func (r *brokerRow) state() mark {
-	switch {
-	case r.running == nil:
-		return stateDown
-	case r.running.GetNoResponse() == "":
-		return stateUp
-	case r.known == nil || r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
-		return stateUnreachable
-	default:
-		return stateUnresponsive
+// healthOf returns nil if the list lacks the broker.
+func healthOf(list []*coordsvcv1.BrokerHealth, node int32) *coordsvcv1.BrokerHealth {
+	if n := slices.IndexFunc(list, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node }); n >= 0 {
+		return list[n]
 	}
+	return nil
+}
+
+func (r *brokerRow) state() mark {
+	if r.running == nil && r.health == nil {
+		return stateDown
+	}
+	return brokerStates[r.health.GetState()]
 }
 
 func shortVerdict(b *coordsvcv1.RunningBroker) mark {
@@ -238,7 +247,10 @@ func (t *brokerTable) headline() string {
 			n++
 		}
 	}
+	unchecked := len(slices.DeleteFunc(slices.Clone(t.Rows), func(row *brokerRow) bool { return row.State != stateNotChecked }))
 	switch {
+	case unchecked > 0:
+		return fmt.Sprintf("%d of %s %s up, and coordsvc could not check %d", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"), unchecked)
 	case n < len(t.Rows):
 		return fmt.Sprintf("%d of %s %s up", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"))
 	case n == 1:

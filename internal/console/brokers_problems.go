@@ -85,14 +85,21 @@ func partitionWarnings(all partitions) (list []notice) {
 }
 
 func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
+	if row.State == stateNotChecked {
+		return notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: sentence(row.health.GetCause()), More: row.health.GetAdvice()}
+	}
 	n := notice{Tone: row.State.Tone, More: "Check the process of the broker and its log."}
 	n.Lead = fmt.Sprintf("Broker %d is %s", row.Node, strings.ToLower(row.State.Text))
 	if state := row.known.GetState(); row.known.GetStateSince() != nil && (state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT) {
 		n.Lead += ", since " + clock(row.known.GetStateSince().AsTime())
 	}
 	n.Lead += "."
+	if row.State == stateCutOff {
+		n.Text, n.More = sentence(row.health.GetCause()), "Check the network between the broker and the controllers."
+		return n
+	}
 	if row.running != nil {
-		n.Text, n.More = "Kafka still lists it as running.", sentence(row.running.GetNoResponse())+" "+n.More
+		n.Text, n.More = "Kafka still lists it as running.", sentence(row.health.GetCause())+" "+n.More
 		return n
 	}
 	if nodes := t.neededWithout(row.Node, all); nodes != nil {

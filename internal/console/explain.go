@@ -135,7 +135,7 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	case part.Leader != nil && node == part.GetLeader():
 		r.Role = "Coordinator"
 		if e.GetFinding() == unreachable {
-			r.State = mark{bad, "No response"}
+			r.State = stateUnreachable
 		}
 	case part.NextLeader != nil && node == part.GetNextLeader():
 		r.Role = "Next"

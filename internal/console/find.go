@@ -88,7 +88,7 @@ func (s *findScreen) headline(results []*result) headline {
 	case missing > 0:
 		return say(fmt.Sprintf("All %s have a coordinator, but %d %s not exist", all, missing, english.Form(missing, "does", "do")))
 	case unchecked > 0:
-		return say(fmt.Sprintf("All %s have a coordinator, but coordsvc had no time to check %d", all, unchecked))
+		return say(fmt.Sprintf("All %s have a coordinator, but coordsvc could not check %d", all, unchecked))
 	default:
 		return say("All " + all + " have a coordinator")
 	}

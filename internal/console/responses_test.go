@@ -76,7 +76,7 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 	}{
 		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders?", "Explain orders"}},
 		{"explain?key=k", results(rebalancing), []string{"but also a problem It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
-		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc had no time to check k", "Not seen: its members. Denied. kafka-acls.sh User:team Copy"}},
+		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Not seen: its members. Denied. kafka-acls.sh User:team Copy"}},
 		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "in doubt. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},

@@ -82,14 +82,12 @@ func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsRespo
 // brokerTiles takes nil for counts.
 func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coordsvcv1.IsWholeResponse) (tiles []brokerTile) {
 	all := partitions(counts.GetPartitions())
-	down := all.collect(stopped)
-	for _, reason := range whole.GetReasons() {
-		if reasonStates[reason.GetName()] == stateDown {
-			down = append(down, reason.GetBrokers()...)
-		}
+	var missing []int32
+	for _, b := range whole.GetBrokerHealth() {
+		missing = append(missing, b.GetNodeId())
 	}
-	for _, node := range p.nodes(down...) {
-		tile := brokerTile{Node: node, State: p.tileState(node, down, whole)}
+	for _, node := range p.nodes(missing...) {
+		tile := brokerTile{Node: node, State: p.tileState(node, whole)}
 		led := all.ledBy(node)
 		if n := led.keys(); n > 0 {
 			tile.Groups = link{atLeast(n, led.notCounted()) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
@@ -103,23 +101,19 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 
 // reasonStates has the state of the brokers that a reason names.
 var reasonStates = map[string]mark{
-	"BROKER_DOWN":    stateDown,
-	"BROKER_SILENT":  stateUnresponsive,
-	"BROKER_CUT_OFF": {warn, "Cut off"},
-	"DISK_FAILED":    {bad, "Disk failed"},
-	"NOT_SERVED":     {bad, "Not serving"},
-	"LOADING":        {warn, "Loading"},
+	"DISK_FAILED": {bad, "Disk failed"},
+	"NOT_SERVED":  {bad, "Not serving"},
+	"LOADING":     {warn, "Loading"},
 }
 
-func (p *page) tileState(node int32, down []int32, whole *coordsvcv1.IsWholeResponse) mark {
-	b := p.broker(node)
-	switch {
+func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
+	switch health := healthOf(whole.GetBrokerHealth(), node); {
 	case slices.Contains(whole.GetIgnored().GetBrokers(), node):
 		return mark{up, "Ignored"}
-	case slices.Contains(down, node), b.GetHost() == "":
+	case health != nil:
+		return brokerStates[health.GetState()]
+	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN: // it has no replica that coordsvc can see
 		return stateDown
-	case b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
-		return stateUnreachable
 	}
 	for _, reason := range whole.GetReasons() {
 		if state, ok := reasonStates[reason.GetName()]; ok && slices.Contains(reason.GetBrokers(), node) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/auth"
+	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
 // callRecord carries facts about a call between the steps.
@@ -26,6 +27,7 @@ type callRecord struct {
 	cluster   string        // the name of the Kafka cluster, known after the validation step
 	caller    *auth.Caller  // nil before the auth step, and for methods that need no authentication
 	unread    unreadRequest // read by the admission step
+	waits     *waits.Record // nil for lookups
 	permit    *permit       // nil before the admission step, and for gRPC health
 }
 
@@ -184,7 +186,7 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	if !logger.Enabled(ctx, level) {
 		return
 	}
-	var room [13]slog.Attr
+	var room [17]slog.Attr
 	attrs := append(room[:0],
 		slog.String("method", method), slog.String("code", codeName(code)),
 		slog.String("protocol", protocolOf(ctx)), slog.String("request_id", requestIDOf(ctx)),
@@ -197,6 +199,9 @@ func logCall(ctx context.Context, logger *slog.Logger, method string, req, resp 
 	}
 	if cluster := recordOf(ctx).cluster; cluster != "" {
 		attrs = append(attrs, slog.String("cluster", cluster))
+	}
+	if w := recordOf(ctx).waits.Longest(); w.Took > 0 {
+		attrs = append(attrs, slog.Duration("wait", w.Took), slog.String("wait_for", string(w.Cause)), slog.String("wait_broker", w.Broker), slog.String("wait_api", w.API))
 	}
 	keyType, keys := requestedKeys(req)
 	if keys != nil {

@@ -59,6 +59,7 @@ func tracing(t *telemetry.Tracing) step {
 		if keyType, keys := requestedKeys(req); keys != nil { // known after the admission step
 			span.Asked(keyType, len(keys))
 		}
+		span.Waited(recordOf(ctx).waits.Longest())
 		code = status.Code(err)
 		if err != nil {
 			reason = reasonOf(err)

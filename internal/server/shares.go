@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/service"
 )
 
@@ -94,7 +95,12 @@ func sharing(s *shares) step {
 			ends := time.Now().Add(timeout)
 			call := &inspection{shares: s, memory: &record.permit.memory}
 			record.permit.leaveShare = call.release
-			if err := call.admit(ctx, s.of(record.cluster), req, timeout/2); err != nil {
+			record.waits = new(waits.Record)
+			ctx = waits.With(ctx, record.waits)
+			admitted := waits.Begin(ctx, waits.Wait{Cause: waits.Turn})
+			err := call.admit(ctx, s.of(record.cluster), req, timeout/2)
+			admitted()
+			if err != nil {
 				record.permit.endShare()
 				return nil, err
 			}

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
 // TracingConfig configures the export of spans.
@@ -193,6 +194,14 @@ func (s CallSpan) Recording() bool { return s.span.IsRecording() }
 // Asked sets the key type and the number of keys.
 func (s CallSpan) Asked(keyType string, keys int) {
 	s.span.SetAttributes(attribute.String("coordsvc.key_type", keyType), attribute.Int("coordsvc.keys", keys))
+}
+
+// Waited sets the longest wait of the call, if it had any.
+func (s CallSpan) Waited(w waits.Wait) {
+	if w.Took > 0 {
+		s.span.SetAttributes(attribute.Float64("coordsvc.wait.seconds", w.Took.Seconds()), attribute.String("coordsvc.wait.for", string(w.Cause)),
+			attribute.String("coordsvc.wait.broker", w.Broker), attribute.String("coordsvc.wait.api", w.API))
+	}
 }
 
 // End ends the span. reason is the reason of an error. There is no message, because messages

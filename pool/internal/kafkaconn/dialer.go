@@ -168,13 +168,17 @@ func (d *Dialer) source() string {
 	return "kafka.brokers"
 }
 
-// correctAddress returns the advice for an address that does not work from here. A change of
-// advertised.listeners moves all clients, and they may have a route that we lack.
-func (d *Dialer) correctAddress() string {
-	if d.Advertised {
-		return "set kafka.address-map if its address in advertised.listeners works only for other clients"
+// orCorrectAddress adds the advice for a wrong address, unless the address has worked. It does not suggest a change of
+// advertised.listeners, which would move all clients although they may have a route that we lack.
+func (d *Dialer) orCorrectAddress(advice string) string {
+	switch {
+	case d.preferred.Load() != nil:
+		return advice
+	case d.Advertised:
+		return advice + ", or set kafka.address-map if its address in advertised.listeners works only for other clients"
+	default:
+		return advice + ", or correct kafka.brokers"
 	}
-	return "correct kafka.brokers"
 }
 
 // Kafka enforces its connection limits before it reads a byte, so also before TLS. It closes a connection that exceeds
@@ -205,9 +209,9 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), "start the broker, or "+d.correctAddress())
+		return Advise(fmt.Errorf("no server listens at this address (%w)", cause), d.orCorrectAddress("start the broker"))
 	case errors.As(err, &dns) && dns.IsNotFound:
-		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), "correct DNS, or "+d.correctAddress())
+		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), d.orCorrectAddress("correct DNS"))
 	default:
 		return cause
 	}

@@ -56,13 +56,13 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if !i.cluster.IDsDenied() {
 		return nil
 	}
-	if nodes = slices.DeleteFunc(slices.Clone(nodes), i.cluster.Identified); len(nodes) == 0 {
+	nodes = partitions.NodesOf(nodes).Where(func(node int32) bool { return !i.cluster.Identified(node) })
+	if nodes == nil {
 		return nil
 	}
 	if i.mayDescribeConfigs(ctx) { // the brokers refuse for another reason
 		return nil
 	}
-	slices.Sort(nodes)
 	fact := "which broker responds at the " + english.Form(len(nodes), "address", "addresses") + " of " + english.Brokers(nodes)
 	return []Gap{{Kind: GapBroker, Fact: fact, Cause: missing(ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "CLUSTER"}), Brokers: nodes}}
 }
@@ -126,7 +126,7 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	gaps := i.Unidentified(ctx, node)
 	for _, e := range refused {
 		if p != nil {
-			e.Finding, e.Trouble = Unreachable, Trouble{Text: p.Error(), Problem: p}
+			e.Finding, e.Coordinator = Unreachable, i.note(view, node, p)
 			e.response = partitions.NotReached
 		} else if gaps != nil {
 			e.AddressNotSeen = &gaps[0]

@@ -21,9 +21,18 @@ const (
 // A request sends something on a connection, and returns what it has learned.
 type request[T any] func(context.Context, *pool.Lease) (T, error)
 
-// askNode sends a request to one broker.
+// askNode sends a request to one broker. If the connection is closed, it tries once more, because a new connection
+// shows whether the broker has stopped or a proxy has only cut the old one.
 func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask request[T]) (T, error) {
-	return askAt(ctx, cluster, pool.Want{Node: &node}, ask)
+	connected := false
+	value, err := askAt(ctx, cluster, pool.Want{Node: &node}, func(ctx context.Context, lease *pool.Lease) (T, error) {
+		connected = true
+		return ask(ctx, lease)
+	})
+	if connected && pool.KindOf(err) == pool.Unreachable {
+		return askAt(ctx, cluster, pool.Want{Node: &node}, ask)
+	}
+	return value, err
 }
 
 // askAt sends a request to a broker that want accepts.
@@ -57,6 +66,15 @@ func each[E, R any](list []E, f func(E) R) []R {
 // If the request fails, it tries the next broker, because the first may be starting or stopping. If the request is
 // slow, a second broker gets it meanwhile, and the first success counts. An error comes with the last value of ask.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
+	var hedge <-chan time.Time
+	if cluster.Known() > 1 && len(sources) != 1 {
+		hedge = time.After(hedgeAfter)
+	}
+	return askHedged(ctx, cluster, sources, hedge, ask)
+}
+
+// askHedged is askAny, but sends the second request when hedge fires, even if there is only one broker.
+func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, hedge <-chan time.Time, ask request[T]) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -72,10 +90,6 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 		results <- result{value, err}
 	}
 	running.Go(try)
-	var hedge <-chan time.Time
-	if cluster.Known() > 1 && len(sources) != 1 {
-		hedge = time.After(hedgeAfter)
-	}
 	var r result
 	select {
 	case r = <-results:

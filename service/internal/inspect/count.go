@@ -37,14 +37,14 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 
 // count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
 // topics at the same time, so that a silent broker does not hide the keys of the others.
-func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) []int32) map[kafkawire.KeyType]*Count {
+func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
 	for t := range view.Topics {
 		topic, count := &view.Topics[t], new(Count)
 		counts[topic.KeyType] = count
 		nodes := leaders(topic)
-		count.skipped = slices.DeleteFunc(topic.Leaders(), func(node int32) bool { return slices.Contains(nodes, node) })
+		count.skipped = topic.Leaders().Without(nodes)
 		switch {
 		case !Listable(topic.KeyType):
 		case len(nodes) > 0:
@@ -168,7 +168,7 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 // keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
-		cause.Text += "; ask again with a longer timeout"
+		cause.Text += "; ask again with a longer --timeout"
 	}
 	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + which, Cause: cause, Topic: t, Brokers: brokers}
 }

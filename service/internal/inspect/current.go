@@ -51,8 +51,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	quorums := make(chan *Quorum, 1)
-	elsewhere := rotate(roll.sources, 1) // so that it needs no second connection to a broker
-	go func() { quorums <- i.quorumFor(ctx, plan.quorum, first, elsewhere, began) }()
+	go func() { quorums <- i.quorumFor(ctx, plan.quorum, first, roll, began) }()
 	view, err := i.readPlanned(ctx, plan, roll, began)
 	if err != nil {
 		return nil, err
@@ -64,8 +63,8 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 			return nil, err
 		}
 	}
-	view.addRollCall()
 	view.addQuorum(quorum)
+	i.addRollCall(view)
 	return view, nil
 }
 
@@ -89,7 +88,11 @@ func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCa
 
 // View reads the internal topics of the given key types, their configs and the quorum.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	return i.currentView(ctx, viewPlan{types: types, complete: i.completeView})
+	view, err := i.currentView(ctx, viewPlan{types: types, complete: i.completeView})
+	if err == nil {
+		i.addMoves(ctx, view)
+	}
+	return view, err
 }
 
 // completeView adds the topic configs to a view, and confirms the view meanwhile.

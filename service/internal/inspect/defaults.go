@@ -32,8 +32,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 	var highest int32
 	var others []int32
 	for _, node := range f.Brokers {
-		if n := slices.Index(f.roll.responded, node); n >= 0 && own[n] > 0 {
-			highest = max(highest, own[n])
+		if own[node] > 0 {
+			highest = max(highest, own[node])
 		} else {
 			others = append(others, node)
 		}
@@ -44,22 +44,26 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 
 // beginOwnDefaults reads min.insync.replicas from the broker configs of all brokers that responded to the roll call. The
 // returned function waits for the values, which are 0 if a broker does not report them.
-func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() []int32 {
+func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
 	// Servers of other vendors may close the connection, so we ask only brokers whose configs have shown their id.
-	mayAsk := !i.cluster.IDsDenied() && len(roll.responded) > 1 // a single broker always counts as identified
-	var values []int32
+	nodes := roll.responded()
+	if i.cluster.IDsDenied() || len(nodes) < 2 { // a single broker always counts as identified
+		nodes = nil
+	}
+	nodes = nodes.Where(i.cluster.Identified)
+	values := map[int32]int32{}
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		ctx, cancel := halfOf(ctx)
 		defer cancel()
-		values = each(roll.responded, func(node int32) (minInSync int32) {
-			if mayAsk && i.cluster.Identified(node) {
-				minInSync, _ = askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))
-			}
-			return minInSync
-		})
+		for n, value := range each(nodes, func(node int32) int32 {
+			value, _ := askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))
+			return value
+		}) {
+			values[nodes[n]] = value
+		}
 	})
-	return func() []int32 {
+	return func() map[int32]int32 {
 		reading.Wait()
 		return values
 	}

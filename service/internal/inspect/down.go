@@ -35,10 +35,10 @@ type Roster struct {
 // members are the brokers of a cluster at one moment.
 type members struct {
 	at         time.Time
-	running    []int32
+	running    partitions.Nodes
 	all        map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
 	partitions int                                // of all topics
-	offline    []int32                            // brokers with a replica that is offline and does not work
+	offline    partitions.Nodes                   // brokers with a replica that is offline and does not work
 	hidden     bool                               // ACLs may hide all replicas of a broker that is down
 }
 
@@ -170,6 +170,16 @@ func (m *members) holds() bool {
 	return allWork || time.Since(m.at) < rosterInterval
 }
 
+// Missing returns the brokers that have replicas although Metadata does not list them, as of the last read.
+func (r *Roster) Missing() partitions.Nodes {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.members == nil {
+		return nil
+	}
+	return partitions.NodesOf(slices.Collect(maps.Keys(r.members.all))).Without(r.members.running)
+}
+
 // FailedDisks returns the running brokers with a failed log directory, as of the last read.
 func (r *Roster) FailedDisks() []int32 {
 	r.mu.Lock()
@@ -178,7 +188,7 @@ func (r *Roster) FailedDisks() []int32 {
 	if m == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(m.offline), func(node int32) bool { return !slices.Contains(m.running, node) })
+	return m.offline.Where(m.running.Has)
 }
 
 // eachTopic is a Metadata response that does not keep its topics.
@@ -254,8 +264,8 @@ func (r *Roster) Brokers() []pool.BrokerStatus {
 			down[b.NodeID] = b
 		}
 	}
-	list = slices.DeleteFunc(list, func(b pool.BrokerStatus) bool { // a bootstrap address of a broker that is down
-		return b.NodeID == kafkawire.NoNode && b.Open == 0 && adopt(down, &b)
+	list = slices.DeleteFunc(list, func(b pool.BrokerStatus) bool { // a bootstrap address of a missing broker
+		return b.NodeID == kafkawire.NoNode && adopt(down, &b)
 	})
 	for i := range list {
 		delete(down, list[i].NodeID)

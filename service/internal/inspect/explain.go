@@ -79,21 +79,10 @@ type Explanation struct {
 	Brokers int
 	// StoppedNotSeen says that Brokers lacks stopped brokers, although they can get a replica.
 	StoppedNotSeen bool
-	// Trouble says why the coordinator is Unreachable, or names the quota if it is NotChecked.
-	Trouble Trouble
+	// Coordinator has the state of the coordinator, if it is the cause of the finding Unreachable or NotChecked.
+	Coordinator partitions.Broker
 
 	response partitions.Response // of the leader, about the whole partition
-}
-
-// Trouble is the reason why a request to a broker failed.
-type Trouble struct {
-	Text string
-	// NoAddress means that the pool has no address for the broker. The broker itself may work.
-	NoAddress bool
-	// Invalid means that the broker has responded, but coordsvc cannot decode the response.
-	Invalid bool
-	// Problem is not nil if the address of the broker is at fault.
-	Problem *AddressProblem
 }
 
 const (
@@ -183,6 +172,9 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 	for n := range all {
 		all[n].addHealth(view)
 	}
+	if slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding != Serving }) {
+		i.VisitMissing(ctx, view)
+	}
 	i.checkShareGroups(ctx, all)
 	i.checkTransactions(ctx, view, all)
 	i.checkOtherType(ctx, view, all, q)
@@ -203,7 +195,7 @@ func (e *Explanation) setFinding(f Finding) {
 // addHealth records what the coordinator said about the key's partition. If that is all it takes to commit, the key
 // stays Serving.
 func (e *Explanation) addHealth(view *View) {
-	if view.ZooKeeper.Failed {
+	if view.noConfigs.Failed {
 		e.SettingsNotSeen = view.gap(GapPartitions, GapMinInSync)
 	}
 	if e.Partition != nil && e.response != partitions.NotAsked {

@@ -2,9 +2,9 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -23,7 +23,7 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	var wait sync.WaitGroup
 	for node, open := range byNode {
 		wait.Go(func() {
-			i.askCoordinator(ctx, view.Topics[0].KeyType, node, open, how)
+			i.askCoordinator(ctx, view, node, open, how)
 			i.checkRefusals(ctx, view, node, withFinding(open, NotServing))
 		})
 	}
@@ -47,31 +47,40 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	}
 }
 
-func (i *Inspector) askCoordinator(ctx context.Context, t kafkawire.KeyType, node int32, all []*Explanation, how detail) {
-	began := time.Now()
-	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
-		if err := probeAll(ctx, lease, t, all); err != nil {
-			return nil, err
-		}
-		if !Listable(t) {
-			i.askShareCoordinator(ctx, lease, node, all)
-			return nil, nil
-		}
-		return nil, describe(ctx, lease, t, withFinding(all, Serving), how)
+// askCoordinator probes and describes the keys of one coordinator.
+func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, all []*Explanation, how detail) {
+	t := view.Topics[0].KeyType
+	_, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
+		return nil, probeAll(ctx, lease, t, withFinding(all, ""))
 	})
-	if err == nil {
+	open := withFinding(all, "")
+	if errors.Is(err, errUnanswered) && len(open) < len(all) { // it has answered for other keys, so there are just too many
+		err = context.DeadlineExceeded
+	}
+	state := i.note(view, node, err)
+	for _, e := range open {
+		e.Finding, e.Coordinator = Unreachable, state
+		if state.OutOfTime {
+			e.Finding = NotChecked
+		}
+		e.response = responseAfter(state)
+	}
+	serving := withFinding(all, Serving)
+	if err == nil && len(serving) > 0 {
+		_, err = askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
+			if !Listable(t) {
+				i.askShareCoordinator(ctx, lease, node, all)
+				return nil, nil
+			}
+			return nil, describe(ctx, lease, t, serving, how)
+		})
+	}
+	if err == nil || !Listable(t) {
 		return
 	}
-	open := withFinding(all, "")
-	excused := len(open) < len(all) || time.Since(began) < fairWait
-	finding, trouble := blame(err, excused)
-	for _, e := range open {
-		e.Finding, e.Trouble = finding, trouble
-		e.response = responseAfter(err, excused)
-	}
-	gap := descriptionGap(whyNotDescribed(err))
-	for _, e := range withFinding(all, Serving) {
-		if Listable(t) && e.Description == nil && e.DescriptionNotSeen == nil {
+	gap := descriptionGap(failed(err))
+	for _, e := range serving {
+		if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
 			e.DescriptionNotSeen = gap
 		}
 	}

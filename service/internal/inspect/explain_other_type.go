@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"context"
-	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -39,7 +38,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
 	}
-	brokers := slices.DeleteFunc(slices.Clone(view.Brokers), func(node int32) bool { return slices.Contains(view.Evidence.Silent, node) })
+	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
 		asked, _ := askBehind(ctx, i.cluster, view, node, ask) // after an error, only the hint is missing
 		return asked

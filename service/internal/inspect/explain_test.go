@@ -99,7 +99,6 @@ func TestFindings(t *testing.T) {
 				require.Len(t, all, 2)
 				require.Equal(t, want, all[0].Finding)
 				require.Equal(t, want, all[1].Finding)
-				require.False(t, all[1].Trouble.NoAddress)
 				if all[0].Partition != nil {
 					require.EqualValues(t, 2, all[0].Partition.Index)
 				}
@@ -234,20 +233,21 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	all, err := New(cluster).Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 	require.NoError(t, err)
 	require.Equal(t, Unreachable, all[0].Finding)
-	require.True(t, all[0].Trouble.NoAddress)
+	require.Contains(t, all[0].Coordinator.Advice, "Turn kafka.discover-brokers on")
 }
 
-func TestOverdueProbeIsTheFaultOfTheBroker(t *testing.T) {
+// Before Kafka 4.0 such a request may hold a thread, so it is not repeated. A proxy may have lost its response, too.
+func TestOverdueProbeIsNotRepeated(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		s := newScript(t)
 		i := s.inspector(t)
 		s.lead(t, i)
 		s.stubs[2].On(kafkawire.APIKeyOffsetFetch, kafkatest.Silent)
-		for _, want := range []string{lateText, "the broker has not responded to an earlier request (OffsetFetch)"} {
+		for range 2 {
 			all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 			require.NoError(t, err)
-			require.Equal(t, Unreachable, all[0].Finding)
-			require.Equal(t, want, all[0].Trouble.Text)
+			require.Equal(t, NotChecked, all[0].Finding)
+			require.Equal(t, "coordsvc is not asking, because the broker has not responded to an earlier request (OffsetFetch)", all[0].Coordinator.Cause)
 		}
 		require.Equal(t, 1, s.stubs[2].Count(kafkawire.APIKeyOffsetFetch))
 	})

@@ -57,7 +57,7 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 			}
 			open, err := i.lasting(reads.Optional(ctx), node, open, look)
 			if err != nil {
-				setNotSeen(open, lastingGap(t, whyNotDescribed(err)))
+				setNotSeen(open, lastingGap(t, failed(err)))
 				return
 			}
 			for _, e := range open {

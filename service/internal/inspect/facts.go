@@ -21,8 +21,6 @@ type Facts struct {
 	*View
 
 	Survey *Survey
-	// CutOff are brokers that respond, although they are behind the quorum or the others do not list them.
-	CutOff []int32
 	// Hosts says which nodes have replicas of any topic. It is zero until coordsvc has read all topics.
 	Hosts Hosts
 	// HostsNotSeen is not zero if ACLs may hide the replicas of a node that only follows the quorum.
@@ -37,12 +35,12 @@ type Facts struct {
 	DefaultsNotSeen Cause
 	// Resizes has an entry for each internal topic that exists, if brokers may stop.
 	Resizes []Resize
-	// AddressProblems may be why brokers of the survey are silent.
+	// AddressProblems may be why coordsvc could not check a broker.
 	AddressProblems []AddressProblem
 
-	snapshot    *snapshot      // nil until a fact needs one
-	ownDefaults func() []int32 // see beginOwnDefaults
-	fenced      []int32        // only if a node that is not listed follows the quorum
+	snapshot    *snapshot              // nil until a fact needs one
+	ownDefaults func() map[int32]int32 // see beginOwnDefaults
+	fenced      []int32                // only if a node that is not listed follows the quorum
 }
 
 // Facts reads the quorum and the internal topics of all key types. On a slow link, every request that waits for
@@ -70,7 +68,6 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 		return nil, err
 	}
 	f.View = view
-	f.CutOff = f.cutOff()
 	i.findFenced(ctx, f)
 	return f, nil
 }
@@ -93,7 +90,7 @@ func (view *View) clone() *View {
 
 // Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
 // counted returns the brokers whose keys of a topic the survey counts.
-func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) []int32, lookUp LookUp) {
+func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) partitions.Nodes, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
 	var raised []int32
@@ -103,6 +100,7 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 		}
 		raised = i.readUserTopics(ctx, f, brokers)
 	}
+	i.VisitMissing(ctx, f.View)
 	survey.Wait()
 	for _, r := range f.Resizes {
 		if r.Changed {
@@ -110,7 +108,10 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 		}
 	}
 	f.AddressProblems = i.cluster.AddressProblems()
-	f.Evidence.Frozen = f.Evidence.Frozen || f.ZooKeeper.Failed
+	if f.ZooKeeper.Failed {
+		f.freezeBy(f.ZooKeeper)
+	}
+	f.setMoves(f.Moves)
 	for n, minInSync := range raised {
 		f.Topics[n].MinInSync = minInSync
 	}
@@ -166,7 +167,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		}
 		internal = append(internal, topic.MinInSync)
 	}
-	f.Moves = i.moves(ctx, s)
+	f.Moves = i.moves(ctx, f)
 	return internal
 }
 

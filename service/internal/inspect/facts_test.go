@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 func (s *script) addTopic(name string, replicas ...int32) {
@@ -50,7 +51,7 @@ func factsOf(t *testing.T, i *Inspector, brokers ...int32) *Facts {
 		t.Error(err)
 		return nil
 	}
-	i.Complete(ctx, f, brokers, func(*Topic) []int32 { return nil }, findNothing)
+	i.Complete(ctx, f, brokers, func(*Topic) partitions.Nodes { return nil }, findNothing)
 	return f
 }
 
@@ -160,7 +161,7 @@ func TestVisibility(t *testing.T) {
 		"no authorizer":       {kafkawire.ErrSecurityDisabled, stored, Visibility{}},
 		"a topic is denied":   {kafkawire.ErrNone, stored, Visibility{Hidden: []string{"denied"}}},
 		"no log directories":  {kafkawire.ErrNone, new(kafkawire.DescribeLogDirsResponse), Visibility{Unlisted: missing(describeCluster), Likely: true}},
-		"the broker is stuck": {kafkawire.ErrNone, nil, Visibility{Unlisted: Cause{Text: "it did not respond in time", Failed: true}}},
+		"the broker is stuck": {kafkawire.ErrNone, nil, Visibility{Unlisted: Cause{Text: lateText, Failed: true, late: true}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
@@ -200,7 +201,8 @@ func TestSilentQuorumIsNoFaultOfTheBrokers(t *testing.T) {
 		f := factsOf(t, i, 2)
 		require.Less(t, time.Since(began), 3*time.Second)
 		require.True(t, f.Quorum.NotSeen.Failed)
-		require.Empty(t, f.Survey.Silent)
+		require.True(t, f.Quorum.Silent)
+		require.Empty(t, f.Evidence.In(partitions.BrokerSilent, partitions.BrokerNotChecked))
 		for range 2 { // while the requests are in flight, and after their timeout
 			for _, b := range i.cluster.Brokers() {
 				require.Equal(t, pool.BrokerUp, b.State)
@@ -231,7 +233,7 @@ func TestLaggingVoters(t *testing.T) {
 
 func TestNodesByName(t *testing.T) {
 	f := &Facts{
-		View: &View{Brokers: []int32{1, 2, 3}, addresses: []kafkawire.MetadataBroker{
+		View: &View{Brokers: []int32{1, 2, 3}, Evidence: new(partitions.Evidence), addresses: []kafkawire.MetadataBroker{
 			{NodeID: 1, Host: "kafka-1.eu.example", Port: 9092}, {NodeID: 2, Host: "10.0.0.2", Port: 9092}, {NodeID: 3, Host: "::1", Port: 9092},
 		}},
 	}
@@ -254,7 +256,7 @@ func TestNodesByName(t *testing.T) {
 func TestLateDefaultIsAGap(t *testing.T) {
 	for code, want := range map[kafkawire.ErrorCode]Cause{
 		kafkawire.ErrNone:                       {},
-		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true},
+		kafkawire.ErrClusterAuthorizationFailed: {Text: lateText, Failed: true, late: true},
 	} {
 		simulate(t, func(t *testing.T) {
 			s := newScriptOf(t, 30)

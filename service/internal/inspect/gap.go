@@ -43,15 +43,14 @@ type Cause struct {
 	MissingACL ACL // zero if no ACL helps
 	// Failed reports that a request failed, so another attempt may show the fact.
 	Failed bool
-	// Responds reports that the broker is not silent: its response is invalid, or its quota has used up the time.
-	Responds bool
 	// Overdue reports that a broker owes a response, so a longer timeout does not help. ZooKeeper and Final are
 	// those of [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 
-	loading  bool // the broker is still loading its keys
-	unserved bool // it has returned the keys of all partitions that it serves
-	unlisted bool // the broker never lists the keys
+	late, throttled bool // the request timed out, and a quota was the cause
+	loading         bool // the broker is still loading its keys
+	unserved        bool // it has returned the keys of all partitions that it serves
+	unlisted        bool // the broker never lists the keys
 }
 
 var stillLoading = Cause{Text: "still loading", loading: true}

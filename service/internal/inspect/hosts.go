@@ -17,13 +17,18 @@ import (
 // lacks the listener of coordsvc.
 type Hosts struct {
 	// All have any replica, InSync one that is in sync, and FailedDisks one in a log directory that has failed.
-	All, InSync, FailedDisks []int32
+	All, InSync, FailedDisks partitions.Nodes
+	// Working have an in-sync replica of a partition that has a leader.
+	Working partitions.Nodes
 }
 
 // add keeps the lists sorted.
 func (h *Hosts) add(p *partitions.Partition) {
 	h.All = insertAll(h.All, p.Replicas)
 	h.InSync = insertAll(h.InSync, p.InSync)
+	if p.Leader != kafkawire.NoNode || p.Hidden {
+		h.Working = insertAll(h.Working, p.InSync)
+	}
 	h.FailedDisks = insertAll(h.FailedDisks, p.OnFailedDisk)
 }
 
@@ -89,6 +94,7 @@ func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 		f.snapshot = s
 	}
 	f.Hosts = f.snapshot.hosts
+	i.addMissing(f.View, f.Hosts)
 	return nil
 }
 

@@ -18,6 +18,7 @@ package inspect
 //	ask.go, failure.go    how requests are sent, and what their errors mean
 //	current.go            the steps of every view; view.go and metadata.go read the internal topics
 //	rollcall.go           which brokers respond, and which of them are up to date
+//	states.go             whether a broker is up, cut off, down, silent or not checked
 //	quorum.go             the KRaft voters
 //	exists.go             whether an internal topic exists; creation.go guards lookups while it doesn't
 //	addresses.go          addresses that lead to another broker or cluster
@@ -29,7 +30,7 @@ package inspect
 //	serving.go, probe.go  whether the leaders serve their partitions; watch.go repeats that for the metrics
 //	explain*.go           the findings of explain, with describe.go, share_groups.go and similar.go
 //	facts.go              everything that a verdict needs, from survey.go, topics.go, settings.go, defaults.go,
-//	                      hosts.go, nodes.go, resized.go and visibility.go
+//	                      moves.go, hosts.go, nodes.go, resized.go and visibility.go
 //	down.go               the brokers that are down and still have replicas, for the list of brokers
 
 import (
@@ -46,11 +47,12 @@ import (
 // An Inspector reads from the brokers of one cluster. It is safe for concurrent use. It
 // never answers a call with what it read before the call began.
 type Inspector struct {
-	cluster  *pool.Cluster
-	seen     seen
-	mayProbe [kafkawire.KeyTypeShare + 1]atomic.Bool // Kafka allowed the last made-up key
-	kraft    atomic.Bool                             // a broker does not use ZooKeeper
-	searches searches
+	cluster    *pool.Cluster
+	seen       seen
+	mayProbe   [kafkawire.KeyTypeShare + 1]atomic.Bool // Kafka allowed the last made-up key
+	kraft      atomic.Bool                             // a broker does not use ZooKeeper
+	searches   searches
+	quorumWait quorumWait
 
 	lists     *reads.Shared[listID, *keyList]
 	snapshots *reads.Shared[struct{}, *snapshot]

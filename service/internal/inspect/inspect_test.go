@@ -171,13 +171,13 @@ func (s *script) view(t *testing.T) (*Inspector, *View) {
 
 func TestView(t *testing.T) {
 	_, view := newScript(t).view(t)
-	require.Equal(t, []int32{1, 2, 3}, view.Brokers)
+	require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 	require.Empty(t, view.Gaps)
 	require.True(t, view.SeesAllGroups)
 	require.Equal(t, []TopicState{Present, Missing}, []TopicState{view.Topics[0].State, view.Topics[1].State})
 	require.EqualValues(t, 3, view.Topics[0].Size())
 	require.EqualValues(t, 2, view.Topics[0].MinInSync)
-	require.Equal(t, []int32{1, 2, 3}, view.Topics[0].Leaders())
+	require.EqualValues(t, []int32{1, 2, 3}, view.Topics[0].Leaders())
 }
 
 // Up to Kafka 2.7, a broker creates an internal topic that a request names.
@@ -249,7 +249,7 @@ func TestViewAsksAnotherBrokerThanOneThatStarts(t *testing.T) {
 		s.stubs[0].On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) { r.Reply(&kafkawire.MetadataResponse{ClusterID: "stub"}) })
 		for range 5 {
 			_, view := s.view(t)
-			require.Equal(t, []int32{1, 2, 3}, view.Brokers)
+			require.Equal(t, partitions.Nodes{1, 2, 3}, view.Brokers)
 		}
 	})
 }

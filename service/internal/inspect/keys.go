@@ -86,7 +86,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		var late bool
 		var asking sync.WaitGroup
 		if !verified {
-			asking.Go(func() { why, late = i.askLeader(ctx, topic, node) })
+			asking.Go(func() { why, late = i.askLeader(ctx, view, topic, node) })
 		}
 		l, err := i.list(ctx, topic.KeyType, node, began)
 		asking.Wait()
@@ -94,7 +94,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // what the broker returned before the deadline says more
 		case err != nil:
-			keys.Incomplete = Cause{Text: reason(err), unlisted: pool.KindOf(err) == pool.Unsupported}
+			keys.Incomplete = Cause{Text: i.stateAfter(view, node, err).Cause, unlisted: pool.KindOf(err) == pool.Unsupported}
 			return keys
 		case l.denied:
 			keys.Incomplete = view.refusal("list its " + Plural(topic.KeyType))

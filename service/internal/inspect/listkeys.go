@@ -55,13 +55,13 @@ func selects(list []int32, n int32) bool {
 func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 	nodes := t.Leaders()
 	if t.Size() == 0 {
-		nodes = slices.Clone(view.Brokers)
+		nodes = view.Brokers
 	}
-	return slices.DeleteFunc(nodes, func(node int32) bool {
+	return nodes.Where(func(node int32) bool {
 		leads := len(indexes) == 0 || t.Size() == 0
 		for i := range t.Partitions {
 			leads = leads || t.Partitions[i].Leader == node && selects(indexes, t.Partitions[i].Index)
 		}
-		return !leads || !selects(brokers, node)
+		return leads && selects(brokers, node)
 	})
 }

@@ -15,8 +15,7 @@ import (
 
 // Controllers returns the voters and the observers that are not brokers, as far as coordsvc can see.
 func (f *Facts) Controllers() []int32 {
-	nodes := insertAll(slices.Clone(f.Quorum.Voters), f.Quorum.observers)
-	return slices.DeleteFunc(nodes, func(node int32) bool { return f.IsBroker(node) || slices.Contains(f.fenced, node) })
+	return partitions.NodesOf(f.Quorum.Voters, f.Quorum.observers).Without(f.fenced).Where(func(node int32) bool { return !f.IsBroker(node) })
 }
 
 // IsBroker reports whether Metadata lists a node, or whether it has a replica.
@@ -53,8 +52,10 @@ func (f *Facts) CheckNode(node int32) error {
 	switch {
 	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
+	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
+		return fmt.Errorf("%s, so Kafka already counts it as stopped; check its network first, or restart it; %s", partitions.CutOffClause([]int32{node}), valid)
 	case f.IsBroker(node):
-		return fmt.Errorf("broker %d is already down; %s", node, valid)
+		return fmt.Errorf("broker %d is already down; start it first, or restart it if its process hangs; %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil
 	case hint != "":

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
@@ -18,15 +20,16 @@ type Quorum struct {
 	Voters, Lagging []int32
 	// ByOffsets reports that the release has no times, so a dead voter of an idle cluster looks current.
 	ByOffsets bool
-	// NotSeen is Failed if the quorum is silent.
-	NotSeen   Cause
+	// NotSeen is Failed if the request failed. That is a fact about Kafka only if Silent is true.
+	NotSeen Cause
+	// Silent reports that the quorum has no leader, or did not respond although it had enough time.
+	Silent    bool
 	ZooKeeper bool
 	// Replaced are lagging voters that follow the quorum as observers, because they have a new disk.
 	Replaced []int32
 
-	silent          bool    // it had enough time to respond
-	current, behind []int32 // voters and observers
-	observers       []int32 // current ones: brokers, and controllers without a vote
+	current, behind partitions.Nodes // voters and observers
+	observers       []int32          // current ones: brokers, and controllers without a vote
 	addresses       []kafkawire.MetadataBroker
 }
 
@@ -41,12 +44,13 @@ const (
 // Works reports whether the quorum can still change anything. known is false if coordsvc cannot tell.
 func (q *Quorum) Works() (works, known bool) {
 	hasMajority := len(q.Voters)-len(q.Lagging) > len(q.Voters)/2
-	return hasMajority, q.silent || q.Voters != nil
+	return hasMajority, q.Silent || q.Voters != nil
 }
 
 // addQuorum adds a quorum to the view and its evidence. q may be nil.
 func (view *View) addQuorum(q *Quorum) {
-	if view.Quorum = q; q == nil {
+	view.Quorum = q
+	if q == nil {
 		return
 	}
 	if q.NotSeen == missing(describeCluster) { // the view may show that coordsvc has this permission
@@ -64,7 +68,7 @@ func (view *View) addQuorum(q *Quorum) {
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor waits for at most half of the remaining time. It returns nil if it does not ask.
-func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, sources []int32, began time.Time) *Quorum {
+func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda) // both need DESCRIBE on CLUSTER
 	if wouldBeDenied && use != quorumAlways {
 		return nil
@@ -75,17 +79,67 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 		ctx, cancel = context.WithTimeout(ctx, quickQuorum+2*first.took)
 		defer cancel()
 	}
-	asked := time.Now()
+	sources := rotate(roll.sources, 1) // so that it needs no second connection to a broker
 	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		return askAny(ctx, i.cluster, sources, readQuorum)
+		// One broker may be cut off, or a proxy may lose one response, so a second request must have had time as well.
+		hedge := time.After(roll.pace.enoughForRequest() / 3)
+		return askHedged(ctx, i.cluster, sources, hedge, i.quorumWait.timed(readQuorum))
 	})
-	if err != nil {
-		err = i.cluster.NameQuota(err, pool.Want{})
-		return &Quorum{NotSeen: failed(err), silent: isSilence(err, time.Since(asked) < fairWait)}
+	if err == nil {
+		return q
 	}
-	return q
+	err = i.cluster.NameQuota(err, pool.Want{})
+	hasNoLeader := errors.Is(err, errNoLeader) || errors.As(err, new(codeError))
+	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= roll.pace.enoughForRequest()
+	if hadTime {
+		return &Quorum{NotSeen: Cause{Text: "it does not respond", Failed: true}, Silent: true}
+	}
+	return &Quorum{NotSeen: failed(err), Silent: hasNoLeader}
+}
+
+// A quorumWait measures how long requests for the quorum have been in flight without a response. It leaves out the time
+// in which coordsvc waits for a connection. Calls share their reads, so it spans requests that follow each other.
+type quorumWait struct {
+	mu           sync.Mutex
+	open         int
+	since, ended time.Time
+}
+
+// timed returns a request that counts for w.
+func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
+	return func(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
+		w.mu.Lock()
+		if w.isIdle() {
+			w.since = time.Now()
+		}
+		w.open++
+		w.mu.Unlock()
+		q, err := ask(ctx, lease)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.open--
+		w.ended = time.Now()
+		if !timedOut(err) {
+			w.since = w.ended
+		}
+		return q, err
+	}
+}
+
+func (w *quorumWait) duration() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.isIdle() {
+		return 0
+	}
+	return time.Since(w.since)
+}
+
+// isIdle reports whether no request is in flight or has just timed out. The caller holds w.mu.
+func (w *quorumWait) isIdle() bool {
+	return w.open == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 
 var errNoLeader = errors.New("it has no leader")
@@ -170,7 +224,7 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	if q.ByOffsets {
 		return q, nil
 	}
-	q.Replaced = slices.DeleteFunc(slices.Clone(q.Lagging), func(node int32) bool { return !slices.Contains(q.observers, node) })
+	q.Replaced = partitions.NodesOf(q.Lagging).Where(partitions.NodesOf(q.observers).Has)
 	for _, r := range slices.Concat(p.Voters, p.Observers) {
 		if current(r) {
 			q.current = append(q.current, r.NodeID)
@@ -178,6 +232,7 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 			q.behind = append(q.behind, r.NodeID)
 		}
 	}
-	q.behind = slices.DeleteFunc(q.behind, func(node int32) bool { return slices.Contains(q.current, node) }) // it had another disk
+	q.current = partitions.NodesOf(q.current)
+	q.behind = partitions.NodesOf(q.behind).Without(q.current) // a node with a new disk is in both lists
 	return q, nil
 }

@@ -45,7 +45,7 @@ func TestResized(t *testing.T) {
 			change: func(s *script, _ *Topic) { s.refuseLookups(kafkawire.ErrGroupAuthorizationFailed) }, notSeen: missing(ACL{"DESCRIBE", "GROUP", "*"}),
 		},
 		"no broker responds": {
-			change: func(s *script, _ *Topic) { s.everywhere(kafkawire.APIKeyFindCoordinator, nil) }, notSeen: Cause{Text: lateText, Failed: true},
+			change: func(s *script, _ *Topic) { s.everywhere(kafkawire.APIKeyFindCoordinator, nil) }, notSeen: Cause{Text: lateText, Failed: true, late: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,13 +1,16 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A broker that is cut off from the controllers goes on answering from old Metadata, in which it still leads and is in
@@ -15,12 +18,11 @@ import (
 
 // A rollCall has what all brokers said when coordsvc asked them for the list of brokers.
 type rollCall struct {
-	// These are sorted. It is not the fault of an unreached broker that it did not respond.
-	responded, silent, unreached []int32
+	replies map[int32]rollReply
+	pace    pace
 	// sources are the brokers that may give facts, in random order with the first one last: they responded, and every
 	// other one lists them.
 	sources []int32
-	addrs   map[int32]string // of the sources
 	// view is that of the first response, or nil unless it came from a source.
 	view *View
 }
@@ -30,12 +32,14 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
+	// ask is the whole time of the reply, and request the part after the pool had a connection.
+	ask, request time.Duration
 }
 
 // A firstResponse names the brokers for a roll call.
 type firstResponse struct {
-	nodes []int32 // sorted
-	view  *View   // nil if the broker would have to list all topics
+	nodes partitions.Nodes
+	view  *View // nil if the broker would have to list all topics
 	// node and addr are those of the connection. node may be NoNode.
 	node int32
 	addr string
@@ -55,7 +59,7 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 		if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
 			first.nodes, err = listBrokers(ctx, lease)
 		} else if first.view, err = readView(ctx, lease, types); err == nil {
-			first.nodes = slices.Compact(slices.Clone(first.view.Brokers))
+			first.nodes = first.view.Brokers
 		}
 		return first, err
 	})
@@ -68,43 +72,64 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 func (i *Inspector) callRoll(ctx context.Context, first firstResponse) *rollCall {
 	nodes := first.nodes
 	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
-	wait := max(fairWait, slowFactor*first.took)
+	wait := max(minSilence, slowFactor*first.took)
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	replies := each(nodes, func(node int32) rollReply {
-		reply, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (rollReply, error) {
-			listed, err := listBrokers(ctx, lease)
-			return rollReply{listed: listed, addr: lease.Addr()}, err
-		})
-		reply.err = err
-		return reply
-	})
-	r := &rollCall{addrs: map[int32]string{}}
+	replies := each(nodes, func(node int32) rollReply { return i.askForList(ctx, node) })
+	r := &rollCall{replies: map[int32]rollReply{}, pace: paceOf(replies, i.cluster.DialTime())}
 	for n, node := range nodes {
 		reply := replies[n]
+		r.replies[node] = reply
 		omits := func(other rollReply) bool { return !selects(other.listed, node) }
-		switch {
-		case reply.err == nil && slices.ContainsFunc(replies, omits):
-			r.responded = append(r.responded, node)
-		case reply.err == nil:
-			r.responded = append(r.responded, node)
-			r.sources = append(r.sources, node)
-			r.addrs[node] = reply.addr
-			if reply.addr == first.addr && slices.Equal(reply.listed, nodes) {
-				r.view = first.view
-			}
-		case isSilence(reply.err, wait < fairWait):
-			r.silent = append(r.silent, node)
-		default:
-			r.unreached = append(r.unreached, node)
+		if reply.err != nil || slices.ContainsFunc(replies, omits) {
+			continue
+		}
+		r.sources = append(r.sources, node)
+		if reply.addr == first.addr && slices.Equal(reply.listed, nodes) {
+			r.view = first.view
 		}
 	}
 	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
 	r.sources = rotate(r.sources, slices.Index(r.sources, first.node)+1) // it may still be listing all topics
 	return r
+}
+
+func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {
+	began := time.Now()
+	reply, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (rollReply, error) {
+		sent := time.Now()
+		listed, err := listBrokers(ctx, lease)
+		return rollReply{listed: listed, addr: lease.Addr(), request: time.Since(sent)}, err
+	})
+	reply.err = err
+	reply.ask = time.Since(began)
+	return reply
+}
+
+// paceOf takes the medians of the brokers that responded, so that one slow broker does not excuse all others.
+func paceOf(replies []rollReply, dial time.Duration) pace {
+	var asks, requests []time.Duration
+	for _, reply := range replies {
+		if reply.err == nil {
+			asks = append(asks, reply.ask)
+			requests = append(requests, reply.request)
+		}
+	}
+	if asks == nil {
+		return pace{dial: dial}
+	}
+	slices.Sort(asks)
+	slices.Sort(requests)
+	middle := (len(asks) - 1) / 2
+	return pace{dial: dial, ask: asks[middle], request: requests[middle]}
+}
+
+// responded returns the brokers that have responded.
+func (r *rollCall) responded() partitions.Nodes {
+	return partitions.NodesOf(slices.Collect(maps.Keys(r.replies))).Where(func(node int32) bool { return r.replies[node].err == nil })
 }
 
 // listBrokers returns sorted node ids.
@@ -122,20 +147,19 @@ func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err err
 	for _, b := range resp.Brokers {
 		nodes = append(nodes, b.NodeID)
 	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes), nil
+	return partitions.NodesOf(nodes), nil
 }
 
 // dropBehind takes no facts from brokers that lag the quorum. It reports whether a source does.
 func (r *rollCall) dropBehind(q *Quorum) bool {
 	before := r.sources
-	r.sources = slices.DeleteFunc(slices.Clone(before), func(node int32) bool { return slices.Contains(q.behind, node) })
+	r.sources = slices.DeleteFunc(slices.Clone(before), func(node int32) bool { return q.behind.Has(node) })
 	return len(r.sources) < len(before)
 }
 
 // isSource reports whether the broker at an address may give facts.
 func (r *rollCall) isSource(addr string) bool {
-	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.addrs[node] == addr })
+	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.replies[node].addr == addr })
 }
 
 // rotate returns the nodes, beginning with the one at index n.
@@ -144,12 +168,20 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-// addRollCall adds the results of the roll call to the evidence of the view.
-func (view *View) addRollCall() {
+// addRollCall gives each broker its state. It needs the quorum in the view.
+func (i *Inspector) addRollCall(view *View) {
 	r := view.roll
-	view.Evidence.Silent = r.silent
-	view.Evidence.Unreached = r.unreached
-	if len(r.sources) == 0 && len(r.responded) > 0 {
+	for node, reply := range r.replies {
+		view.Evidence.Set(node, i.stateAfter(view, node, reply.err))
+	}
+	var hosts Hosts
+	for _, t := range view.Topics {
+		for n := range t.Partitions {
+			hosts.add(&t.Partitions[n])
+		}
+	}
+	i.addMissing(view, hosts)
+	if len(r.sources) == 0 && r.responded() != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapMetadata, Fact: "current Metadata", Cause: Cause{
 			Text: "every broker that responds is behind the controllers, or another broker does not list it", Failed: true,
 		}})
@@ -164,12 +196,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// cutOff returns the brokers that respond, although they are behind the quorum or the view does not list them.
-func (view *View) cutOff() []int32 {
-	return slices.DeleteFunc(slices.Clone(view.roll.responded), func(node int32) bool {
-		return slices.Contains(view.Brokers, node) && !slices.Contains(view.Evidence.Behind, node)
-	})
-}
+// pace is zero for a bare view.
+func (view *View) pace() pace { return cmp.Or(view.roll, new(rollCall)).pace }
 
 // Doubted reports whether the view may be old, or that of another cluster.
 func (view *View) Doubted() bool { return view.Mixed != nil || view.gap(GapMetadata) != nil }

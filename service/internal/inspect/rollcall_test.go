@@ -12,6 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // believes makes a broker list only these brokers, and show only them as in sync. A roll call takes so long that a shared
@@ -119,7 +120,7 @@ func TestNoBrokerIsUpToDate(t *testing.T) {
 		s.everywhere(kafkawire.APIKeyDescribeQuorum, quorumOf(1, 2, 3))
 		f := factsOf(t, s.inspector(t), 2)
 		require.True(t, f.Doubted())
-		require.Equal(t, []int32{1, 2, 3}, f.CutOff)
+		require.EqualValues(t, []int32{1, 2, 3}, f.Evidence.In(partitions.BrokerCutOff))
 	})
 }
 
@@ -140,7 +141,7 @@ func TestATopicCountsAlthoughOneBrokerHasNotHeardOfIt(t *testing.T) {
 			f.roll.sources = []int32{2}
 			require.NoError(t, i.ReadHosts(t.Context(), f))
 			f.roll.sources = []int32{1}
-			i.Complete(t.Context(), f, []int32{2}, func(*Topic) []int32 { return nil }, findNothing)
+			i.Complete(t.Context(), f, []int32{2}, func(*Topic) partitions.Nodes { return nil }, findNothing)
 			require.EqualValues(t, 2, minimums(f)["new"])
 		}
 	})

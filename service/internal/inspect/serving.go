@@ -66,7 +66,7 @@ const refusalTimeout = 2 * time.Second
 
 // askLeader records which of its partitions a broker serves. If the broker does not tell, the cause says why. late
 // reports that it refused some at first.
-func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (why Cause, late bool) {
+func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
 		if p := &topic.Partitions[n]; p.Leader == node {
@@ -83,12 +83,13 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 	patience, cancel := halfOf(ctx)
 	defer cancel()
 	for open := led; ; late = true {
-		why, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (Cause, error) {
+		why, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 			return i.askLeaderOn(ctx, lease, topic, node, open)
 		})
 		if err != nil {
-			why = failed(err)
-			topic.Responses.set(open, responseAfter(err, time.Since(began) < fairWait))
+			b := i.note(view, node, err)
+			topic.Responses.set(open, responseAfter(b))
+			return Cause{Text: b.Cause, Failed: true}, late
 		}
 		if why != (Cause{}) {
 			return why, late
@@ -102,6 +103,14 @@ func (i *Inspector) askLeader(ctx context.Context, topic *Topic, node int32) (wh
 			return Cause{}, late
 		}
 	}
+}
+
+// responseAfter returns what a failed request means for the partitions of a leader in that state.
+func responseAfter(leader partitions.Broker) partitions.Response {
+	if leader.Fails() {
+		return partitions.NoResponse
+	}
+	return partitions.NotReached
 }
 
 // askLeaderOn probes some partitions once, and records the responses in the topic.

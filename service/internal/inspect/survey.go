@@ -15,29 +15,24 @@ import (
 // a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
-	// Silent has the error of each broker that gave no usable response. Those in Responding are not really silent,
-	// see [Cause.Responds].
-	Silent     map[int32]string
-	Responding []int32
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
 	// Gaps name the topics whose leaders coordsvc cannot or may not ask.
 	Gaps []Gap
 }
 
-// Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond
-// and have loaded their groups. It asks every leader whether it serves its partitions.
-func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) []int32, nodes []int32) *Survey {
-	s := &Survey{Silent: map[int32]string{}}
+// Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond and have loaded
+// their groups. It asks every leader whether it serves its partitions. It updates the states of the brokers in the view.
+func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
+	s := new(Survey)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	check := func(node int32) {
 		l, err := askShared(ctx, i.cluster, node, i.lists, listID{node: node, loadingOnly: true}, view.began, askLoading)
+		i.note(view, node, err)
 		mu.Lock()
 		defer mu.Unlock()
-		if err != nil {
-			s.addSilent(node, failed(err))
-		} else if l.loading {
+		if err == nil && l.loading {
 			s.Loading = append(s.Loading, node)
 		}
 	}
@@ -57,19 +52,21 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		if Listable(topic.KeyType) {
 			asked = leaders(topic)
 		}
-		wait.Go(func() { untold[t] = i.askLeaders(ctx, topic, asked) })
+		wait.Go(func() { untold[t] = i.askLeaders(ctx, view, topic, asked) })
 	}
 	s.Counts = i.count(ctx, view, leaders)
 	for _, node := range listing {
 		groups := s.Counts[kafkawire.KeyTypeGroup]
 		if slices.Contains(nodes, node) && slices.Contains(groups.Incomplete, node) && !slices.Contains(groups.loading, node) {
 			wait.Go(func() { check(node) })
+		} else if slices.Contains(nodes, node) {
+			i.note(view, node, nil)
 		}
 	}
 	wait.Wait()
 	for t := range view.Topics {
 		topic := &view.Topics[t]
-		s.addResponses(topic)
+		s.addLoading(topic)
 		if slices.Contains(topic.Responses, partitions.CannotTell) {
 			untold[t] = cmp.Or(untold[t], cannotTell)
 		}
@@ -77,48 +74,25 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			s.Gaps = append(s.Gaps, topic.servingGap(untold[t]))
 		}
 	}
-	if nodes != nil { // they have had more time than in the roll call
-		responded := func(node int32) bool { return s.Silent[node] == "" }
-		view.Evidence.Silent = slices.DeleteFunc(slices.Clone(view.Evidence.Silent), responded)
-		view.Evidence.Unreached = slices.DeleteFunc(slices.Clone(view.Evidence.Unreached), responded)
-	}
 	return s
-}
-
-func (s *Survey) addSilent(node int32, why Cause) {
-	s.Silent[node] = why.Text
-	if why.Responds {
-		s.Responding = append(s.Responding, node)
-	}
 }
 
 // askLeaders asks the leaders of a topic at the same time, except some. If a leader may not or cannot tell, the
 // cause says why. A leader whose request failed shows in the responses of the topic.
-func (i *Inspector) askLeaders(ctx context.Context, topic *Topic, except []int32) Cause {
-	leaders := slices.DeleteFunc(topic.Leaders(), func(node int32) bool { return slices.Contains(except, node) })
-	causes := each(leaders, func(node int32) Cause {
-		why, _ := i.askLeader(ctx, topic, node)
+func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
+	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
+		why, _ := i.askLeader(ctx, view, topic, node)
 		return why
 	})
 	return cmp.Or(slices.DeleteFunc(causes, func(why Cause) bool { return why.Failed })...)
 }
 
-// addResponses adds the leaders that load a partition of the topic, or that did not say whether they serve it.
-func (s *Survey) addResponses(topic *Topic) {
+// addLoading adds the leaders that are loading a partition of the topic.
+func (s *Survey) addLoading(topic *Topic) {
 	count := s.Counts[topic.KeyType]
 	for _, node := range topic.Leaders() {
 		if topic.ledWith(node, partitions.Loads) != nil && !slices.Contains(count.loading, node) {
 			count.loading = append(count.loading, node)
-		}
-		question := "whether it serves its partitions of " + topic.Name
-		switch {
-		case s.Silent[node] != "":
-		case topic.ledWith(node, partitions.NoResponse) != nil:
-			s.addSilent(node, Cause{Text: "it did not say " + question})
-		case topic.ledWith(node, partitions.Invalid) != nil:
-			s.addSilent(node, Cause{Text: "it sent an invalid response when coordsvc asked " + question, Responds: true})
-		case topic.ledWith(node, partitions.Throttled) != nil:
-			s.addSilent(node, Cause{Text: "a quota throttled coordsvc when it asked " + question, Responds: true})
 		}
 	}
 	s.Loading = append(s.Loading, count.loading...)

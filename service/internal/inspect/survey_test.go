@@ -2,16 +2,15 @@ package inspect
 
 import (
 	"fmt"
-	"maps"
 	"runtime"
 	"runtime/metrics"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // survey checks all brokers, and counts the groups of some.
@@ -20,7 +19,7 @@ func survey(t *testing.T, i *Inspector, counted ...int32) (*Survey, error) {
 	if err != nil {
 		return nil, err
 	}
-	return i.Survey(t.Context(), view, func(*Topic) []int32 { return counted }, view.Brokers), nil
+	return i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return counted }, view.Brokers), nil
 }
 
 func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
@@ -28,10 +27,10 @@ func TestSurveyFindsLoadingAndDeadBrokers(t *testing.T) {
 	s.groups(s.stubs[0], kafkawire.ErrCoordinatorLoadInProgress)
 	s.serves(s.stubs[1])
 	s.stubs[2].Down()
-	got, err := survey(t, s.inspector(t), 2)
-	require.NoError(t, err)
+	i, view := s.view(t)
+	got := i.Survey(t.Context(), view, func(*Topic) partitions.Nodes { return partitions.Nodes{2} }, view.Brokers)
 	require.Equal(t, []int32{1}, got.Loading)
-	require.Equal(t, []int32{3}, slices.Collect(maps.Keys(got.Silent)))
+	require.Equal(t, partitions.Nodes{3}, view.Evidence.In(partitions.BrokerSilent))
 }
 
 // A broker runs before it leads its partitions. Until then, nobody knows how many groups they have.
@@ -58,7 +57,6 @@ func TestHiddenKeysNameTheirACL(t *testing.T) {
 	s.groups(s.stubs[1], kafkawire.ErrClusterAuthorizationFailed)
 	got, err := survey(t, s.inspector(t), 2)
 	require.NoError(t, err)
-	require.Empty(t, got.Silent)
 	gaps := got.Counts[kafkawire.KeyTypeGroup].Gaps
 	require.Equal(t, []string{"groups of broker 2: grant coordsvc DESCRIBE on CLUSTER", "groups that ACLs may hide: grant coordsvc DESCRIBE on CLUSTER"}, texts(gaps))
 	for _, gap := range gaps {

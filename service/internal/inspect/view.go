@@ -15,8 +15,8 @@ import (
 
 // A View is what one broker knows about the internal topics at one moment, and what the others add to it.
 type View struct {
-	// Brokers are the node ids of the running brokers, sorted.
-	Brokers []int32
+	// Brokers are the brokers that Metadata lists.
+	Brokers partitions.Nodes
 	Topics  []Topic
 	// ClusterID is "" before Kafka 0.10.1.
 	ClusterID string
@@ -31,16 +31,18 @@ type View struct {
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
 	// rules of its own.
 	Redpanda bool
-	// Evidence is also in each topic.
+	// Evidence has the state of each broker. The topics point to it, too.
 	Evidence *partitions.Evidence
 	// Quorum is nil if coordsvc did not ask for it, because Kafka would deny the request.
 	Quorum *Quorum
 
-	roll       *rollCall         // nil in a bare view
+	roll       *rollCall // nil in a bare view
+	noted      *notedFailures
 	version    kafkawire.Version // of Metadata
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
+	noConfigs  Cause // why the pool did not ask for topic configs
 	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
 	unknowable bool  // nothing shows whether the Hidden topics are Missing
 	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
@@ -63,19 +65,22 @@ type Topic struct {
 	Evidence  *partitions.Evidence
 
 	id             [16]byte
-	inFirstEpoch   []int32 // partitions that still have their first leader
-	clusterAction  bool    // coordsvc has this permission on the cluster
-	noMinInSync    Cause   // why MinInSync is 0
-	inherited      bool    // MinInSync is the default of a broker
-	settingsDenied bool    // recently, so a Watch does not ask again
+	moves          map[int32]kafkawire.Reassignment // by partition, as far as the call has read them
+	inFirstEpoch   []int32                          // partitions that still have their first leader
+	clusterAction  bool                             // coordsvc has this permission on the cluster
+	noMinInSync    Cause                            // why MinInSync is 0
+	inherited      bool                             // MinInSync is the default of a broker
+	settingsDenied bool                             // recently, so a Watch does not ask again
 }
 
 // Size returns the number of partitions.
 func (t *Topic) Size() int32 { return int32(len(t.Partitions)) }
 
-// LacksReplicas reports whether a partition has one replica, although it could have more.
+// LacksReplicas reports whether a partition has only one copy, although it could have more. A replica that a
+// reassignment adds is no copy until it is in sync.
 func (t *Topic) LacksReplicas(p *partitions.Partition) bool {
-	return len(p.Replicas) == 1 && t.SeveralBrokers
+	copying := partitions.NodesOf(t.moves[p.Index].Adding).Without(p.InSync)
+	return len(p.Replicas)-len(copying) == 1 && t.SeveralBrokers
 }
 
 // Of returns the partition of a key, or nil.
@@ -88,16 +93,13 @@ func (t *Topic) Of(key string) *partitions.Partition {
 	return &t.Partitions[i]
 }
 
-// Leaders returns the brokers that lead partitions of the topic, sorted.
-func (t *Topic) Leaders() []int32 {
+// Leaders returns the brokers that lead partitions of the topic.
+func (t *Topic) Leaders() partitions.Nodes {
 	var nodes []int32
 	for i := range t.Partitions {
-		if t.Partitions[i].Leader != kafkawire.NoNode {
-			nodes = append(nodes, t.Partitions[i].Leader)
-		}
+		nodes = append(nodes, t.Partitions[i].Leader)
 	}
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
+	return partitions.NodesOf(nodes).Without([]int32{kafkawire.NoNode})
 }
 
 // TopicState says whether an internal topic exists, as far as coordsvc can see.
@@ -167,7 +169,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		SeesAllGroups: m.ClusterOperations&kafkawire.ACLOperationDescribe != 0,
 		unrestricted:  m.ClusterOperations&allOnCluster == allOnCluster,
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
-		ClusterID:     m.ClusterID, Brokers: m.running, addresses: m.Brokers, controller: m.ControllerID, version: v,
+		ClusterID:     m.ClusterID, Brokers: partitions.NodesOf(m.running), addresses: m.Brokers, controller: m.ControllerID, version: v,
 	}
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "the next leaders", Cause: Cause{Text: "the cluster has no controller now, so no leader can move"}})
@@ -221,6 +223,7 @@ func (t *Topic) readIdentity(m *metadata) {
 // forgetEvidence gives the view and its topics evidence of their own, which is empty.
 func (view *View) forgetEvidence() {
 	view.Evidence = new(partitions.Evidence)
+	view.noted = new(notedFailures)
 	for n := range view.Topics {
 		t := &view.Topics[n]
 		t.Evidence = view.Evidence
@@ -273,14 +276,24 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteZooKeeper(err)
 }
 
-// noteZooKeeper returns err, unless it says that ZooKeeper is down. That is a fact of the view.
+// noteZooKeeper returns err, unless the pool is holding back requests that need ZooKeeper. The view then only lacks
+// the topic configs.
 func (view *View) noteZooKeeper(err error) error {
-	if !waitsForZooKeeper(err) {
+	if err == nil || !failed(err).Overdue {
 		return err
 	}
-	view.ZooKeeper = failed(err)
-	view.Evidence.Frozen = true
+	view.noConfigs = failed(err)
+	if view.noConfigs.ZooKeeper {
+		view.freezeBy(view.noConfigs)
+	}
 	return nil
+}
+
+// freezeBy records that ZooKeeper is down.
+func (view *View) freezeBy(cause Cause) {
+	view.ZooKeeper = cause
+	view.Evidence.Frozen = true
+	view.Evidence.ZooKeeperDown = true
 }
 
 // topics returns pointers to the elements of view.Topics.
@@ -325,7 +338,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	for n := range view.Topics {
 		t := &view.Topics[n]
 		s := settings[t.Name]
-		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.ZooKeeper, *cmp.Or(s.NotSeen, notReturned))
+		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.noConfigs, *cmp.Or(s.NotSeen, notReturned))
 		t.inherited = s.inherited
 		if s.NotSeen == settingsDenied {
 			t.noMinInSync = missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
@@ -342,8 +355,8 @@ func (view *View) reportHidden() {
 		switch {
 		case t.State == Hidden:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
-			if view.unclear && view.ZooKeeper.Failed { // the topic may only be missing
-				cause = view.ZooKeeper
+			if view.unclear && view.noConfigs.Failed { // the topic may only be missing
+				cause = view.noConfigs
 			}
 			if view.unknowable {
 				cause = Cause{Text: "the brokers do not list it, and do not show whether it is missing or hidden"}

@@ -45,8 +45,8 @@ func (w *Watch) Read(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	topics := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return !w.mayAsk(t.KeyType, GapServing) })
-	skipped := slices.Concat(view.roll.silent, view.roll.unreached)
-	for n, why := range each(topics, func(t *Topic) Cause { return w.inspector.askLeaders(ctx, t, skipped) }) {
+	skipped := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Responds() })
+	for n, why := range each(topics, func(t *Topic) Cause { return w.inspector.askLeaders(ctx, view, t, skipped) }) {
 		if why.MissingACL != (ACL{}) || why == onlyForBrokers {
 			w.deny(topics[n].KeyType, GapServing)
 		}
@@ -63,7 +63,7 @@ func (w *Watch) addSettings(ctx context.Context, view *View) error {
 		return err
 	}
 	for _, gap := range view.Gaps {
-		lasts := gap.Topic != nil && !gap.Cause.Failed && !view.ZooKeeper.Failed
+		lasts := gap.Topic != nil && !gap.Cause.Failed && !view.noConfigs.Failed
 		if lasts && w.mayAsk(gap.Topic.KeyType, gap.Kind) {
 			w.deny(gap.Topic.KeyType, gap.Kind)
 		}

@@ -35,38 +35,15 @@ const (
 	Refuses
 	HasLeft // it no longer leads the partition
 	NoResponse
-	NotReached // by a fault of its address, or of coordsvc
-	Invalid    // coordsvc cannot decode its response
-	Throttled  // the time ran out while its quota throttled coordsvc
-	CannotTell // its release has no request that shows it, or the request waits for a commit
+	NotReached // the request failed for a cause that says nothing about the leader
+	CannotTell // its Kafka version has no request that shows it, or the request waits for a commit
 )
-
-// Evidence is what brokers and controllers show by themselves. Metadata is only their claim: it can be old or frozen.
-type Evidence struct {
-	// Silent are the brokers that Metadata lists, but that did not respond.
-	Silent []int32
-	// Unreached are the brokers that coordsvc could not ask, for example because it has never reached their address.
-	Unreached []int32
-	// Current are the nodes that keep up with the quorum, and Behind those that do not. Other nodes are not known.
-	Current, Behind []int32
-	// Frozen reports that the quorum or ZooKeeper does not work, so that no leader and no in-sync replica can change.
-	Frozen bool
-}
-
-// silent also has the unreached brokers if Metadata is frozen. Otherwise Kafka would drop them if they were dead.
-func (e *Evidence) silent() []int32 {
-	if e.Frozen {
-		return slices.Concat(e.Silent, e.Unreached)
-	}
-	return e.Silent
-}
 
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health {
-	notReached := leader == NotReached || leader == Invalid || leader == Throttled
-	noWord := leader == NotAsked || leader == CannotTell || notReached
-	leaderIsSilent := leader == NoResponse || noWord && slices.Contains(e.silent(), p.Leader)
-	leaderNotSeen := leader == HasLeft || notReached || noWord && slices.Contains(e.Unreached, p.Leader)
+	noWord := leader == NotAsked || leader == CannotTell || leader == NotReached
+	leaderIsSilent := leader == NoResponse || noWord && e.Broker(p.Leader).Fails()
+	leaderNotSeen := leader == HasLeft || leader == NotReached || noWord && e.Broker(p.Leader).State == BrokerNotChecked
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
 	switch {
 	case p.Hidden:
@@ -88,19 +65,16 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 	}
 }
 
-// SilentFollowers returns the in-sync followers that show no sign of life. If the quorum still hears a broker, only
-// the way from coordsvc to the broker is broken.
-func (p *Partition) SilentFollowers(e *Evidence) []int32 {
-	return without(both(p.InSync, e.silent()), append([]int32{p.Leader}, e.Current...))
+// SilentFollowers returns the in-sync followers that show no sign of life, neither to coordsvc nor to the quorum.
+func (p *Partition) SilentFollowers(e *Evidence) Nodes {
+	return NodesOf(p.InSync).Where(func(node int32) bool {
+		return node != p.Leader && !slices.Contains(p.Offline, node) && e.Broker(node).Fails() && !e.Current.Has(node)
+	})
 }
 
 // Blocking returns the silent followers that are dead as far as anybody can tell. A commit waits for every in-sync replica.
-func (p *Partition) Blocking(e *Evidence) []int32 {
-	silent := p.SilentFollowers(e)
-	if e.Frozen {
-		return silent
-	}
-	return without(silent, without(silent, e.Behind))
+func (p *Partition) Blocking(e *Evidence) Nodes {
+	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
 // onFailedDisks returns the offline replicas of running brokers. With ZooKeeper, Metadata may still have the list of a

@@ -8,33 +8,40 @@ import (
 
 func TestHealth(t *testing.T) {
 	two := []int32{2}
+	type states = map[int32]BrokerState
 	for name, c := range map[string]struct {
-		minInSync int32
-		leader    Response
-		evidence  Evidence
-		want      Health
+		minInSync       int32
+		leader          Response
+		states          states
+		current, behind Nodes
+		frozen          bool
+		want            Health
 	}{
-		"all is well":                       {2, Serves, Evidence{}, Healthy},
-		"coordsvc may not ask":              {2, NotAsked, Evidence{}, Healthy},
-		"the leader refuses":                {2, Refuses, Evidence{}, NotServed},
-		"the leader loads":                  {2, Loads, Evidence{}, Loading},
-		"the leader missed the roll call":   {2, NotAsked, Evidence{Silent: []int32{1}}, LeaderSilent},
-		"the leader responded after that":   {2, Serves, Evidence{Silent: []int32{1}}, Healthy},
-		"the leader has just moved":         {2, HasLeft, Evidence{}, NotChecked},
-		"the leader's address is of no use": {2, NotAsked, Evidence{Unreached: []int32{1}}, NotChecked},
-		"and it may be dead":                {2, NotReached, Evidence{Unreached: []int32{1}, Frozen: true}, LeaderSilent},
-		"a follower's address is of no use": {2, Serves, Evidence{Unreached: two}, Healthy},
-		"and that one may be dead":          {2, Serves, Evidence{Unreached: two, Frozen: true}, CannotCommit},
-		"too few replicas":                  {3, Serves, Evidence{}, CannotCommit},
-		"the minimum is not known":          {0, Serves, Evidence{}, NotChecked},
-		"a follower is dead, and frozen in": {1, Serves, Evidence{Silent: two, Frozen: true}, CannotCommit},
-		"a follower has just died":          {1, Serves, Evidence{Silent: two, Behind: two}, CannotCommit},
-		"only coordsvc misses a follower":   {1, Serves, Evidence{Silent: two, Current: two}, Healthy},
-		"nobody knows about a follower":     {1, Serves, Evidence{Silent: two}, NotChecked},
-		"a dead replica is not in sync":     {1, Serves, Evidence{Silent: []int32{3}, Behind: []int32{3}}, Healthy},
-		"only the quorum is down":           {1, Serves, Evidence{Frozen: true}, NotChecked},
+		"all is well":                       {minInSync: 2, leader: Serves, want: Healthy},
+		"coordsvc may not ask":              {minInSync: 2, leader: NotAsked, want: Healthy},
+		"the leader refuses":                {minInSync: 2, leader: Refuses, want: NotServed},
+		"the leader loads":                  {minInSync: 2, leader: Loads, want: Loading},
+		"the leader missed the roll call":   {minInSync: 2, leader: NotAsked, states: states{1: BrokerSilent}, want: LeaderSilent},
+		"the leader responded after that":   {minInSync: 2, leader: Serves, states: states{1: BrokerSilent}, want: Healthy},
+		"the leader has just moved":         {minInSync: 2, leader: HasLeft, want: NotChecked},
+		"the leader is not checked":         {minInSync: 2, leader: NotAsked, states: states{1: BrokerNotChecked}, want: NotChecked},
+		"nor is it without a quorum":        {minInSync: 2, leader: NotReached, states: states{1: BrokerNotChecked}, frozen: true, want: NotChecked},
+		"a follower is not checked":         {minInSync: 2, leader: Serves, states: states{2: BrokerNotChecked}, want: Healthy},
+		"that blocks no commit":             {minInSync: 2, leader: Serves, states: states{2: BrokerNotChecked}, frozen: true, want: NotChecked},
+		"too few replicas":                  {minInSync: 3, leader: Serves, want: CannotCommit},
+		"the minimum is not known":          {minInSync: 0, leader: Serves, want: NotChecked},
+		"a follower is dead, and frozen in": {minInSync: 1, leader: Serves, states: states{2: BrokerDown}, frozen: true, want: CannotCommit},
+		"a follower has just died":          {minInSync: 1, leader: Serves, states: states{2: BrokerSilent}, behind: two, want: CannotCommit},
+		"only coordsvc misses a follower":   {minInSync: 1, leader: Serves, states: states{2: BrokerSilent}, current: two, want: Healthy},
+		"nobody knows about a follower":     {minInSync: 1, leader: Serves, states: states{2: BrokerSilent}, want: NotChecked},
+		"a dead replica is not in sync":     {minInSync: 1, leader: Serves, states: states{3: BrokerDown}, behind: Nodes{3}, want: Healthy},
+		"only the quorum is down":           {minInSync: 1, leader: Serves, frozen: true, want: NotChecked},
 	} {
 		p := Partition{Leader: 1, Replicas: []int32{1, 2, 3}, InSync: []int32{1, 2}, release: Release{CapsMinInSync: true}}
-		require.Equal(t, c.want, p.Health(c.minInSync, c.leader, &c.evidence), name)
+		evidence := &Evidence{Current: c.current, Behind: c.behind, Frozen: c.frozen}
+		for node, state := range c.states {
+			evidence.Set(node, Broker{State: state})
+		}
+		require.Equal(t, c.want, p.Health(c.minInSync, c.leader, evidence), name)
 	}
 }

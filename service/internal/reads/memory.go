@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
@@ -117,10 +118,12 @@ func (a *Account) take(ctx context.Context, kept, passing int64) *MemoryError {
 		}
 		freed := m.freed
 		m.mu.Unlock()
+		end := waits.Begin(ctx, waits.Wait{Cause: waits.Memory})
 		select {
 		case <-freed:
 		case <-ctx.Done():
 		}
+		end()
 		m.mu.Lock()
 	}
 	m.used += need

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
 // Shared makes concurrent calls share a read, because the groups of a busy broker and the topics of
@@ -32,6 +34,7 @@ type sharedRead[T any] struct {
 	err       error
 	users     int // calls, and the reader until it is done; guarded by Shared.mu
 	account   Account
+	waits     waits.Record
 	forList   bool // a list has joined before the request
 	large     bool // it has an element in Shared.inUse
 }
@@ -106,6 +109,7 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	if ctx.Value(noLingerKey{}) != nil {
 		s.endLinger(id, r)
 	}
+	defer r.noteWait(ctx, time.Now())
 	select {
 	case <-r.done:
 		value, err = r.value, r.err
@@ -118,6 +122,18 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 		callOf(ctx).refuse(ctx, refusal)
 	}
 	return value, err
+}
+
+// noteWait records how long a call has waited for the read. If the read itself mostly waited for one thing, the call
+// names that.
+func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
+	took := time.Since(since)
+	w := r.waits.Longest()
+	if w.Took < took/2 {
+		w = waits.Wait{Cause: waits.SharedRead}
+	}
+	w.Took = took
+	waits.Of(ctx).Add(w)
 }
 
 // leave ends one use of a result. After the last one, a result that counts for the memory is gone.
@@ -209,7 +225,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}) {
 		}
 		r := s.next(id)
 		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
-		r.value, r.err = r.read(r.account.Yielding(ctx), &r.account)
+		r.value, r.err = r.read(r.account.Yielding(waits.With(ctx, &r.waits)), &r.account)
 		cancel()
 		s.weigh(id, r)
 		s.leave(id, r)

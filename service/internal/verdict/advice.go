@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A choice is the advice to remove a risk, or to accept it with flags. If it is enough to stop fewer nodes, it has no flags.
@@ -130,25 +131,30 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 		r.action = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
 	}
 	r.Advice = s.startAdvice() + r.action
-	if cutOff := brokerCutOff(s); cutOff != nil {
-		r.cause, r.action = cutOff.cause, cutOff.Advice
-	}
-	r.blameDown(s.down)
+	s.blameCutOff(r, s.cutOff())
+	s.blameDown(r, s.down)
 	return r
 }
 
 // blameDown makes brokers that are down the cause of the reason, if there are any.
-func (r *Reason) blameDown(nodes []int32) {
+func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	if nodes == nil {
 		return
 	}
 	r.toStart = nodes
-	r.cause = downClause(nodes)
-	r.action = "Start " + english.Brokers(nodes) + "."
+	r.cause = partitions.DownClause(nodes)
+	r.action = s.facts.Evidence.Action(nodes)
+	if s.stalledOn != nil {
+		r.action += " Or cancel the reassignment to " + english.Brokers(distinct(s.stalledOn)) + "."
+	}
 }
 
-func downClause(nodes []int32) string {
-	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " down"
+// blameCutOff does the same for brokers that are cut off.
+func (*Stop) blameCutOff(r *Reason, nodes []int32) {
+	if nodes != nil {
+		r.cause = partitions.CutOffClause(nodes)
+		r.action = partitions.CutOffAdvice(nodes)
+	}
 }
 
 // startAdvice returns "" if no broker is down. Otherwise it ends with a blank.

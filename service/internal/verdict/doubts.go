@@ -101,10 +101,8 @@ func topicsNotSeen(s *Stop) *Reason {
 	for _, d := range deciding {
 		facts = append(facts, d.Fact)
 		switch r.WaitingHelps = r.WaitingHelps && d.Cause.Failed; {
-		case d.Cause.Overdue:
-			advice = append(advice, english.Capitalized(d.Cause.Text)+". Check its log and its disks.")
 		case d.Cause.Failed:
-			advice = append(advice, "A request to a broker failed: "+d.Cause.Text+". Ask again, with a longer --timeout if the cluster is large.")
+			advice = append(advice, sentence(d.Cause.Text)+" "+d.Cause.Advice())
 		case d.Cause == inspect.DescribeTopics && !s.IAM:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+", and check for ACLs that deny it to coordsvc.")
 		default:
@@ -154,9 +152,9 @@ func (s *Stop) gaps() []inspect.Gap {
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether a reassignment adds the lagging replicas", Cause: why})
 	}
-	for _, node := range s.silent {
+	for _, node := range s.unusable {
 		gaps = append(gaps, inspect.Gap{
-			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d works", node), Cause: inspect.Cause{Text: s.facts.Survey.Silent[node]}, Brokers: []int32{node},
+			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d works", node), Cause: inspect.Cause{Text: s.broker(node).Cause}, Brokers: []int32{node},
 		})
 	}
 	if s.whole || s.Brokers == nil { // the answer has no numbers of keys
@@ -181,7 +179,10 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 		if gap.Kind != kind || gap.Topic == nil || gap.Cause.ZooKeeper || !s.readsTopics() || s.ignored[gap.Topic.Name] {
 			continue
 		}
-		cause := english.Capitalized(gap.Cause.Text) + "."
+		cause := sentence(gap.Cause.Text)
+		if gap.Cause.Failed {
+			cause += " " + gap.Cause.Advice()
+		}
 		if gap.Cause.MissingACL != (inspect.ACL{}) {
 			describe, settings := inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC"}, inspect.ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "TOPIC"}
 			cause = "Grant coordsvc " + settings.Action(s.IAM) + " on each internal topic."

@@ -97,9 +97,18 @@ func (s *Stop) behind(p *placement) []int32 {
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 
-// awaited returns the replicas that make a stop wait. A reassignment may need hours to add one.
+// awaited returns the replicas that make a stop wait. A replica that a reassignment adds is not among them, because
+// copying it may take hours.
 func (s *Stop) awaited(p *placement) []int32 {
-	return filter(s.behind(p), func(node int32) bool { return !s.stops(node) && !slices.Contains(p.move.Adding, node) })
+	return filter(s.behind(p), func(node int32) bool {
+		isCopying := slices.Contains(p.move.Adding, node) && !s.stallsMove(node)
+		return !s.stops(node) && !isCopying
+	})
+}
+
+// stallsMove reports whether a reassignment to this broker keeps the cluster from being healthy.
+func (s *Stop) stallsMove(node int32) bool {
+	return s.whole && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node) && s.broker(node).State != partitions.BrokerNotChecked
 }
 
 // gone reports whether an ignored broker has left the partition for good.

@@ -67,19 +67,22 @@ func notServed(s *Stop) *Reason {
 	return r
 }
 
+// cutOff returns the brokers that are cut off and matter for the verdict.
+func (s *Stop) cutOff() []int32 {
+	matters := partitions.NodesOf(s.involved, s.lagging, s.withoutLeader, s.expected)
+	return s.remaining(s.in(partitions.BrokerCutOff).Where(matters.Has))
+}
+
 func brokerCutOff(s *Stop) *Reason {
-	nodes := filter(s.remaining(s.facts.CutOff), func(node int32) bool {
-		matters := s.isInvolved(node) || slices.Contains(s.missed, node) || slices.Contains(s.expected, node)
-		return matters && !slices.Contains(s.IgnoreBrokers, node)
-	})
+	nodes := s.cutOff()
 	if nodes == nil {
 		return nil
 	}
-	return &Reason{
+	r := &Reason{
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " out of touch with the controllers",
-		Advice:  "If this persists, check the network between " + english.Brokers(nodes) + " and the controllers or ZooKeeper.",
-		Brokers: nodes, WaitingHelps: true,
-		cause:   english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers",
-		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " still responds, but does", " still respond, but do") + " not learn of new leaders"},
+		Advice:  partitions.CutOffAdvice(nodes), Brokers: nodes, WaitingHelps: true,
+		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but does", " are still running, but do") + " not learn of new leaders"},
 	}
+	s.blameCutOff(r, nodes)
+	return r
 }

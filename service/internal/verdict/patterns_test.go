@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
@@ -43,7 +44,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 		}
 		expect("__ab", func(pattern string, matches bool) bool { return matches && strings.HasPrefix(pattern, "__") })
 		for _, name := range texts(random.IntN(3*batchSize), "aaaaaabbbb__é/", 1+random.IntN(12)) {
-			facts.UserTopics = append(facts.UserTopics, inspect.UserTopic{Name: name})
+			facts.UserTopics = append(facts.UserTopics, inspect.NewUserTopic(&kafkawire.MetadataTopic{Name: name}, nil))
 			expect(name, func(pattern string, matches bool) bool { return pattern == everyTopic || matches && maySee(name) })
 		}
 		hidden := texts(5, "abc", 2)

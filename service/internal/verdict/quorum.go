@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // LaggingVoters returns the voters that are down or behind their leader.
@@ -31,7 +32,7 @@ func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum || voters == nil || len(current) >= majority {
 		return nil
 	}
-	message := fmt.Sprintf("the quorum of the controllers would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)
+	message := fmt.Sprintf("the controller quorum would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)
 	usable := filter(voters, func(node int32) bool {
 		return !slices.Contains(lagging, node) || !slices.Contains(s.IgnoreBrokers, node)
 	})
@@ -73,14 +74,9 @@ func (s *Stop) waitForVoters(message string) *Reason {
 		cause:  names + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
 		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
 	}
-	r.blameDown(filter(nodes, s.isDownBroker))
+	s.blameCutOff(r, s.in(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has))
+	s.blameDown(r, s.downWith(nodes))
 	return r
-}
-
-// isDownBroker is also true if the broker shares no partition with the nodes that stop.
-func (s *Stop) isDownBroker(node int32) bool {
-	absent := !s.runs(node) && !slices.Contains(s.facts.CutOff, node)
-	return slices.Contains(s.down, node) || absent && s.facts.HasReplica(node)
 }
 
 func votersLagging(s *Stop) *Reason {
@@ -120,20 +116,24 @@ func rackMayHaveVoter(s *Stop) *Reason {
 }
 
 func quorumSilent(s *Stop) *Reason {
-	if s.IgnoreQuorum || !s.facts.Quorum.NotSeen.Failed {
+	q := s.facts.Quorum
+	if s.IgnoreQuorum || !q.NotSeen.Failed {
 		return nil
 	}
-	if why := s.facts.Quorum.NotSeen; why.Responds {
-		return &Reason{Message: "it could not check the quorum of the controllers", Advice: unusableAdvice, WaitingHelps: true, effects: []string{why.Text}}
+	if !q.Silent {
+		return notChecked("the controller quorum", q.NotSeen.Text, q.NotSeen.Advice())
 	}
-	return &Reason{
-		Message:      "the quorum of the controllers does not respond, so perhaps no leader can move",
-		Advice:       "Check that a majority of the controllers runs, and wait until they have elected a leader.",
+	r := &Reason{
+		Message:      "the controller quorum does not respond, so perhaps no leader can move",
+		Advice:       "Check that a majority of the controllers is running, and wait until they have elected a leader.",
 		WaitingHelps: true,
-		cause:        "the quorum of the controllers does not respond",
-		effects:      append(s.failingCommits(), "without a quorum, no leader can move, and no replica can leave or join the in-sync replicas"),
-		action:       "Check that a majority of the controllers runs.",
+		isFault:      true,
+		cause:        s.facts.Evidence.FrozenClause(),
+		action:       s.facts.Evidence.Action(nil),
 	}
+	r.effects = slices.Concat([]string{r.cause}, s.failingCommits(), []string{"without a quorum, Kafka can neither elect leaders nor change the in-sync replicas"})
+	s.blameDown(r, s.down)
+	return r
 }
 
 func quorumNotSeen(s *Stop) *Reason {
@@ -141,7 +141,7 @@ func quorumNotSeen(s *Stop) *Reason {
 	if s.IgnoreQuorum || !s.Strict || why == (inspect.Cause{}) || why.Failed {
 		return nil
 	}
-	r := &Reason{Message: "the quorum of the controllers is not visible"}
+	r := &Reason{Message: "the controller quorum is not visible"}
 	if why.MissingACL == (inspect.ACL{}) {
 		r.Advice = "Check the controllers in another way, and then add --ignore-quorum."
 		r.effects = []string{why.Text}

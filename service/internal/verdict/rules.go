@@ -47,6 +47,7 @@ var stopRules = slices.Concat([]rule{
 // wholeRules has everything that keeps a cluster from being whole.
 var wholeRules = slices.Concat([]rule{
 	{"BROKER_DOWN", Wait, brokerDown},
+	{"MIN_IN_SYNC_NOT_SEEN", Unknown, minInSyncNotRead},
 	{votersLaggingName, Wait, votersLagging},
 	{partitionsChangedName, Wait, partitionsChanged},
 }, commonRules)
@@ -137,6 +138,7 @@ func noController(s *Stop) *Reason {
 		Message:      "the cluster has no controller now, so no leader can move",
 		Advice:       "Wait until the cluster has elected a controller.",
 		WaitingHelps: true,
+		isFault:      true,
 		cause:        "the cluster has no controller",
 		effects:      []string{"no leader can move"},
 		action:       "Wait until the cluster has elected a controller. If this takes a minute, check the controllers or ZooKeeper.",
@@ -148,7 +150,7 @@ func zooKeeperSilent(s *Stop) *Reason {
 	if !cause.Failed {
 		return nil
 	}
-	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, cause: "ZooKeeper is probably down"}
+	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
 	if cause.Final {
 		r.Advice += " Then run this command again."
 	}
@@ -168,6 +170,9 @@ func partitionsNotSeen(s *Stop) *Reason {
 }
 
 func minInSyncNotSeen(s *Stop) *Reason {
+	if r := minInSyncNotRead(s); r != nil {
+		return r
+	}
 	topics, advice := s.topicsWithGap(inspect.GapMinInSync)
 	if topics == nil {
 		return nil
@@ -177,6 +182,23 @@ func minInSyncNotSeen(s *Stop) *Reason {
 		Advice:  advice,
 		cause:   "it cannot see min.insync.replicas",
 	}
+}
+
+// minInSyncNotRead is for a request that the pool held back without knowing of an outage.
+func minInSyncNotRead(s *Stop) *Reason {
+	for _, gap := range s.facts.Gaps {
+		if gap.Kind == inspect.GapMinInSync && gap.Cause.Overdue && !gap.Cause.ZooKeeper {
+			r := notChecked("min.insync.replicas", gap.Cause.Text, gap.Cause.Advice())
+			r.WaitingHelps = !gap.Cause.Final
+			return r
+		}
+	}
+	return nil
+}
+
+// notChecked returns the reason for a fact that coordsvc lacks for a cause of its own.
+func notChecked(what, why, advice string) *Reason {
+	return &Reason{Message: "it could not check " + what, Advice: advice, WaitingHelps: true, effects: []string{why}}
 }
 
 // factNotSeen keeps a gap in the view from being SAFE because no other rule knows its kind.
@@ -204,8 +226,12 @@ func (s *Stop) problemOf(node int32) *inspect.AddressProblem {
 	return nil
 }
 
+func (s *Stop) hasWrongAddress(node int32) bool {
+	return !s.broker(node).Fails() && s.problemOf(node) != nil
+}
+
 func wrongAddress(s *Stop) *Reason {
-	nodes := filter(s.silent, func(node int32) bool { return s.problemOf(node) != nil })
+	nodes := filter(s.unusable, s.hasWrongAddress)
 	if nodes == nil {
 		return nil
 	}
@@ -213,24 +239,29 @@ func wrongAddress(s *Stop) *Reason {
 	return &Reason{Message: first.Message, Advice: first.Advice, Brokers: nodes, cause: "it cannot use the address of " + english.Brokers(nodes)}
 }
 
+// brokerSilent objects to every broker that Metadata lists and that has not responded. Only a broker that fails is
+// blamed for it.
 func brokerSilent(s *Stop) *Reason {
-	nodes := filter(s.silent, func(node int32) bool { return s.problemOf(node) == nil })
+	nodes := filter(s.unusable, func(node int32) bool { return !s.hasWrongAddress(node) })
 	if nodes == nil {
 		return nil
 	}
-	silent := filter(nodes, func(node int32) bool { return !slices.Contains(s.facts.Survey.Responding, node) })
-	if silent == nil {
-		return brokerUnusable(s, nodes)
+	failing := filter(nodes, func(node int32) bool { return s.broker(node).Fails() })
+	if failing == nil {
+		r := notChecked(english.Brokers(nodes), s.broker(nodes[0]).Cause, s.broker(nodes[0]).Advice)
+		r.Brokers = nodes
+		return r
 	}
-	nodes = silent
 	r := &Reason{
-		Message: "there is no response from " + english.Brokers(nodes) + ", which Kafka lists as running",
-		Advice:  "Ask again in some seconds. If this persists, check that coordsvc can reach " + english.Brokers(nodes) + ".",
-		Brokers: nodes, WaitingHelps: true,
-		cause:  english.Brokers(nodes) + english.Form(len(nodes), " does", " do") + " not respond",
-		action: "Check that " + english.Brokers(nodes) + english.Form(len(nodes), " runs, and that coordsvc can reach it.", " run, and that coordsvc can reach them."),
+		Message: "there is no response from " + english.Brokers(failing) + ", which Kafka still lists",
+		Advice:  partitions.SilentAdvice(failing), Brokers: failing, WaitingHelps: true, isFault: true,
+		cause: english.Brokers(failing) + english.Form(len(failing), " does", " do") + " not respond",
 	}
 	r.effects = append(s.failingCommits(), r.Message)
+	if s.facts.Evidence.Frozen {
+		r.action = s.facts.Evidence.Action(nil)
+	}
+	s.blameDown(r, s.downWith(failing))
 	return r
 }
 
@@ -243,23 +274,12 @@ func (s *Stop) failingCommits() []string {
 	return []string{"commits fail in " + english.Count(n, "partition") + " of the internal topics"}
 }
 
-// brokerUnusable is for brokers that respond, but not in a way that shows their state.
-func brokerUnusable(s *Stop, nodes []int32) *Reason {
-	return &Reason{
-		Message: "it could not check " + english.Brokers(nodes),
-		Advice:  unusableAdvice, Brokers: nodes, WaitingHelps: true,
-		effects: []string{s.facts.Survey.Silent[nodes[0]]},
-	}
-}
-
-const unusableAdvice = "Ask again with a longer --timeout. If this persists, check the quotas of the brokers, and any proxy in front of them."
-
 func brokerDown(s *Stop) *Reason {
 	absent := filter(s.expected, func(node int32) bool {
-		return !slices.Contains(slices.Concat(s.facts.Brokers, s.facts.Controllers(), s.facts.CutOff, s.IgnoreBrokers), node)
+		return !slices.Contains(slices.Concat(s.facts.Brokers, s.facts.Controllers(), s.in(partitions.BrokerCutOff), s.IgnoreBrokers), node)
 	})
 	var clauses []string
-	nodes := distinct(slices.Concat(absent, s.down))
+	nodes := partitions.NodesOf(absent, s.down, s.downWith(absent))
 	if nodes != nil {
 		clauses = append(clauses, english.Brokers(nodes)+english.Form(len(nodes), " is", " are")+" not running")
 	}
@@ -271,9 +291,12 @@ func brokerDown(s *Stop) *Reason {
 	}
 	r := &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker runs.", Brokers: nodes, WaitingHelps: true}
 	r.action = "Start the broker, or correct the host."
-	r.blameDown(nodes)
+	s.blameDown(r, nodes)
 	if nodes != nil {
 		r.effects = append([]string{r.cause}, clauses[1:]...)
+	}
+	if s.stalledOn != nil {
+		r.effects = append(r.effects, "a reassignment is waiting for "+english.Brokers(distinct(s.stalledOn)))
 	}
 	return r
 }

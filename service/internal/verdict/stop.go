@@ -33,18 +33,20 @@ type Stop struct {
 	unserved   Partitions
 	copying    bool // a reassignment adds a replica that is not in sync yet
 
-	// These are brokers. The verdict relies on the involved ones, and would change if the others recovered.
-	involved, silent, loading, lagging, failedDisks []int32
-	// missed are the brokers that Metadata does not list. down are those of them that do not respond either.
-	missed, down []int32
-	// unlisted are missed, but in sync. With ZooKeeper, they have just died or lack the listener of coordsvc.
-	unlisted []int32
+	// involved are the brokers that the verdict relies on, and unusable are those of them that have not responded.
+	involved, unusable []int32
+	// The verdict would change if these brokers recovered. withoutLeader have replicas of partitions that have no leader.
+	loading, lagging, withoutLeader, failedDisks []int32
+	// stalledOn are the brokers that a reassignment waits for, although they cannot copy anything.
+	stalledOn []int32
+	// down has all brokers that are down, or none if the verdict depends on none of them.
+	down partitions.Nodes
 }
 
 // LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
 // a topic whose keys would notice the stop.
-func LeadersOfChanged(nodes []int32) func(*inspect.Topic) []int32 {
-	return func(topic *inspect.Topic) (leaders []int32) {
+func LeadersOfChanged(nodes []int32) func(*inspect.Topic) partitions.Nodes {
+	return func(topic *inspect.Topic) (leaders partitions.Nodes) {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
 			if _, fate := p.IfStopped(nodes, topic.MinInSync); p.Hosts(nodes) && fate != partitions.Stays && p.Leader >= 0 {
@@ -78,10 +80,13 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	} else if s.stopsVoter() {
 		s.involved = union(s.involved, s.remaining(j.facts.Quorum.Voters))
 	}
-	s.silent = filter(j.facts.Brokers, func(node int32) bool { return j.facts.Survey.Silent[node] != "" && s.isInvolved(node) })
+	s.unusable = j.facts.Brokers.Where(func(node int32) bool { return !j.broker(node).Responds() && s.isInvolved(node) })
 	s.lagging = distinct(s.lagging)
 	s.failedDisks = distinct(s.failedDisks)
-	s.down = distinct(filter(s.missed, func(node int32) bool { return !slices.Contains(j.facts.CutOff, node) }))
+	s.down = j.downWith(s.lagging, s.withoutLeader, s.unusable)
+	if j.facts.Evidence.Frozen { // any of them may be a voter
+		s.down = j.in(partitions.BrokerDown)
+	}
 	return s
 }
 
@@ -121,9 +126,6 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 			s.involved = append(s.involved, node)
 		}
 	}
-	if s.facts.Quorum.ZooKeeper && !p.leaderless() {
-		s.unlisted = union(s.unlisted, filter(p.InSync, func(node int32) bool { return !s.runs(node) }))
-	}
 	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
 	if effect == NoEffect {
 		return
@@ -141,11 +143,26 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 	default:
 		s.lagging = union(s.lagging, s.remaining(s.behind(p)))
 	}
-	s.missed = union(s.missed, filter(p.Replicas, func(node int32) bool {
-		// The last in-sync replica stays in sync while it is down.
-		missed := p.reallyLeaderless() || !s.inSync(p, node)
-		return missed && !s.runs(node) && !slices.Contains(s.IgnoreBrokers, node)
-	}))
+	if p.reallyLeaderless() {
+		s.withoutLeader = union(s.withoutLeader, p.Replicas)
+	}
+	s.stalledOn = union(s.stalledOn, filter(p.move.Adding, s.stallsMove))
+}
+
+func (j *Judge) broker(node int32) partitions.Broker { return j.facts.Evidence.Broker(node) }
+
+// in returns the brokers in a state, except for the ignored ones.
+func (j *Judge) in(state partitions.BrokerState) partitions.Nodes {
+	return j.facts.Evidence.In(state).Without(j.IgnoreBrokers)
+}
+
+// downWith returns all brokers that are down if one of them is in the lists, so that every answer names the same ones.
+func (j *Judge) downWith(lists ...[]int32) partitions.Nodes {
+	down := j.in(partitions.BrokerDown)
+	if !slices.ContainsFunc(slices.Concat(lists...), down.Has) {
+		return nil
+	}
+	return down
 }
 
 func (s *Stop) concerns(p *partitions.Partition) bool {
@@ -158,10 +175,8 @@ func (s *Stop) readsTopics() bool { return s.whole || s.Brokers != nil }
 func (s *Stop) stops(node int32) bool      { return slices.Contains(s.Nodes, node) }
 func (s *Stop) isInvolved(node int32) bool { return slices.Contains(s.involved, node) }
 
-func (j *Judge) runs(node int32) bool {
-	_, found := slices.BinarySearch(j.facts.Brokers, node)
-	return found
-}
+// runs reports whether Metadata lists a broker.
+func (j *Judge) runs(node int32) bool { return j.facts.Brokers.Has(node) }
 
 // remaining returns the nodes that do not stop.
 func (s *Stop) remaining(nodes []int32) []int32 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A Summary has a report in the order in which an operator needs it. The API describes its fields.
@@ -29,18 +30,32 @@ func (r *Report) Summary() Summary {
 		return r.goodSummary()
 	}
 	lead := r.lead()
-	s := r.headline(", because ", lead.cause)
+	alsoDown := r.down != nil && lead.toStart == nil && lead.urgency() > urgencyOfStart
+	cause := lead.cause
+	if alsoDown {
+		cause = partitions.DownClause(r.down) + ", and " + cause
+	}
+	s := r.headline(", because ", cause)
+	if alsoDown && s.Cause == "" { // the line has no room for both
+		s = r.headline(", because ", partitions.DownClause(r.down))
+		s.addEffects([]string{lead.cause}, "")
+	}
 	// A lost voter has done no harm yet, so it follows the partitions.
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
 	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
 	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
 		s.addEffects(reason.effects, lead.cause)
 	}
-	if r.down != nil && lead.toStart == nil && !r.whole { // else BROKER_DOWN has said it
-		s.addEffects([]string{downClause(r.down)}, "")
+	if alsoDown {
+		s.Effects = slices.DeleteFunc(s.Effects, func(effect string) bool { return effect == sentence(partitions.DownClause(r.down)) })
+	} else if r.down != nil && lead.toStart == nil {
+		s.addEffects([]string{partitions.DownClause(r.down)}, "")
 	}
 	s.addNotChecked(r.NotChecked)
 	s.Action = r.action(lead)
+	if alsoDown {
+		s.Action = r.startAdvice() + s.Action
+	}
 	s.Down = r.down
 	s.Leaderless = r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless()
 	return s
@@ -87,11 +102,14 @@ func (r *Report) headline(separator, cause string) Summary {
 
 // answer returns the headline without its cause and its period.
 func (r *Report) answer(cluster string) string {
+	knowsFault := slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if r.whole {
 		subject := strings.TrimSpace("cluster " + cluster)
+		if knowsFault {
+			return "The " + subject + " is not whole"
+		}
 		return map[Verdict]string{
 			Safe:    "The " + subject + " is whole" + r.proviso(),
-			Wait:    "The " + subject + " is not whole",
 			Unknown: "coordsvc cannot tell whether the " + subject + " is whole",
 		}[r.Verdict]
 	}
@@ -109,7 +127,7 @@ func (r *Report) answer(cluster string) string {
 		return "It is safe to stop " + subject + r.proviso()
 	case r.Verdict == Wait && r.WaitingHelps:
 		return "Wait before you stop " + subject
-	case r.Verdict == Wait:
+	case r.Verdict == Wait, r.Verdict == Unknown && knowsFault:
 		return "Do not stop " + subject + " yet"
 	case r.Verdict == Unknown:
 		return "coordsvc cannot tell whether it is safe to stop " + subject
@@ -127,11 +145,12 @@ func (s *Summary) addEffects(clauses []string, cause string) {
 	}
 }
 
-// lead returns the reason that gives the cause. It is one of those that decide the verdict.
+// lead returns the reason that gives the cause.
 func (r *Report) lead() Reason {
-	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
-	return slices.MinFunc(deciding, func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
+	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
+
+const urgencyOfStart = 1
 
 // urgency returns a lower number for a reason that the operator must deal with earlier.
 func (r Reason) urgency() int {
@@ -139,7 +158,7 @@ func (r Reason) urgency() int {
 	case r.Name == partitionsChangedName: // any other action may restart a broker
 		return 0
 	case r.stopsTooMany(), r.toStart != nil:
-		return 1
+		return urgencyOfStart
 	case !r.WaitingHelps:
 		return 2
 	default:

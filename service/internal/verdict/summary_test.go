@@ -24,7 +24,9 @@ func checkSummary(t *testing.T, r *Report) {
 func TestSummaries(t *testing.T) {
 	withID := func(c *cluster) { c.view.ClusterID = "kVd6tyRoQ9qcP7mYHmLJwA" }
 	named := func(c *cluster) { c.options.Cluster = "payments-production-europe-west" }
-	silentQuorum := func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: inspect.Cause{Text: "timeout", Failed: true}} }
+	silentQuorum := func(c *cluster) {
+		c.Quorum = &inspect.Quorum{NotSeen: wasReset, Silent: true}
+	}
 	failedDisk := func(c *cluster) {
 		c.parts[0].ISR = []int32{1, 2}
 		c.parts[0].OfflineReplicas = []int32{3}
@@ -32,8 +34,9 @@ func TestSummaries(t *testing.T) {
 	withDisk := newJudge(failedDisk, minInSync(1), oneLoads)
 	withDisk.facts.Topics[0].Partitions[0].OnFailedDisk = []int32{3}
 	const (
-		noMoves     = "Without a quorum, no leader can move, and no replica can leave or join the in-sync replicas."
-		checkVoters = "Check that a majority of the controllers runs."
+		noMoves     = "Without a quorum, Kafka can neither elect leaders nor change the in-sync replicas."
+		askProxy    = "Ask again. If this persists, check the broker and any proxy in front of it."
+		checkVoters = "Check that a majority of the controllers is running, and wait until they have elected a leader."
 	)
 
 	for name, c := range map[string]struct {
@@ -63,13 +66,17 @@ func TestSummaries(t *testing.T) {
 			Action: "Repair the disk that the log of broker 3 names, and restart the broker. " +
 				"Do not erase the disk while a partition has no leader. Waiting does not help.",
 		}},
-		"the id makes room for the cause": {judge(two, withID, silentQuorum), Summary{
-			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because the quorum of the controllers does not respond.",
-			Cause:    "the quorum of the controllers does not respond", Effects: []string{noMoves}, Action: checkVoters,
+		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{
+			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum does not respond.",
+			Cause:    "the controller quorum does not respond", Effects: []string{noMoves}, Action: checkVoters,
 		}},
-		"a name stays": {judge(two, named, silentQuorum), Summary{
+		"the id makes room for the cause": {judge(two, withID, quorumNotSeenBy(wasReset)), Summary{
+			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because it could not check the controller quorum.",
+			Cause:    "it could not check the controller quorum", Effects: []string{"The connection was reset."}, Action: askProxy,
+		}},
+		"a name stays": {judge(two, named, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2 in cluster payments-production-europe-west.",
-			Effects:  []string{"The quorum of the controllers does not respond.", noMoves}, Action: checkVoters,
+			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: askProxy,
 		}},
 		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can see.",

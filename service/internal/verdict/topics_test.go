@@ -54,6 +54,8 @@ func voters(all, lagging string) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{Leader: 1, Voters: nodes(all), Lagging: nodes(lagging)} }
 }
 
+const askAgain = "The connection was reset. Ask again. If this persists, check the broker and any proxy in front of it."
+
 func quorumNotSeenBy(cause inspect.Cause) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: cause} }
 }
@@ -70,7 +72,7 @@ const (
 )
 
 var (
-	timedOut = inspect.Cause{Text: "it did not respond in time", Failed: true}
+	wasReset = inspect.Cause{Text: "the connection was reset", Failed: true}
 	noACL    = inspect.Cause{Text: "grant coordsvc DESCRIBE on CLUSTER", MissingACL: inspect.ACL{Operation: "DESCRIBE"}}
 )
 
@@ -102,8 +104,8 @@ func TestRulesForTopics(t *testing.T) {
 		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
 			NotSafe, "WRITES_FAIL", true, writesFail, "Start broker 4. Wait until replicas on broker 4 are back in sync."},
 		"a silent broker has only topics of users": {judge(two, noTopic, noQuorum, topic("a", "23", "23", 1), threeIsSilent), Unknown, "BROKER_SILENT", true,
-			unknown + "there is no response from broker 3, which Kafka lists as running.",
-			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
+			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
 
 		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + "topic ab.", ""},
 		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
@@ -123,7 +125,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
 			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
-			unknown + "it cannot see 2 topics that ACLs hide, and the quorum of the controllers is not visible.",
+			unknown + "it cannot see 2 topics that ACLs hide, and the controller quorum is not visible.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
@@ -137,20 +139,21 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + "min.insync.replicas of topic a (grant more).", ""},
 		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
 			unknown + "it cannot see min.insync.replicas of topic a.", "Grant more." + accept},
-		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = timedOut }), Unknown, "TOPICS_NOT_SEEN", true,
+		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it cannot see the default min.insync.replicas of every broker.",
-			"A request to a broker failed: it did not respond in time. Ask again, with a longer --timeout if the cluster is large."},
+			askAgain},
 		"an overdue request": {judge(two, func(c *cluster) { c.TopicsNotSeen = inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true} }),
-			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see the topics of users.", "It is overdue. Check its log and its disks."},
-		"no list of topics": {judge(two, func(c *cluster) { c.TopicsNotSeen = timedOut }), Unknown, "TOPICS_NOT_SEEN", true,
+			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see the topics of users.",
+			"It is overdue. If this persists, check the broker's log and its disks, and any proxy in front of it."},
+		"no list of topics": {judge(two, func(c *cluster) { c.TopicsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it cannot see the topics of users.",
-			"A request to a broker failed: it did not respond in time. Ask again, with a longer --timeout if the cluster is large."},
+			askAgain},
 	})
 }
 
 func TestRulesForTheQuorum(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-quorum."
-	const tooFew = notSafe + "the quorum of the controllers would have 1 of its 3 voters and needs 2."
+	const tooFew = notSafe + "the controller quorum would have 1 of its 3 voters and needs 2."
 	checkRulings(t, map[string]ruling{
 		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 runs and has caught up."},
 		"the broker lags":   {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
@@ -160,16 +163,18 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
 		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the quorum (no API).", ""},
 		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
-			unknown + "the quorum of the controllers is not visible.", "Check the controllers in another way, and then add --ignore-quorum."},
+			unknown + "the controller quorum is not visible.", "Check the controllers in another way, and then add --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
-			notSafe + "the quorum of the controllers would have 1 of its 2 voters and needs 2.", "Give the quorum three voters" + accept},
+			notSafe + "the controller quorum would have 1 of its 2 voters and needs 2.", "Give the quorum three voters" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"Not safe to stop controllers 8 and 9 together: the quorum of the controllers would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
-		"silent": {judge(two, quorumNotSeenBy(timedOut)), Unknown, "QUORUM_SILENT", true,
-			unknown + "the quorum of the controllers does not respond, so perhaps no leader can move.",
-			"Check that a majority of the controllers runs, and wait until they have elected a leader."},
+			"Not safe to stop controllers 8 and 9 together: the controller quorum would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
+		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
+			"Do not stop broker 2 yet, because the controller quorum does not respond, so perhaps no leader can move.",
+			"Check that a majority of the controllers is running, and wait until they have elected a leader."},
+		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
+			unknown + "it could not check the controller quorum.", "Ask again. If this persists, check the broker and any proxy in front of it."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
 			asFarAs + "whether controller 9 runs (the brokers do not return when a voter last caught up).", ""},
 	})
@@ -213,8 +218,8 @@ func TestRuleForChangedPartitions(t *testing.T) {
 			excepted + "the number of partitions of internal topics.", ""},
 		"denied, strict":   {judge(two, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, asFarAs + fact + " (" + noACL.Text + ").", ""},
 		"only for brokers": {judge(two, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
-		"no response": {judge(two, resize(inspect.Resize{NotSeen: timedOut})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see " + fact + ".",
-			"A request to a broker failed: it did not respond in time. Ask again, with a longer --timeout if the cluster is large."},
+		"no response": {judge(two, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see " + fact + ".",
+			askAgain},
 	})
 }
 
@@ -236,8 +241,8 @@ func TestWhole(t *testing.T) {
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
 			notWhole + "controller 9 is down or behind the quorum.", "Wait until controller 9 runs and has caught up."},
 		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
-			"coordsvc cannot tell whether the cluster is whole, because there is no response from broker 3, which Kafka lists as running.",
-			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+			"The cluster is not whole, because there is no response from broker 3, which Kafka still lists.",
+			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
 	})
 }
 

@@ -57,7 +57,9 @@ type Reason struct {
 	Brokers      []int32
 	WaitingHelps bool
 
-	choice choice // the parts of Advice, if it offers a choice
+	// isFault marks a reason with the verdict Unknown that is a fact about Kafka, and not only a missing fact.
+	isFault bool
+	choice  choice // the parts of Advice, if it offers a choice
 
 	// These are for the Summary. cause is a short clause, and effects are clauses. action has one step.
 	// If a rule leaves one of them empty, Message or Advice takes its place.
@@ -69,6 +71,7 @@ type Reason struct {
 // complete fills the fields that a rule has left empty.
 func (r *Reason) complete(from rule) {
 	r.Name, r.Verdict = from.name, from.verdict
+	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
 	if !r.stopsTooMany() { // then the question itself is the cause
 		r.cause = cmp.Or(r.cause, r.Message)
@@ -150,7 +153,7 @@ func (s *Stop) report(rules []rule) *Report {
 func (r *Report) decide() {
 	r.Verdict = r.Reasons[0].Verdict
 	deciding := filter(r.Reasons, func(reason Reason) bool { return reason.Verdict == r.Verdict })
-	r.Cause = join(deciding, ", and ", func(reason Reason) string { return reason.Message })
+	r.Cause = join(r.leading(), ", and ", func(reason Reason) string { return reason.Message })
 	if r.NotChecked != nil {
 		r.Cause += ", and " + notCheckedClause(r.NotChecked)
 	}
@@ -168,6 +171,16 @@ func (r *Report) decide() {
 	} else if r.Verdict == Wait && r.down != nil {
 		r.Advice += fmt.Sprintf(" If %s will not return, add --ignore-broker %s.", english.Brokers(r.down), commas(r.down))
 	}
+}
+
+// leading returns the reasons that may give the cause. Those that decide the verdict come first, but if they only name
+// missing facts, a known fault says more.
+func (r *Report) leading() []Reason {
+	faults := filter(r.Reasons, func(reason Reason) bool { return reason.isFault })
+	if faults == nil {
+		return r.Reasons
+	}
+	return filter(faults, func(reason Reason) bool { return reason.Verdict == faults[0].Verdict })
 }
 
 // join joins one text of each reason, without repeating a text.

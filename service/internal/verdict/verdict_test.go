@@ -1,7 +1,9 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,6 +26,8 @@ type cluster struct {
 
 type change func(*cluster)
 
+var silent = partitions.Broker{State: partitions.BrokerSilent, Cause: "connection refused"}
+
 var release = partitions.Release{Metadata: 10, CapsMinInSync: true}
 
 func newJudge(changes ...change) *Judge {
@@ -32,6 +36,7 @@ func newJudge(changes ...change) *Judge {
 		survey: inspect.Survey{Counts: map[kafkawire.KeyType]*inspect.Count{kafkawire.KeyTypeGroup: {Keys: map[int32]uint32{0: 500, 1: 1000, 2: 1500}}}},
 	}
 	c.View, c.Survey = &c.view, &c.survey
+	c.Evidence = new(partitions.Evidence)
 	c.Quorum = &inspect.Quorum{Leader: 1, Voters: []int32{1, 2, 3}}
 	for i, replicas := range [][]int32{{1, 2, 3}, {2, 3, 1}, {3, 1, 2}} {
 		c.parts = append(c.parts, kafkawire.MetadataPartition{Partition: int32(i), Leader: replicas[0], Replicas: replicas, ISR: replicas})
@@ -43,7 +48,27 @@ func newJudge(changes ...change) *Judge {
 	return judgeOf(&c.Facts, c.options)
 }
 
+// judgeOf counts each node with a replica as down unless Metadata lists it.
 func judgeOf(facts *inspect.Facts, options Options) *Judge {
+	facts.Evidence = cmp.Or(facts.Evidence, new(partitions.Evidence))
+	note := func(p partitions.Partition) {
+		for _, node := range partitions.NodesOf(p.Replicas).Without(facts.Brokers) {
+			if slices.Contains(p.InSync, node) && p.Leader >= 0 {
+				facts.Hosts.Working = partitions.NodesOf(facts.Hosts.Working, []int32{node})
+			}
+			facts.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown})
+		}
+	}
+	for _, topic := range facts.Topics {
+		for _, p := range topic.Partitions {
+			note(p)
+		}
+	}
+	for _, topic := range facts.UserTopics {
+		for p := range topic.All() {
+			note(p)
+		}
+	}
 	j, _ := NewJudge(facts, options, func() error { return nil })
 	return j
 }
@@ -71,7 +96,7 @@ func notSeen(kind inspect.GapKind) change {
 }
 
 func oneLoads(c *cluster)      { c.survey.Loading = []int32{1} }
-func threeIsSilent(c *cluster) { c.survey.Silent = map[int32]string{3: "connection refused"} }
+func threeIsSilent(c *cluster) { c.Evidence.Set(3, silent) }
 func noQuorum(c *cluster)      { c.Quorum = &inspect.Quorum{} }
 func noTopic(c *cluster)       { c.view.Topics[0].State, c.parts = inspect.Missing, nil }
 
@@ -127,15 +152,15 @@ func TestRules(t *testing.T) {
 		"no topic": {judge(two, noTopic), Safe, "", false,
 			"It is safe to stop broker 2: the cluster has no internal topic yet, so no broker coordinates a key.", ""},
 		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
-			unknown + "the cluster has no controller now, so no leader can move.", "Wait until the cluster has elected a controller."},
+			"Do not stop broker 2 yet, because the cluster has no controller now, so no leader can move.", "Wait until the cluster has elected a controller."},
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
 			"Not safe to stop broker 2: no broker would remain.", "Start another broker first."},
 		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
 			"Wait before you stop broker 2: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading keys.",
 			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has loaded its keys."},
 		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
-			unknown + "there is no response from broker 3, which Kafka lists as running.",
-			"Ask again in some seconds. If this persists, check that coordsvc can reach broker 3."},
+			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
+			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
 		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
 			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
@@ -204,5 +229,5 @@ func TestOutcomes(t *testing.T) {
 
 func TestGaps(t *testing.T) {
 	require.Equal(t, "[whether broker 1 works: connection refused groups in 1 partition of __consumer_offsets without a leader: no broker lists them]",
-		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.survey.Silent = map[int32]string{1: "connection refused"} }).Gaps))
+		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
 }

@@ -19,7 +19,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
 		list = append(list, "Kafka does not show the rack of "+english.Nodes(others, others)+". Name each controller that stops with the rack.")
 	}
-	if nodes := distinct(s.unlisted); nodes != nil {
+	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " runs, it lacks", " run, they lack")+" the listener that coordsvc uses, and waiting does not help.")
 	}
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
@@ -27,11 +27,44 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	}
 	if s.whole {
 		list = append(list, s.oneReplicaWarnings()...)
+	} else {
+		list = append(list, s.failuresElsewhere()...)
 	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
 		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
 	}
 	return list
+}
+
+// failuresElsewhere names the coordinator partitions that already fail, although the stop does not concern them.
+func (s *Stop) failuresElsewhere() (list []string) {
+	for t := range s.facts.Topics {
+		topic := &s.facts.Topics[t]
+		failing := map[partitions.Health][]int32{}
+		for n := range topic.Partitions {
+			if p := &topic.Partitions[n]; !s.concerns(p) && !s.ignored[topic.Name] {
+				health := topic.Health(p)
+				failing[health] = append(failing[health], p.Index)
+			}
+		}
+		for _, f := range failures {
+			if indexes := failing[f.health]; indexes != nil {
+				list = append(list, "The keys in "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
+			}
+		}
+	}
+	return list
+}
+
+// failures has the words for each health in which the keys of a partition do not work.
+var failures = []struct {
+	health    partitions.Health
+	predicate string
+}{
+	{partitions.NoLeader, "have no coordinator"},
+	{partitions.LeaderSilent, "have a coordinator that does not respond"},
+	{partitions.NotServed, "have a coordinator that does not serve them"},
+	{partitions.CannotCommit, "cannot commit"},
 }
 
 // oneReplicaWarnings returns one warning for all internal topics, or none.

@@ -192,6 +192,10 @@ type (
 )
 
 type (
+	BrokerHealth = client.BrokerHealth
+)
+
+type (
 	RunningBroker = client.RunningBroker
 )
 

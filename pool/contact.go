@@ -1,0 +1,140 @@
+package pool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
+)
+
+// A Contact has the pool's evidence about whether a broker is alive. The error of one request is no such evidence,
+// because the request may have waited in our own queue, or a proxy may have cut its connection.
+type Contact struct {
+	// Worked reports that the broker has once accepted the pool.
+	Worked bool
+	// Silence is how long dials or small requests have waited since the broker's last response of any kind.
+	Silence time.Duration
+	// DialError is nil unless the last dial failed.
+	DialError *BrokerError
+	// Unanswered reports that this dial failed before the broker had responded to anything.
+	Unanswered bool
+}
+
+// Contact returns what the pool knows about a broker. It sends no request.
+func (c *Cluster) Contact(node int32) Contact {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, b := range c.brokers {
+		if b.node.Load() == node {
+			return c.contactOf(b, c.clock.now())
+		}
+	}
+	return Contact{}
+}
+
+func (c *Cluster) contactOf(b *broker, now int64) Contact {
+	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now)}
+	if e := b.lastError; e != nil && b.health.failedDials > 0 {
+		dialed := b.activity.unansweredDial()
+		contact.DialError = e
+		contact.Unanswered = dialed != 0 && c.clock.at(e.Time) >= dialed && (e.Kind == Unreachable || e.Kind == Timeout)
+	}
+	return contact
+}
+
+// DialTime returns how long the last successful dial took, including TLS and the login.
+func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
+
+// lostAfter is how long a new connection may go without a response, in addition to the time of two normal dials.
+const lostAfter = 2 * time.Second
+
+// A LostBroker is a broker that the pool has reached before, and cannot reach now.
+type LostBroker struct {
+	Host string
+	Port int32
+	// Cause says what failed, without the address.
+	Cause string
+}
+
+// Lost returns the brokers that have stopped responding while another broker still responds. A failed login does not
+// count, because the broker may work for other clients. Lost sends no request.
+func (c *Cluster) Lost() (lost []LostBroker) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.clock.now()
+	for _, b := range c.brokers {
+		if cause := c.whyLost(b, now); cause != "" {
+			lost = append(lost, LostBroker{Host: b.host, Port: b.port, Cause: cause})
+		}
+	}
+	responds := func(b *broker) bool { return b.open() > 0 && !b.health.unhealthy(now) }
+	if lost == nil || !slices.ContainsFunc(c.brokers, responds) {
+		return nil
+	}
+	return lost
+}
+
+// whyLost returns "" unless the broker is lost. Only a new connection shows that, because a firewall may have
+// forgotten the old ones.
+func (c *Cluster) whyLost(b *broker, now int64) string {
+	dialed := b.activity.unansweredDial()
+	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
+		return ""
+	}
+	switch contact := c.contactOf(b, now); {
+	case contact.Unanswered:
+		return contact.DialError.Cause
+	case contact.DialError == nil && time.Duration(now-dialed) > lostAfter+2*c.DialTime():
+		return fmt.Sprintf("it has not responded for more than %s", lostAfter)
+	default:
+		return ""
+	}
+}
+
+// LastAddr returns the last known address of a broker that Metadata no longer lists, or "".
+func (c *Cluster) LastAddr(node int32) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if d, ok := c.departed[node]; ok {
+		return d.addr
+	}
+	for _, b := range c.brokers {
+		if b.cutOff && b.listed.addrOf(node) != "" {
+			return b.listed.addrOf(node)
+		}
+	}
+	return ""
+}
+
+// Visit connects once to the address of a broker that Metadata no longer lists. It returns nil if that broker responds
+// there and still counts itself as a member, which means that it is cut off from the controllers. Without
+// DiscoverBrokers, it visits only bootstrap addresses.
+func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
+	host, port, err := splitAddr(addr)
+	if err != nil {
+		return err
+	}
+	key := endpointKey(host, port)
+	isGiven := func(b *broker) bool { return endpointKey(b.host, b.port) == key }
+	if !c.cfg.DiscoverBrokers && len(c.brokersWith(isGiven)) == 0 {
+		return ErrUnknownBroker
+	}
+	apart := &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests} // it must not make the pool ready
+	cn, err := kafkaconn.NewDialer(c.connections, addr, apart).Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer cn.Close()
+	resp, err := cn.Brokers(ctx)
+	if err != nil {
+		return err
+	}
+	if id, listed := newBrokerList(resp)[key]; !listed || id != node {
+		return errors.New("the broker is starting or stopping, or another broker has its address")
+	}
+	return nil
+}

@@ -1,0 +1,162 @@
+package inspect
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// Moves are the reassignments in progress. Metadata doesn't tell a replica that they add from one that has fallen behind.
+type Moves struct {
+	ByTopic map[string]map[int32]kafkawire.Reassignment
+	// NotSeen is zero if the list is complete, or if the Kafka version has no such list.
+	NotSeen Cause
+}
+
+// A replica is one copy of a partition.
+type replica struct {
+	topic           string
+	partition, node int32
+}
+
+// laggingReplicas returns up to limit replicas that are not in sync, and that keep accepts.
+func laggingReplicas(topics []kafkawire.MetadataTopic, limit int, keep func(replica) bool) (list []replica) {
+	for _, t := range topics {
+		for _, p := range t.Partitions {
+			if len(p.ISR) == len(p.Replicas) {
+				continue
+			}
+			for _, node := range p.Replicas {
+				if r := (replica{t.Name, p.Partition, node}); len(list) < limit && !slices.Contains(p.ISR, node) && keep(r) {
+					list = append(list, r)
+				}
+			}
+		}
+	}
+	return list
+}
+
+// moves asks the controller only if a replica lags, and only once for a snapshot.
+func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
+	s := f.snapshot
+	lags := laggingReplicas(s.Topics, 1, func(replica) bool { return true }) != nil
+	if !lags || f.Evidence.Frozen {
+		return Moves{}
+	}
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	if err := s.lock(ctx); err != nil {
+		return Moves{NotSeen: failed(err)}
+	}
+	defer s.unlock()
+	if s.moves == nil {
+		moves, err := i.readMoves(ctx, s.view)
+		if err != nil {
+			return Moves{NotSeen: failed(err)}
+		}
+		i.addEnded(ctx, f, moves)
+		s.moves = &moves
+	}
+	return *s.moves
+}
+
+// addEnded adds the reassignments that ended between the snapshot and the list of reassignments. Their new replicas
+// have since caught up. If very many replicas lag, a broker is catching up, and a second look would change nothing.
+func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
+	const (
+		tooMany   = 1000
+		spreading = 100 * time.Millisecond // the brokers learn of the end after the controller
+	)
+	open := laggingReplicas(f.snapshot.Topics, tooMany, func(r replica) bool {
+		mayBeNamed := f.version >= namesTopics || !IsInternal(r.topic)
+		return mayBeNamed && f.Brokers.Has(r.node) && !slices.Contains(moves.ByTopic[r.topic][r.partition].Adding, r.node)
+	})
+	if moves.ByTopic == nil || open == nil || len(open) == tooMany || pause(ctx, spreading) != nil {
+		return
+	}
+	names := map[string]bool{}
+	for _, r := range open {
+		names[r.topic] = true
+	}
+	now, err := askAny(ctx, i.cluster, f.sources(), func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
+		return readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: slices.Sorted(maps.Keys(names))})
+	})
+	if err != nil {
+		return
+	}
+	for _, r := range open {
+		if !now.hasCaughtUp(r) {
+			continue
+		}
+		if moves.ByTopic[r.topic] == nil {
+			moves.ByTopic[r.topic] = map[int32]kafkawire.Reassignment{}
+		}
+		move := moves.ByTopic[r.topic][r.partition]
+		move.Adding = append(slices.Clip(move.Adding), r.node)
+		moves.ByTopic[r.topic][r.partition] = move
+	}
+}
+
+// hasCaughtUp reports whether a replica is in sync, or is no longer a replica of its partition.
+func (m *metadata) hasCaughtUp(r replica) bool {
+	list, _ := partitions.Read(&m.MetadataResponse, m.release, r.topic)
+	return slices.ContainsFunc(list, func(p partitions.Partition) bool {
+		return p.Index == r.partition && !slices.Contains(p.Lagging(), r.node)
+	})
+}
+
+// addMoves tells the internal topics which of their replicas are still being copied. It asks only if that can
+// decide whether a partition has a second copy.
+func (i *Inspector) addMoves(ctx context.Context, view *View) {
+	inDoubt := func(t Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return len(p.InSync) == 1 && len(p.Replicas) > 1 })
+	}
+	if !view.SeesAllGroups || view.Evidence.Frozen || !slices.ContainsFunc(view.Topics, inDoubt) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, view.pace().enoughForRequest())
+	defer cancel()
+	moves, _ := i.readMoves(ctx, view) // after an error, only a warning is missing
+	view.setMoves(moves)
+}
+
+func (view *View) setMoves(moves Moves) {
+	for _, t := range view.topics() {
+		t.moves = moves.ByTopic[t.Name]
+	}
+}
+
+// readMoves asks the controller. With KRaft, Metadata names any broker as the controller, which forwards the request.
+func (i *Inspector) readMoves(ctx context.Context, view *View) (Moves, error) {
+	if view.controller == kafkawire.NoNode {
+		return Moves{}, nil
+	}
+	return askNode(ctx, i.cluster, view.controller, view.listMoves)
+}
+
+func (view *View) listMoves(ctx context.Context, lease *pool.Lease) (Moves, error) {
+	var resp kafkawire.ListPartitionReassignmentsResponse
+	switch err := lease.Do(ctx, &kafkawire.ListPartitionReassignmentsRequest{TimeoutMillis: int32(controllerTimeout.Milliseconds())}, &resp); {
+	case pool.KindOf(err) == pool.Unsupported: // before Kafka 2.4
+		return Moves{}, nil
+	case err != nil:
+		return Moves{}, err
+	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
+		return Moves{NotSeen: view.refusal("list reassignments")}, nil
+	case resp.ErrorCode != kafkawire.ErrNone:
+		return Moves{}, codeError(resp.ErrorCode)
+	}
+	moves := Moves{ByTopic: map[string]map[int32]kafkawire.Reassignment{}}
+	for _, topic := range resp.Topics {
+		moves.ByTopic[topic.Name] = map[int32]kafkawire.Reassignment{}
+		for _, move := range topic.Partitions {
+			moves.ByTopic[topic.Name][move.Partition] = move
+		}
+	}
+	return moves, nil
+}

@@ -1,0 +1,202 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// This file decides the state of each broker. All answers read the states from [View.Evidence], and none of them
+// interprets a failed request by itself.
+
+// minSilence is the shortest time after which a broker or the quorum counts as silent.
+const minSilence = time.Second
+
+// A pace has the typical times of the brokers that responded to a roll call. Silence is measured against it, so that
+// a slow link or a busy machine doesn't look like a fault of Kafka.
+type pace struct {
+	dial    time.Duration // with TLS and the login
+	ask     time.Duration // a request with the wait for its connection
+	request time.Duration // a request on an open connection
+}
+
+// enoughForBroker is how long a broker may leave dials and requests without any response.
+func (p pace) enoughForBroker() time.Duration {
+	const lateStart = minSilence / 10 // the request leaves a moment after the wait for it has begun
+	return max(minSilence-lateStart, 2*p.dial, 3*p.ask, 6*p.request)
+}
+
+// enoughForRequest is how long a few small requests may take on an open connection.
+func (p pace) enoughForRequest() time.Duration { return max(minSilence, 6*p.request) }
+
+// errUnanswered says that a broker had enough time for a request twice, on different connections.
+var errUnanswered = errors.New("its coordinator has left two requests without a response")
+
+// stateAfter returns the state of a broker after a request that ended with err, which may be nil.
+func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Broker {
+	e := view.Evidence
+	switch listed := view.Brokers.Has(node); {
+	case err == nil && (!listed || e.Behind.Has(node)):
+		return partitions.Broker{State: partitions.BrokerCutOff, Cause: "it responds, but is out of touch with the controllers"}
+	case err == nil:
+		return partitions.Broker{State: partitions.BrokerUp}
+	case !listed:
+		return partitions.Broker{State: partitions.BrokerDown, Cause: "Kafka does not list it", MayHang: timedOut(err)}
+	case errors.Is(err, errUnanswered):
+		return partitions.Broker{State: partitions.BrokerSilent, Cause: err.Error()}
+	}
+	contact := i.cluster.Contact(node)
+	if own, ok := view.ownTrouble(err, contact); ok {
+		return own
+	}
+	cause := "it does not respond"
+	if contact.Unanswered && !timedOut(contact.DialError.Err()) {
+		cause = contact.DialError.Cause
+	} else if contact.Silence < view.pace().enoughForBroker() {
+		return notChecked(err)
+	}
+	refuses := contact.Unanswered && errors.Is(contact.DialError.Err(), syscall.ECONNREFUSED)
+	switch {
+	case e.Current.Has(node):
+		return partitions.Broker{
+			State: partitions.BrokerNotChecked, Cause: cause + ", although the controller quorum has just heard from it",
+			Advice: "Ask again in a few seconds. If this persists, check firewalls and tunnels between coordsvc and " + english.Brokers([]int32{node}) + ", and the broker's log.",
+		}
+	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
+		return partitions.Broker{State: partitions.BrokerDown, Cause: cause}
+	default:
+		return partitions.Broker{State: partitions.BrokerSilent, Cause: cause}
+	}
+}
+
+// ownTrouble recognizes the errors that are caused by the settings of coordsvc, whether the broker is alive or not.
+func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Broker, ok bool) {
+	b := partitions.Broker{State: partitions.BrokerNotChecked, Cause: reason(err)}
+	problem, misled := errors.AsType[*AddressProblem](err)
+	if misled && problem.Kind == pool.AdvertisedUnreachable && view.Evidence.Frozen && len(view.sources()) > 0 {
+		misled = false // the pool assumes that Kafka drops a dead broker, but frozen Metadata doesn't
+	}
+	switch {
+	case misled:
+		b.Cause, b.Advice = problem.Message, problem.Advice
+	case errors.Is(err, pool.ErrUnknownBroker):
+		b.Advice = "Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
+	case contact.DialError != nil && !contact.Unanswered && !timedOut(err):
+		b.Cause = "the connection or the login failed: " + contact.DialError.Cause
+		b.Advice = english.Capitalized(cmp.Or(contact.DialError.Advice, "check kafka.tls.* and kafka.sasl.*, and read the broker's log")) + "."
+	default:
+		return b, false
+	}
+	return b, true
+}
+
+// notChecked returns the state after an error that says nothing about the broker.
+func notChecked(err error) partitions.Broker {
+	b := partitions.Broker{State: partitions.BrokerNotChecked, Cause: reason(err), Advice: failed(err).Advice()}
+	b.OutOfTime = timedOut(err) || pool.KindOf(err) == pool.Exhausted
+	return b
+}
+
+// notedFailures has the brokers for which a request has failed after the roll call.
+type notedFailures struct {
+	mu     sync.Mutex
+	failed []int32
+}
+
+// note records the result of a request after the roll call, and returns what that result alone says about the broker. A
+// success corrects the roll call, which waits only briefly. But it never undoes the failure of another request, because
+// a verdict then lacks that request's fact.
+func (i *Inspector) note(view *View, node int32, err error) partitions.Broker {
+	b := i.stateAfter(view, node, err)
+	view.noted.mu.Lock()
+	defer view.noted.mu.Unlock()
+	failedBefore := slices.Contains(view.noted.failed, node)
+	saysMore := b.Fails() || err != nil && !view.Evidence.Broker(node).Fails()
+	if saysMore || err == nil && !failedBefore {
+		view.Evidence.Set(node, b)
+	}
+	if err != nil && !failedBefore {
+		view.noted.failed = append(view.noted.failed, node)
+	}
+	return b
+}
+
+// askTwice is askNode for a request that a healthy broker answers at once. If the response is late, a proxy may have
+// lost it, so the request goes out again. Only if the second one is late as well, the error is errUnanswered.
+func askTwice[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
+	enough := view.pace().enoughForRequest()
+	late := 0
+	timed := func(ctx context.Context, lease *pool.Lease) (T, error) {
+		if deadline, ok := ctx.Deadline(); late == 0 && (!ok || time.Until(deadline) > 2*enough) {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, enough)
+			defer cancel()
+		}
+		began := time.Now()
+		value, err := ask(ctx, lease)
+		if isPlainTimeout(err) && time.Since(began) >= enough-enough/10 {
+			late++
+		}
+		return value, err
+	}
+	value, err := askNode(ctx, cluster, node, timed)
+	if late == 1 && ctx.Err() == nil {
+		value, err = askNode(ctx, cluster, node, timed)
+	}
+	if late == 2 && view.Evidence.Broker(node).Responds() && cluster.Contact(node).Silence < 2*enough {
+		err = errUnanswered
+	}
+	return value, err
+}
+
+// addMissing gives a state to each node that Metadata does not list, although it has replicas.
+func (i *Inspector) addMissing(view *View, hosts Hosts) {
+	usesZooKeeper := view.Quorum != nil && view.Quorum.ZooKeeper
+	for _, node := range hosts.All.Without(view.Brokers) {
+		switch {
+		case hosts.Working.Has(node) && !usesZooKeeper && !view.Evidence.Behind.Has(node): // with ZooKeeper, a dead broker stays in sync for a moment
+			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it lacks the listener that coordsvc uses"})
+		case view.Evidence.Broker(node).State == partitions.BrokerUp:
+			view.Evidence.Set(node, i.stateAfter(view, node, pool.ErrUnknownBroker))
+		}
+	}
+}
+
+// visitTimeout is how long a missing broker may take, in addition to the time of two normal dials.
+const visitTimeout = 500 * time.Millisecond
+
+// VisitMissing finds out which of the brokers that Metadata does not list are in fact running. That can take a moment,
+// so call it only for an answer that may name them.
+func (i *Inspector) VisitMissing(ctx context.Context, view *View) {
+	missing := view.Evidence.In(partitions.BrokerDown).Without(view.Brokers)
+	for n, err := range i.Visit(ctx, view.sources(), missing) {
+		view.Evidence.Set(missing[n], i.stateAfter(view, missing[n], err))
+	}
+}
+
+// Visit returns the result of [pool.Cluster.Visit] for each of the nodes.
+func (i *Inspector) Visit(ctx context.Context, sources []int32, nodes partitions.Nodes) []error {
+	ctx, cancel := context.WithTimeout(ctx, visitTimeout+2*i.cluster.DialTime())
+	defer cancel()
+	var fenced []kafkawire.MetadataBroker
+	if slices.ContainsFunc(nodes, func(node int32) bool { return i.cluster.LastAddr(node) == "" }) {
+		fenced, _ = askAny(ctx, i.cluster, sources, readFenced) // without an address, the broker counts as down
+	}
+	return each(nodes, func(node int32) error {
+		addr := i.cluster.LastAddr(node)
+		if n := slices.IndexFunc(fenced, func(b kafkawire.MetadataBroker) bool { return b.NodeID == node }); n >= 0 {
+			addr = net.JoinHostPort(fenced[n].Host, decimal(fenced[n].Port))
+		}
+		return i.cluster.Visit(ctx, node, addr)
+	})
+}

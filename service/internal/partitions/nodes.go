@@ -1,0 +1,30 @@
+package partitions
+
+import "slices"
+
+// Nodes is a set of node ids. It is sorted, and an empty set is always nil.
+type Nodes []int32
+
+// NodesOf returns the union of lists.
+func NodesOf(lists ...[]int32) Nodes {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// Has reports whether the set contains a node.
+func (n Nodes) Has(node int32) bool {
+	_, found := slices.BinarySearch(n, node)
+	return found
+}
+
+// Where returns the nodes for which keep is true.
+func (n Nodes) Where(keep func(node int32) bool) (kept Nodes) {
+	for _, node := range n {
+		if keep(node) {
+			kept = append(kept, node)
+		}
+	}
+	return kept
+}
+
+// Without returns the nodes that are not among the others.
+func (n Nodes) Without(others []int32) Nodes { return without(n, others) }
