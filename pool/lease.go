@@ -187,7 +187,7 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 		g, w := c.take(want, maxWaiters, again)
 		if w != nil {
 			if until.IsZero() {
-				until = time.Now().Add(c.cfg.AcquireTimeout)
+				until = time.Now().Add(c.acquireTimeout(&want))
 			}
 			end := waits.Begin(ctx, waits.Wait{Cause: waits.Connection, Broker: w.want.String()})
 			g = c.wait(ctx, w, until)
@@ -219,4 +219,14 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	}
 	c.count.acquired.Add(1)
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
+}
+
+// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry elsewhere, but an inspection
+// needs one particular broker. Over a slow link, it must therefore outlast the dials that open its connections.
+func (c *Cluster) acquireTimeout(want *Want) time.Duration {
+	const dials = 3
+	if want.yields {
+		return max(c.cfg.AcquireTimeout, dials*c.DialTime())
+	}
+	return c.cfg.AcquireTimeout
 }

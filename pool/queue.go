@@ -147,7 +147,7 @@ func (c *Cluster) waitTimedOut(want *Want) error {
 		owing := b.activity.silentFor(now)
 		if owing <= b.health.lateAfter {
 			c.count.exhausted.Add(1)
-			return c.exhausted(fmt.Errorf("no connection came free within %s", c.cfg.AcquireTimeout))
+			return c.exhausted(fmt.Errorf("no connection came free within %s", c.acquireTimeout(want).Round(time.Millisecond)))
 		}
 		silent = append(silent, fmt.Errorf("%s has not answered for %s", b.addr, owing.Round(100*time.Millisecond)))
 	}

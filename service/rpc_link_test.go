@@ -23,6 +23,8 @@ type link struct {
 	network   *kafkatest.Network
 	addrs     []string
 	roundTrip time.Duration
+	// loginTrips are the round trips that TLS and SASL would add to each dial.
+	loginTrips int
 
 	mu       sync.Mutex
 	conns    []*linkConn
@@ -105,7 +107,7 @@ func (l *link) requestCount() int {
 
 func (l *link) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	select {
-	case <-time.After(l.roundTrip):
+	case <-time.After(time.Duration(1+l.loginTrips) * l.roundTrip):
 	case <-ctx.Done():
 	}
 	l.mu.Lock()

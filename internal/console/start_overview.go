@@ -86,6 +86,11 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 	for _, b := range whole.GetBrokerHealth() {
 		missing = append(missing, b.GetNodeId())
 	}
+	for _, reason := range whole.GetReasons() {
+		if reasonStates[reason.GetName()] == stateDown { // the question may name a broker that has no replicas
+			missing = append(missing, reason.GetBrokers()...)
+		}
+	}
 	for _, node := range p.nodes(missing...) {
 		tile := brokerTile{Node: node, State: p.tileState(node, whole)}
 		led := all.ledBy(node)
@@ -101,6 +106,7 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 
 // reasonStates has the state of the brokers that a reason names.
 var reasonStates = map[string]mark{
+	"BROKER_DOWN": stateDown,
 	"DISK_FAILED": {bad, "Disk failed"},
 	"NOT_SERVED":  {bad, "Not serving"},
 	"LOADING":     {warn, "Loading"},

@@ -156,7 +156,7 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 }
 
 func TestStartPageMarksTheBrokersOfAReason(t *testing.T) {
-	const json = `{"reasons":[{"name":"DISK_FAILED","brokers":[2]},{"name":"BROKER_SILENT","brokers":[3]}],` +
+	const json = `{"reasons":[{"name":"DISK_FAILED","brokers":[2]},{"name":"BROKER_SILENT","brokers":[3]}],"brokerHealth":[{"nodeId":3,"state":"SILENT"}],` +
 		`"brokers":[{"nodeId":1,"host":"a"},{"nodeId":2,"host":"b"},{"nodeId":3,"host":"c"}]}`
 	api := watchedAPI{scriptedAPI{json: json}, func(context.Context, string) error { return nil }}
 	pages := console.New(api, console.Config{DefaultTimeout: time.Hour, Logger: slog.Default()})

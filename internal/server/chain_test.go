@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
 func TestChainRunsOutermostFirst(t *testing.T) {
@@ -138,4 +139,16 @@ func TestLogOfFailedKeys(t *testing.T) {
 		`"key_type":"GROUP","keys":1}`, `"key_type":"SHARE","keys":1}`,
 		`"key_type":"GROUP","keys":3,"failed":2}`, `"key_type":"SHARE","keys":3,"failed":2}`,
 	}, lines())
+}
+
+func TestLogNamesTheLongestWait(t *testing.T) {
+	r := start(t, &fakeService{find: func(ctx context.Context, _ *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+		waits.Of(ctx).Add(waits.Wait{Cause: waits.Response, Broker: "broker 2", API: "DescribeLogDirs", Took: time.Hour})
+		return &coordsvcv1.FindCoordinatorsResponse{}, nil
+	}})
+	_, err := r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}, Explain: true})
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		return strings.Contains(r.log.String(), `"wait_for":"a response","wait_broker":"broker 2","wait_api":"DescribeLogDirs"`)
+	}, time.Minute, time.Millisecond)
 }

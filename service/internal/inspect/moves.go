@@ -71,6 +71,7 @@ func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	const (
 		tooMany   = 1000
 		spreading = 100 * time.Millisecond // the brokers learn of the end after the controller
+		witnesses = 3                      // a busy broker learns of it even later
 	)
 	open := laggingReplicas(f.snapshot.Topics, tooMany, func(r replica) bool {
 		mayBeNamed := f.version >= namesTopics || !IsInternal(r.topic)
@@ -83,14 +84,20 @@ func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	for _, r := range open {
 		names[r.topic] = true
 	}
-	now, err := askAny(ctx, i.cluster, f.sources(), func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
+	read := func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
 		return readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: slices.Sorted(maps.Keys(names))})
-	})
-	if err != nil {
-		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, f.pace().enoughForRequest())
+	defer cancel()
+	now := each(f.sources()[:min(witnesses, len(f.sources()))], func(node int32) *metadata {
+		m, err := askNode(ctx, i.cluster, node, read)
+		if err != nil {
+			return nil // the replicas then count as lagging
+		}
+		return m
+	})
 	for _, r := range open {
-		if !now.hasCaughtUp(r) {
+		if !slices.ContainsFunc(now, func(m *metadata) bool { return m != nil && m.hasCaughtUp(r) }) {
 			continue
 		}
 		if moves.ByTopic[r.topic] == nil {

@@ -1,0 +1,201 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/waits"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// In these tests Kafka is healthy, and the trouble is between it and coordsvc.
+
+// alarm matches the claims that need evidence about Kafka.
+const alarm = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum does not respond|is not whole`
+
+const tripsOfTLSAndSCRAM = 5
+
+// answers has what the commands say about a cluster at one time. A call that failed is nil, and has its error in errs.
+type answers struct {
+	stop       *coordsvcv1.OkToStopResponse
+	whole      *coordsvcv1.IsWholeResponse
+	explained  *coordsvcv1.FindCoordinatorsResponse
+	partitions *coordsvcv1.ListPartitionsResponse
+	errs       [4]error
+}
+
+// askEverything asks whether broker 1 may stop, and explains keyOfTwo. A timeout of 0 means the default.
+func askEverything(t *testing.T, s *CoordinatorService, timeout time.Duration) (a answers) {
+	var limit *durationpb.Duration
+	if timeout > 0 {
+		limit = durationpb.New(timeout)
+	}
+	ctx := t.Context()
+	a.stop, a.errs[0] = Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: limit}, (*CoordinatorService).OkToStop)
+	a.whole, a.errs[1] = Call(ctx, s, &coordsvcv1.IsWholeRequest{Strict: true, Timeout: limit}, (*CoordinatorService).IsWhole)
+	a.explained, a.errs[2] = Call(ctx, s, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{keyOfTwo}, Explain: true, Timeout: limit}, (*CoordinatorService).FindCoordinators)
+	a.partitions, a.errs[3] = Call(ctx, s, &coordsvcv1.ListPartitionsRequest{Timeout: limit}, (*CoordinatorService).ListPartitions)
+	return a
+}
+
+func (a answers) explanation() *coordsvcv1.Explanation {
+	return a.explained.GetResults()[0].GetExplanation()
+}
+
+func (a answers) requireNoAlarm(t *testing.T) {
+	t.Helper()
+	a.partitions = proto.CloneOf(a.partitions)
+	for _, p := range a.partitions.GetPartitions() {
+		p.Fate = coordsvcv1.Fate_STAYS // the fate is about a stop, not about the present
+	}
+	for _, answer := range []any{a.stop.GetSummary(), a.whole, a.explained, a.partitions.GetPartitions(), a.partitions.GetBrokerHealth(), a.errs} {
+		require.NotRegexp(t, alarm, fmt.Sprint(answer))
+	}
+}
+
+func (a answers) requireGood(t *testing.T) {
+	t.Helper()
+	require.Zero(t, a.errs)
+	require.Equal(t, "SAFE", a.stop.GetVerdict().String(), a.stop.GetSummary())
+	require.True(t, a.whole.GetWhole(), a.whole.GetMessage())
+	require.Equal(t, "SERVING", a.explanation().GetFinding())
+	for _, p := range a.partitions.GetPartitions() {
+		require.Equal(t, "HEALTHY", p.GetHealth())
+	}
+}
+
+// requireQuietMetrics reads the health of the cluster as the metrics do.
+func requireQuietMetrics(t *testing.T, s *CoordinatorService) {
+	t.Helper()
+	w := s.readHealth(t.Context(), s.inspector.NewWatch(time.Hour))
+	require.False(t, w.health.QuorumKnown && !w.health.QuorumUp, "coordsvc_quorum_up is 0")
+	for _, k := range w.partitions {
+		require.Zero(t, k.CommitsFail+k.NoCoordinator+k.NotServed, k)
+	}
+}
+
+func TestSlowLinkIsNoOutage(t *testing.T) {
+	for _, brokers := range []int32{3, 30} {
+		t.Run(fmt.Sprint(brokers, " brokers"), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				layout := democluster.Scene("staging")
+				layout.Brokers = brokers
+				l := newLink(t, layout, 250*time.Millisecond)
+				l.loginTrips = tripsOfTLSAndSCRAM
+				s := l.service(t)
+				askEverything(t, s, 15*time.Second).requireGood(t)
+				askEverything(t, s, 0).requireGood(t)
+				requireQuietMetrics(t, s)
+			})
+		})
+	}
+}
+
+// Which request gets which connection is random. So a wait that is too short fails only one verdict in 40.
+func TestFirstVerdictOutlastsItsDials(t *testing.T) {
+	for range 150 {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLink(t, democluster.Scene("staging"), 250*time.Millisecond)
+			l.loginTrips = tripsOfTLSAndSCRAM
+			req := &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: durationpb.New(15 * time.Second)}
+			resp, err := Call(t.Context(), l.service(t), req, (*CoordinatorService).OkToStop)
+			require.NoError(t, err)
+			require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetSummary())
+		})
+	}
+}
+
+func TestCommandThatRunsOutOfTimeSaysSo(t *testing.T) {
+	for timeout := 2500 * time.Millisecond; timeout < 8*time.Second; timeout += 500 * time.Millisecond {
+		t.Run(timeout.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Scene("staging"), 250*time.Millisecond)
+				l.loginTrips = tripsOfTLSAndSCRAM
+				a := askEverything(t, l.service(t), timeout)
+				a.requireNoAlarm(t)
+				if a.stop.GetVerdict().String() != "SAFE" {
+					require.Regexp(t, `--timeout`, fmt.Sprint(a.stop.GetSummary(), a.errs[0]))
+				}
+			})
+		})
+	}
+}
+
+func TestLostResponsesAreForgotten(t *testing.T) {
+	for _, api := range []kafkawire.APIKey{
+		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyDescribeConfigs,
+		kafkawire.APIKeyListGroups, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyFindCoordinator,
+	} {
+		t.Run(api.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+				s := l.service(t)
+				askEverything(t, s, 0).requireGood(t)
+				for range 3 { // earlier losses must not add up to a longer pause
+					var lost atomic.Bool
+					l.loseRequests(func(_ string, key kafkawire.APIKey) bool { return key == api && !lost.Swap(true) })
+					askEverything(t, s, 0).requireNoAlarm(t)
+					require.True(t, lost.Load())
+					lost.Store(false)
+					requireQuietMetrics(t, s)
+					l.repair()
+					time.Sleep(10 * time.Second)
+					askEverything(t, s, 0).requireGood(t)
+				}
+			})
+		})
+	}
+}
+
+func TestBrokerThatOnlyCoordsvcCannotReachIsNotDown(t *testing.T) {
+	for name, fault := range map[string]func(*link, int32){"refused": (*link).kill, "lost": (*link).freeze} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+				s := l.service(t)
+				askEverything(t, s, 0).requireGood(t)
+				fault(l, 2)
+				for range 3 {
+					a := askEverything(t, s, 0)
+					a.requireNoAlarm(t)
+					requireQuietMetrics(t, s)
+					require.Equal(t, "UNKNOWN", a.stop.GetVerdict().String())
+					require.Contains(t, a.stop.GetSummary().GetHeadline(), "could not check broker 2")
+					require.Equal(t, "NOT_CHECKED", a.whole.GetBrokerHealth()[0].GetState())
+					time.Sleep(time.Minute)
+				}
+				l.repair()
+				time.Sleep(time.Minute)
+				askEverything(t, s, 0).requireGood(t)
+			})
+		})
+	}
+}
+
+func TestSlowVerdictNamesItsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Scene("hidden-topic")
+		layout.Alter = func(_ int32, resp kafkawire.Response) {
+			if resp.APIKey() == kafkawire.APIKeyDescribeLogDirs {
+				time.Sleep(1500 * time.Millisecond)
+			}
+		}
+		s := newLink(t, layout, time.Millisecond).service(t)
+		record := new(waits.Record)
+		ctx, cancel := context.WithCancel(waits.With(t.Context(), record))
+		defer cancel()
+		_, err := Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+		require.Regexp(t, `^1\.5\d+s for a response \(DescribeLogDirs, broker 2 at broker-2:9092\)$`, record.Longest().String())
+	})
+}

@@ -1,0 +1,104 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/status"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newLink(t, democluster.Scene("frozen"), time.Millisecond).service(t)
+		a := askEverything(t, s, 0)
+		stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+		for _, summary := range []*coordsvcv1.Summary{stop.GetSummary(), a.whole.GetSummary()} {
+			require.Contains(t, summary.GetHeadline(), "because brokers 1 and 3 are down")
+		}
+		require.Contains(t, a.explanation().GetMessage(), "Brokers 1 and 3 are down")
+
+		const action = "Start brokers 1 and 3. If the quorum doesn't return then, check the other controllers."
+		for _, advice := range []string{stop.GetSummary().GetAction(), a.whole.GetSummary().GetAction(), a.explanation().GetAdvice()} {
+			require.Equal(t, action, advice)
+		}
+		require.NotRegexp(t, `ZooKeeper|kafka\.brokers|cannot tell`, fmt.Sprint(stop.GetSummary(), a.whole.GetSummary(), a.explained))
+
+		w := s.readHealth(t.Context(), s.inspector.NewWatch(time.Hour))
+		require.Equal(t, ClusterHealth{QuorumKnown: true, DiskFailed: w.health.DiskFailed}, w.health)
+	})
+}
+
+func TestStopOfABrokerThatIsDownHasANextStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := askEverything(t, newLink(t, democluster.Scene("one-down"), time.Millisecond).service(t), 0)
+		require.Regexp(t, `broker 1 is already down.*[Ss]tart.*hangs`, status.Convert(a.errs[0]).Message())
+	})
+}
+
+func TestBrokerThatIsCutOffIsNotCalledDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newLink(t, democluster.Scene("cut-off"), time.Millisecond).service(t)
+		for range 10 { // the first broker that a call asks is random
+			a := askEverything(t, s, 0)
+			require.Contains(t, a.whole.GetSummary().GetHeadline(), "broker 1 is cut off from the controllers")
+			require.Equal(t, "CUT_OFF", a.whole.GetBrokerHealth()[0].GetState())
+			require.NotRegexp(t, `is (already )?down|Start broker`, fmt.Sprint(a.whole, a.partitions, a.explained, a.errs))
+		}
+	})
+}
+
+func TestReassignmentToABrokerThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 4}, Adding: []int32{4}, MinInSync: 1}
+		layout := democluster.Layout{Brokers: 4, Down: []int32{4}, Unused: true, Topics: []democluster.Topic{moving}}
+		whole := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).whole
+		require.False(t, whole.GetWhole())
+		require.Contains(t, whole.GetSummary().GetHeadline(), "broker 4 is down")
+		require.Contains(t, whole.GetSummary().GetAction(), "Start broker 4")
+	})
+}
+
+func TestReassignmentThatEndsDuringTheCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ended atomic.Bool
+		moving := democluster.Topic{Name: "moving", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1}
+		layout := democluster.Layout{Brokers: 3, Topics: []democluster.Topic{moving}}
+		layout.Alter = func(_ int32, resp kafkawire.Response) {
+			switch resp := resp.(type) {
+			case *kafkawire.ListPartitionReassignmentsResponse:
+				resp.Topics = nil
+				ended.Store(true)
+			case *kafkawire.MetadataResponse:
+				for n := 0; ended.Load() && n < len(resp.Topics); n++ {
+					topic := &resp.Topics[n]
+					topic.Partitions = slices.Clone(topic.Partitions)
+					for p := range topic.Partitions {
+						topic.Partitions[p].ISR = topic.Partitions[p].Replicas
+					}
+				}
+			}
+		}
+		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
+		require.True(t, ended.Load())
+		require.Equal(t, "SAFE", stop.GetVerdict().String(), stop.GetMessage())
+	})
+}
+
+func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
+		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
+		require.Equal(t, "SAFE", stop.GetVerdict().String(), "partition 1 is on brokers 2, 3 and 4")
+		require.Contains(t, stop.GetWarnings(), "The keys in __consumer_offsets-1 already have a coordinator that does not serve them. This stop does not change that.")
+	})
+}
