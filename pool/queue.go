@@ -222,7 +222,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 		if rank < best {
 			best, next = rank, nil
 		}
-		if rank == best && b.idle > 0 && !c.lacksShare(want, b) && (next == nil || b.cost() < next.cost()) {
+		if rank == best && b.idle > 0 && !c.lacksShare(want, b) && (next == nil || want.prefers(b, next, b.cost() < next.cost())) {
 			next = b
 		}
 	}
@@ -333,7 +333,7 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 		if rank > live {
 			continue
 		}
-		if rank < best || rank == best && b.open()+b.dialing < next.open()+next.dialing {
+		if rank < best || rank == best && want.prefers(b, next, b.open()+b.dialing < next.open()+next.dialing) {
 			best, next = rank, b
 		}
 	}

@@ -3,6 +3,7 @@ package pool
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -43,6 +44,15 @@ func (w *Want) names(b *broker) bool {
 // connection are unknown, because it may have been upgraded.
 func (w *Want) accepts(b *broker) bool {
 	return w.names(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
+}
+
+// prefers reports whether b suits the caller better than another broker of the same rank. If all brokers are slow, the
+// pool avoids them all, and a retry should still go to one that the caller has not tried. Otherwise lessBusy decides.
+func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
+	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
+		return !tried
+	}
+	return lessBusy
 }
 
 // String names the broker for an error.

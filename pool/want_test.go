@@ -1,6 +1,8 @@
 package pool
 
 import (
+	"fmt"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -203,4 +205,33 @@ func TestDoOfAnAPIThatIsNotOffered(t *testing.T) {
 		_, err = lookup(t.Context(), lease, "group") // the connection is still good
 		require.NoError(t, err)
 	})
+}
+
+// If both brokers are late with a response, the pool avoids both. A retry must still go to the broker that it has not tried.
+func TestRetryGoesElsewhereIfAllBrokersAreSlow(t *testing.T) {
+	for name, idle := range map[string]bool{"with idle connections": true, "with a dial": false} {
+		for tried := range 2 {
+			t.Run(fmt.Sprint(name, ", ", tried), func(t *testing.T) {
+				simulated(t, func(t *testing.T, network *kafkatest.Network) {
+					stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
+					c := newCluster(t, network, kafkatest.Addrs(stubs...))
+					var slow sync.WaitGroup
+					defer slow.Wait()
+					for _, stub := range stubs {
+						stub.On(findCoordinator, kafkatest.After(2*lateAfter, kafkatest.Default))
+						lease := acquireNode(t, c, stub.Broker().NodeID)
+						if idle {
+							acquireNode(t, c, stub.Broker().NodeID).Release()
+						}
+						slow.Go(func() { _, _ = lookup(t.Context(), lease, "group") })
+					}
+					time.Sleep(lateAfter + 10*time.Millisecond)
+					lease, err := c.AcquireFor(t.Context(), Want{Avoid: []string{stubs[tried].Addr()}})
+					require.NoError(t, err)
+					defer lease.Release()
+					require.Equal(t, stubs[1-tried].Addr(), lease.Addr())
+				})
+			})
+		}
+	}
 }
