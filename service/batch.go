@@ -246,6 +246,9 @@ func (b *batch) deliver(brokers int) {
 		case !b.hedged || r.Err.Kafka:
 			l.note(r)
 		}
+		if b.hedged && b.delivered < b.answered {
+			b.p.clearSuspect(l.key)
+		}
 	}
 }
 

@@ -1,6 +1,9 @@
 package service
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A broker or a proxy may be unable to stand a key: it closes the connection, sends
 // nonsense, or falls silent. Then the request is lost for all of its keys. This file is
@@ -10,7 +13,8 @@ import "time"
 // because every restart of a broker closes connections. Suspects are looked up apart
 // from other keys, one batch at a time, so that they never hold more than one
 // connection. Each time a suspect is lost again, it shares its next request with an
-// eighth of the keys, until it is alone. A response clears all keys in it.
+// eighth of the keys, until it is alone. A response clears all keys in it, even if it comes
+// so late that the Finder has counted its request as lost.
 //
 // While a suspect is in flight, new calls for it wait for its next batch. So calls that
 // repeat a bad key do not spread it among other keys.
@@ -49,6 +53,21 @@ func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 type isolation struct {
 	timeout  time.Duration // for a response
 	failures int           // batches in a row that were lost
+	// lateAt is when a broker last reacted to a request that was hedged, and lateTook is how long it had needed.
+	lateAt   time.Time
+	lateTook time.Duration
+}
+
+// timeoutAfter is the timeout that leaves ample time to a broker that took so long.
+func timeoutAfter(took time.Duration) time.Duration { return min(maxSilence, minSilence+4*took) }
+
+// timeoutFor is how long a batch of these suspects waits for a response. If a broker has proved to be slow since they
+// were first lost, a shorter wait would close its connection in vain, and the pool would then avoid a good broker.
+func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
+	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
+		return max(s.timeout, timeoutAfter(s.lateTook))
+	}
+	return s.timeout
 }
 
 // pause is how long the next batch waits: it may be the brokers that fail, not the keys.
@@ -61,11 +80,26 @@ func (s *isolation) pause() time.Duration {
 
 // isolate prepares a batch of suspects. Finder.mu is held.
 func (p *pending) isolate(b *batch) {
-	b.times.deadline = b.times.began.Add(min(p.isolation.timeout, b.times.deadline.Sub(b.times.began)))
+	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
 		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion} // for new calls
 	}
+}
+
+// clearSuspect is for a key that a broker has answered after its batch was hedged. The hedge counted the request as
+// lost, so the key may be a suspect by now, and new calls for it would wait for other suspects and get their short
+// timeout. Finder.mu is held.
+func (p *pending) clearSuspect(key string) {
+	suspect := p.suspects.keys[key]
+	if suspect == nil {
+		return
+	}
+	p.suspects.remove(suspect)
+	cleared := suspect.again("", 0) // a copy, because the line may still point to the suspect
+	cleared.suspicion = suspicion{}
+	p.addAgain(cleared)
+	p.dispatch()
 }
 
 // judge notes which requests of a batch were lost, and with which keys. Finder.mu is held.
@@ -96,13 +130,17 @@ func (b *batch) judge() {
 			b.results[b.answered].Err = &blamed
 		}
 	}
+	s := &b.p.isolation
+	if b.hedged && (e == nil || e.Reason != ReasonDeadlineExceeded) {
+		s.lateAt = now
+		s.lateTook = now.Sub(b.times.began)
+	}
 	if b.from != &b.p.suspects || len(b.lookups) == 0 {
 		return
 	}
-	s := &b.p.isolation
 	switch {
 	case e == nil || b.answered > 0:
-		s.failures, s.timeout = 0, min(maxSilence, minSilence+4*now.Sub(b.times.began))
+		s.failures, s.timeout = 0, timeoutAfter(now.Sub(b.times.began))
 	case e.Reason == ReasonDeadlineExceeded:
 		s.failures, s.timeout = s.failures+1, min(maxSilence, 2*s.timeout)
 	default:

@@ -196,6 +196,44 @@ func TestSuspectsOfSlowBrokers(t *testing.T) {
 	}
 }
 
+// Slow brokers make a key a suspect, because the Finder hedges twice. Then the first broker responds after all, so the
+// next call for the key must not wait behind the suspects.
+func TestLateResponseClearsASuspect(t *testing.T) {
+	for _, release := range []string{"2.8.2", "4.4.0"} {
+		t.Run(release, func(t *testing.T) {
+			inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {
+				r.on(kafkatest.At("key", kafkatest.After(2100*time.Millisecond, kafkatest.Default)))
+				r.found(r.find(5*time.Second, "key", "other"))
+				r.on(nil)
+				asked := time.Now()
+				r.found(r.find(5*time.Second, "key", "other"))
+				require.Less(r.t, time.Since(asked), 10*peek)
+			})
+		})
+	}
+}
+
+// The first broker needs 1.5 s to send nonsense, and the second one stays silent. The key is then a suspect, but the
+// Finder knows that brokers are slow, so it must not give up on the next request after 0.25 s.
+func TestSuspectWaitsAsLongAsBrokersHaveNeeded(t *testing.T) {
+	const takes = 1500 * time.Millisecond
+	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
+		var seen atomic.Int64
+		r.on(func(q *kafkatest.Request) {
+			switch seen.Add(1) {
+			case 1:
+				kafkatest.After(takes, kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n")))(q)
+			case 2:
+				kafkatest.Silent(q)
+			default:
+				kafkatest.After(takes, kafkatest.Default)(q)
+			}
+		})
+		r.found(r.find(5*time.Second, "key"))
+		require.Len(r.t, r.lookups(), 3)
+	})
+}
+
 // A key for which nonsense comes does not have the others taken for asked of no Kafka broker, also where there is one broker.
 func TestKeyThatNonsenseComesFor(t *testing.T) {
 	nonsense := kafkatest.Raw([]byte("HTTP/1.1 502 Bad Gateway\r\n\r\n"))
