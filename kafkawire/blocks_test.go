@@ -2,6 +2,7 @@ package kafkawire
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,6 +30,23 @@ func TestLargeMetadataAllocatesLittle(t *testing.T) {
 	allocs := testing.AllocsPerRun(1, func() { err = new(MetadataResponse).Decode(body, 10) })
 	require.NoError(t, err)
 	require.Less(t, allocs, 150.0)
+}
+
+// Each ping of a broker before Kafka 0.10 returns all topics, so a copy of the body would double its cost.
+func TestDecodeBrokersAllocatesLittle(t *testing.T) {
+	m, _ := largeMetadata(t, 5_000)
+	m.Brokers = []MetadataBroker{{NodeID: 1, Host: "kafka-1.example", Port: 9092}}
+	body, err := m.Encode(nil, 0)
+	require.NoError(t, err)
+	var got MetadataResponse
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	err = got.DecodeBrokers(body, 0)
+	runtime.ReadMemStats(&after)
+	require.NoError(t, err)
+	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(len(body)/10))
+	clear(body) // the caller reuses its buffer
+	require.Equal(t, m.Brokers, got.Brokers)
 }
 
 func TestAppendDoesNotOverwriteAnotherList(t *testing.T) {

@@ -236,7 +236,7 @@ func (m *MetadataResponse) Decode(src []byte, v Version) error {
 // DecodeBrokers fills Brokers and ClusterID only and leaves the rest of the body unread: v0
 // lists all topics of the cluster, wanted or not.
 func (m *MetadataResponse) DecodeBrokers(src []byte, v Version) error {
-	r := reader{src: src, message: "MetadataResponse", version: v}
+	r := reader{src: src, message: "MetadataResponse", version: v, headOnly: true}
 	d := decodeMetadataHead(&r, v)
 	return decoded(m, d, r.err)
 }

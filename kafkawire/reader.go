@@ -19,6 +19,7 @@ type reader struct {
 	text     string // a copy of src, made for the first string; all strings are parts of it
 	off      int
 	flexible bool
+	headOnly bool          // most of src stays unread, so each string is a copy of its own, and text stays empty
 	numbers  blocks[int32] // holds all lists of numbers
 
 	message string
@@ -190,12 +191,15 @@ func (r *reader) all() string {
 	return r.text
 }
 
-// substring returns the next n bytes, as a part of the one copy of the message.
+// substring returns the next n bytes, as a part of the one copy of the message unless headOnly is set.
 func (r *reader) substring(n int) string {
 	if n <= 0 {
 		return ""
 	}
 	r.off += n
+	if r.headOnly {
+		return string(r.src[r.off-n : r.off])
+	}
 	return r.all()[r.off-n : r.off]
 }
 
