@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -37,6 +38,7 @@ type setting struct {
 	dial, request, timeout time.Duration
 	warm                   time.Duration // before the first call
 	soon                   time.Duration // what an outcome may take that waits for nothing
+	meter                  *heapMeter    // nil unless the test measures memory
 }
 
 // exact reports whether outcomes and times can be foretold. On sockets, and on a
@@ -93,6 +95,9 @@ func newOddRig(t testing.TB, s setting, broker *kafkatest.OddBroker, good int) *
 	cfg.DialTimeout, cfg.RequestTimeout = s.dial, s.request
 	if s.network != nil {
 		cfg.Dial = s.network.DialContext
+	}
+	if s.meter != nil {
+		s.meter.watch(&cfg)
 	}
 	var err error
 	r.cluster, err = pool.NewCluster(cfg)
@@ -345,52 +350,79 @@ func descriptors(t testing.TB) int {
 const costliest = 32 << 20
 
 func TestHostileAnswersCostLittle(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(5)) // so that what is measured is little more than what lives
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // heapMeter collects
 	for i, broker := range kafkatest.OddBrokers() {
 		if !broker.Hostile {
 			continue
 		}
 		t.Run(broker.Name, func(t *testing.T) {
-			// A late collection on a busy machine adds garbage to a peak, so the lowest of a few peaks counts.
-			peak := uint64(costliest)
-			for try := 0; try < 4 && peak >= costliest; try++ {
-				peak = measureHeap(func() {
-					synctest.Test(t, func(t *testing.T) { require.NoError(t, tryAlone(t, simulation(), &kafkatest.OddBrokers()[i])) })
-				})
-			}
-			t.Logf("peak of the heap: %.1f MiB", float64(peak)/(1<<20))
-			require.Less(t, peak, uint64(costliest))
+			meter := newHeapMeter()
+			synctest.Test(t, func(t *testing.T) {
+				s := simulation()
+				s.meter = meter
+				require.NoError(t, tryAlone(t, s, &kafkatest.OddBrokers()[i]))
+			})
+			meter.sample()
+			t.Logf("peak of the heap: %.1f MiB", float64(meter.peak-meter.base)/(1<<20))
+			require.Less(t, meter.peak-meter.base, uint64(costliest))
 		})
 	}
 }
 
-// measureHeap returns by how much the heap grew at most while f ran.
-func measureHeap(f func()) uint64 {
-	runtime.GC()
-	sample := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
-	now := func() uint64 {
-		metrics.Read(sample)
-		return sample[0].Value.Uint64()
+// A heapMeter finds the peak of the heap while the automatic garbage collector is off. It takes a sample and collects
+// the garbage before each dial and each read. So it misses no peak, and the garbage in a sample doesn't depend on how
+// much CPU time the collector gets.
+type heapMeter struct {
+	mu         sync.Mutex
+	base, peak uint64
+	collected  uint64 // the size of the heap after the last collection
+}
+
+func newHeapMeter() *heapMeter {
+	base := liveHeap()
+	return &heapMeter{base: base, peak: base, collected: base}
+}
+
+func (m *heapMeter) sample() {
+	const maxGarbage = 1 << 20
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	size := heapSize()
+	m.peak = max(m.peak, size)
+	if size > m.collected+maxGarbage {
+		runtime.GC()
+		m.collected = heapSize()
 	}
-	base, peak := now(), uint64(0)
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(stopped)
-		tick := time.NewTicker(500 * time.Microsecond)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				peak = max(peak, now())
-			case <-stop:
-				return
-			}
+}
+
+func heapSize() uint64 {
+	sample := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// watch makes the pool take the samples.
+func (m *heapMeter) watch(cfg *pool.Config) {
+	dial := cfg.Dial
+	cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		m.sample()
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
 		}
-	}()
-	f()
-	close(stop)
-	<-stopped
-	return max(peak, base) - base
+		return meteredConn{conn, m}, nil
+	}
+}
+
+type meteredConn struct {
+	net.Conn
+
+	meter *heapMeter
+}
+
+func (c meteredConn) Read(p []byte) (int, error) {
+	c.meter.sample()
+	return c.Conn.Read(p)
 }
 
 // One silent broker of three must not slow down the others' answers.
