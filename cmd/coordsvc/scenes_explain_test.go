@@ -1,7 +1,10 @@
 package main
 
 import (
+	"io"
+	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -101,6 +104,32 @@ func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	want := []string{"If broker 2 is gone for good", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
 	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
 	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
+}
+
+// A dead address refuses at once, while the other brokers take a moment. That is no outage of the whole cluster.
+func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
+	t.Parallel()
+	held := make(chan struct{})
+	release := sync.OnceFunc(func() { close(held) })
+	defer release()
+	layout := democluster.Scene("outage")
+	layout.Alter = func(int32, kafkawire.Response) { <-held }
+	s := startLayout(t, layout)
+	s.serve(t, "--kafka-dial-timeout=1m", "--lookup-default-timeout=30s")
+	require.Eventually(t, func() bool {
+		_, clusters := get(t, s.url+"/v1/clusters")
+		return strings.Contains(clusters, "BROKER_UNREACHABLE")
+	}, time.Minute, 5*time.Millisecond)
+
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := client.Get(s.url + "/console/explain?key=billing-daily") // returns with the top of the page
+	require.NoError(t, err)
+	defer response.Body.Close()
+	release()
+	page, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	require.Equal(t, http.StatusOK, response.StatusCode)
+	require.Contains(t, string(page), "Rescue its disk first")
 }
 
 func TestExplainSaysOnceSinceWhenATransactionIsOpen(t *testing.T) {

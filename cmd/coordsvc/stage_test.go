@@ -41,9 +41,10 @@ func startLayout(t *testing.T, layout democluster.Layout) *stage {
 	return &stage{brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
 }
 
-func (s *stage) serve(t *testing.T) {
+func (s *stage) serve(t *testing.T, flags ...string) {
 	t.Helper()
-	b := start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+	args := []string{"serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s"}
+	b := start(t, append(args, flags...)...)
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
 }

@@ -14,10 +14,15 @@ import (
 
 var errUnreachable = status.Error(codes.Unavailable, "no broker has responded recently")
 
-// unreachable reports whether the cluster was known to fail when the page began.
+// unreachable reports whether the cluster was known to fail when the page began. Right after a start, the error of
+// the cluster may be that of one dead address, while coordsvc is still connecting to the other brokers.
 func (p *page) unreachable() bool {
-	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil
+	hasFailed := !p.Cluster.GetReachable() && p.Cluster.GetLastError() != nil && !slices.ContainsFunc(p.brokers.GetBrokers(), mayRespond)
 	return hasFailed || p.brokers != nil && allDown(p.brokers)
+}
+
+func mayRespond(b *coordsvcv1.Broker) bool {
+	return b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP || b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UNTRIED
 }
 
 func allDown(list *coordsvcv1.ListBrokersResponse) bool {
