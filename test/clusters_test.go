@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -68,55 +69,48 @@ func TestKafkaClusters(t *testing.T) {
 	}
 }
 
-// One cluster is down, and one responds after three seconds. Their callers do not delay those of the third.
+// One cluster is down, and one is silent. While all of their callers wait, the third one answers.
 func TestASlowClusterDelaysNoOther(t *testing.T) {
 	t.Parallel()
 	slow := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	slow.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
-		time.Sleep(3 * time.Second)
-		kafkatest.Default(r)
-	})
+	slow.On(kafkawire.APIKeyFindCoordinator, kafkatest.Silent)
 	healthy := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	service := serve(t, nil, "--config", clustersFile(t, map[string][]string{"slow": {slow.Addr()}, "gone": {"127.0.0.1:1"}, "healthy": {healthy.Addr()}}))
+	settings := clustersFile(t, map[string][]string{"slow": {slow.Addr()}, "gone": {"127.0.0.1:1"}, "healthy": {healthy.Addr()}})
+	service := serve(t, nil, "--config", settings, "--lookup-default-timeout=2m", "--lookup-max-timeout=2m", "--kafka-request-timeout=2m")
 	service.ready(t)
 	client := service.client(t)
 
 	const callers = 64
-	ctx, stop := context.WithCancel(t.Context())
-	var calling sync.WaitGroup
-	var failed atomic.Int64
-	for i := range 2 * callers { // of the other clusters
-		calling.Go(func() {
-			for n := 0; ctx.Err() == nil; n++ {
-				_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: fmt.Sprint(i, "-", n), Cluster: []string{"slow", "gone"}[i%2]})
-				if err != nil {
-					failed.Add(1)
-				}
-			}
+	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
+	var returned atomic.Int64
+	var waiting sync.WaitGroup
+	for i := range 2 * callers {
+		waiting.Go(func() {
+			_, _ = client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: fmt.Sprint(i), Cluster: []string{"slow", "gone"}[i%2]})
+			returned.Add(1)
 		})
 	}
-	times := make([][]time.Duration, callers)
-	var asking sync.WaitGroup
+	slow.Await(kafkawire.APIKeyFindCoordinator, 1)
+	require.Eventually(t, func() bool {
+		return service.adminNumber(t, "/metrics", `\ncoordsvc_calls_in_flight (\d+)`) == 2*callers
+	}, time.Minute, 10*time.Millisecond)
+
+	var asking errgroup.Group
 	for i := range callers {
-		asking.Go(func() {
-			for n := range 100 {
-				began := time.Now()
-				_, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: fmt.Sprint(i, "-", n), Cluster: "healthy"})
-				if err != nil {
-					t.Errorf("the healthy cluster: %v", err)
-					return
+		asking.Go(func() error {
+			for n := range 20 {
+				if _, err := client.GetCoordinator(ctx, &coordsvcv1.GetCoordinatorRequest{Key: fmt.Sprint(i, "-", n), Cluster: "healthy"}); err != nil {
+					return err
 				}
-				times[i] = append(times[i], time.Since(began))
 			}
+			return nil
 		})
 	}
-	asking.Wait()
-	stop()
-	calling.Wait()
-	all := slices.Sorted(slices.Values(slices.Concat(times...)))
-	require.Len(t, all, callers*100)
-	t.Logf("the healthy cluster: median %v, 99th percentile %v; %d calls to the others failed", all[len(all)/2], all[len(all)*99/100], failed.Load())
-	require.Less(t, all[len(all)*99/100], time.Second)
+	require.NoError(t, asking.Wait())
+	require.Zero(t, returned.Load(), "the healthy cluster answered only after calls to the others had ended")
+	leave()
+	waiting.Wait()
 }
 
 // Fifty clusters must be ready soon, and need little memory.
