@@ -200,3 +200,9 @@ func (p *process) cpu(t *testing.T) time.Duration {
 	}
 	return time.Duration(ticks) * 10 * time.Millisecond
 }
+
+// A slow probe gets a healthy instance taken out of service, because a kubelet waits for only a second.
+func TestCostOfReadiness(t *testing.T) {
+	onlyIfMeasuring(t)
+	require.Less(t, probeUnderLoad(t), time.Second)
+}

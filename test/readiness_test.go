@@ -14,10 +14,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-// TestReadinessUnderLoad asks /readyz while callers keep the instance busy: a probe
-// that is slow gets a healthy instance taken out of service.
+// TestReadinessUnderLoad asks /readyz while callers keep the instance busy. TestCostOfReadiness has the bound on its time.
 func TestReadinessUnderLoad(t *testing.T) {
 	heavy(t)
+	probeUnderLoad(t)
+}
+
+// probeUnderLoad checks that every probe and every call succeeds, and returns the 99th percentile of the probes' times.
+func probeUnderLoad(t *testing.T) time.Duration {
+	t.Helper()
 	fake := kafkatest.Fake(t, 3)
 	service := serve(t, fake.ListenAddrs())
 	service.ready(t)
@@ -48,7 +53,5 @@ func TestReadinessUnderLoad(t *testing.T) {
 	lost.report(t)
 	slices.Sort(took)
 	t.Logf("readiness under load: median %v, p99 %v, most %v", took[100], took[197], took[199])
-	// 50 ms on a machine of its own; the callers are on the same one here, and so are other
-	// tests. A kubelet waits for a second.
-	require.Less(t, took[197], time.Second)
+	return took[197]
 }

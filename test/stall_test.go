@@ -119,10 +119,9 @@ func TestStalledKafka(t *testing.T) {
 	}
 
 	silent.Store(false)
-	recovering := time.Now()
+	recovering := time.Now() // package simulation checks in simulated time how long this may take
 	require.Eventually(t, func() bool { return ask(0) == codes.OK && ask(4) == codes.OK }, 10*time.Second, 10*time.Millisecond)
 	t.Logf("it answers again after %v", time.Since(recovering))
-	require.Less(t, time.Since(recovering), 3*time.Second)
 }
 
 // peakRSS is the most memory that p has had so far, in bytes (VmHWM, proc(5)).

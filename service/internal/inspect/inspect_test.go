@@ -47,7 +47,7 @@ func simulate(t *testing.T, test func(*testing.T)) {
 
 func newScript(t *testing.T) *script { return newScriptOf(t, 3) }
 
-func newScriptOf(t *testing.T, brokers int32) *script {
+func newScriptOf(t testing.TB, brokers int32) *script {
 	network := kafkatest.NewNetwork()
 	s := &script{
 		network: network, stubs: kafkatest.NewStubs(t, int(brokers), kafkatest.StubConfig{Network: network}), metadata: 13,
@@ -146,7 +146,7 @@ func (s *script) configure(r *kafkatest.Request) {
 	r.Reply(resp)
 }
 
-func (s *script) inspector(t *testing.T) *Inspector {
+func (s *script) inspector(t testing.TB) *Inspector {
 	for _, stub := range s.stubs {
 		s.offer(stub, kafkawire.APIKeyMetadata, s.metadata)
 	}
@@ -161,7 +161,7 @@ func (s *script) inspector(t *testing.T) *Inspector {
 	return New(cluster)
 }
 
-func (s *script) view(t *testing.T) (*Inspector, *View) {
+func (s *script) view(t testing.TB) (*Inspector, *View) {
 	t.Helper()
 	i := s.inspector(t)
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction)

@@ -15,7 +15,7 @@ import (
 )
 
 // survey checks all brokers, and counts the groups of some.
-func survey(t *testing.T, i *Inspector, counted ...int32) (*Survey, error) {
+func survey(t testing.TB, i *Inspector, counted ...int32) (*Survey, error) {
 	view, err := i.View(t.Context(), kafkawire.KeyTypeGroup)
 	if err != nil {
 		return nil, err
@@ -67,13 +67,15 @@ func TestHiddenKeysNameTheirACL(t *testing.T) {
 }
 
 // A cluster with 100,000 groups is normal.
-func TestManyGroups(t *testing.T) {
-	const groups = 100_000
+const manyGroups = 100_000
+
+// withManyGroups returns an inspector of six brokers, its view, and the groups of each partition.
+func withManyGroups(t testing.TB) (*Inspector, *View, map[int32][]string) {
 	s := newScriptOf(t, 6)
 	i := s.inspector(t)
 	_, view := s.view(t)
 	listed := make(map[int32][]string)
-	for n := range groups {
+	for n := range manyGroups {
 		name := fmt.Sprintf("a-group-with-28-characters-%06d", n)
 		at := view.Topics[0].Of(name).Index
 		listed[at] = append(listed[at], name)
@@ -81,26 +83,32 @@ func TestManyGroups(t *testing.T) {
 	for n, stub := range s.stubs {
 		s.groups(stub, kafkawire.ErrNone, listed[int32(n)]...)
 	}
+	return i, view, listed
+}
 
-	const limit = 3 * time.Second
-	took := limit
-	for attempt := 0; took >= limit && attempt < 3; attempt++ { // other programs may use the processors
-		peak, began := watchHeap(t), time.Now()
-		r, err := survey(t, i, view.Brokers...)
-		took = time.Since(began)
-		above := peak()
-		require.NoError(t, err)
-		for index := range int32(6) {
-			require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
-		}
-		t.Logf("%d groups: %v, %d MiB above idle", groups, took, above>>20)
-		require.Less(t, above, uint64(100<<20), "with the memory of the scripted brokers")
+func BenchmarkSurveyOfManyGroups(b *testing.B) {
+	i, view, _ := withManyGroups(b)
+	for b.Loop() {
+		_, err := survey(b, i, view.Brokers...)
+		require.NoError(b, err)
 	}
-	require.Less(t, took, limit)
+}
+
+func TestManyGroups(t *testing.T) {
+	i, view, listed := withManyGroups(t)
+	peak := watchHeap(t)
+	r, err := survey(t, i, view.Brokers...)
+	above := peak()
+	require.NoError(t, err)
+	for index := range int32(6) {
+		require.EqualValues(t, len(listed[index]), r.Counts[kafkawire.KeyTypeGroup].Keys[index])
+	}
+	t.Logf("%d groups: %d MiB above idle", manyGroups, above>>20)
+	require.Less(t, above, uint64(100<<20), "with the memory of the scripted brokers")
 
 	keys, _, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
-	require.Len(t, keys, groups)
+	require.Len(t, keys, manyGroups)
 }
 
 // watchHeap samples the heap, with garbage that is not free yet, until the test calls the
