@@ -429,7 +429,7 @@ func TestKeepalivePolicy(t *testing.T) {
 			conn, err := net.Dial("tcp", r.GRPCAddr().String())
 			require.NoError(t, err)
 			defer conn.Close()
-			require.NoError(t, conn.SetDeadline(time.Now().Add(2*time.Second)))
+			require.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 			_, err = io.WriteString(conn, http2.ClientPreface)
 			require.NoError(t, err)
 			framer := http2.NewFramer(conn, conn)
@@ -437,14 +437,18 @@ func TestKeepalivePolicy(t *testing.T) {
 			for range c.pings {
 				_ = framer.WritePing(false, [8]byte{})
 			}
+			_ = framer.WriteSettings() // the server acknowledges these only after it has handled all pings
 			var said string
-			for {
+			for acknowledged := 0; acknowledged < 2 && said == ""; {
 				frame, err := framer.ReadFrame()
-				if err != nil {
-					break
-				}
-				if f, ok := frame.(*http2.GoAwayFrame); ok {
+				require.NoError(t, err)
+				switch f := frame.(type) {
+				case *http2.GoAwayFrame:
 					said = string(f.DebugData())
+				case *http2.SettingsFrame:
+					if f.IsAck() {
+						acknowledged++
+					}
 				}
 			}
 			require.Equal(t, c.gone, said == "too_many_pings", said)

@@ -189,6 +189,7 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 	r := start(t, &fakeService{}, func(c *Config) { c.bodyTimeout = limit })
 	good, err := proto.Marshal(&coordsvcv1.FindCoordinatorsRequest{Keys: []string{"orders"}})
 	require.NoError(t, err)
+	const never = -1
 	call := func(pause time.Duration) (took time.Duration, err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		defer cancel()
@@ -199,7 +200,7 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 			return 0, err
 		}
 		time.Sleep(pause)
-		if stream.SendMsg(string(good)) == nil {
+		if pause != never && stream.SendMsg(string(good)) == nil {
 			_ = stream.CloseSend()
 		}
 		err = stream.RecvMsg(new(coordsvcv1.FindCoordinatorsResponse))
@@ -210,12 +211,12 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 	for i := range 60 {
 		calls.Go(func() {
 			for n := i; time.Now().Before(ends); n++ {
-				pause := [...]time.Duration{0, 0, 0, limit / 2, limit, 10 * limit}[n%6] // the server may notice a call late
+				pause := [...]time.Duration{0, 0, 0, limit / 2, limit, never}[n%6]
 				took, err := call(pause)
 				switch {
-				case err == nil && pause > limit:
-					t.Errorf("a request that took %v is answered", pause)
-				case err != nil && status.Code(err) != codes.DeadlineExceeded:
+				case err == nil && pause == never:
+					t.Error("a call without a request is answered")
+				case err != nil && reasonOf(err) != "REQUEST_TOO_SLOW":
 					t.Error(err)
 				case err != nil && took < limit:
 					t.Errorf("a call was told after %v that it took longer than %v", took, limit)

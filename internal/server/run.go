@@ -73,7 +73,11 @@ func (s *Server) stop() {
 	s.drain.stopping.Store(true) // 1
 	s.health.Shutdown()
 
-	<-time.After(s.cfg.DrainDelay) // 2
+	after := time.After
+	if s.cfg.after != nil {
+		after = s.cfg.after
+	}
+	<-after(s.cfg.DrainDelay) // 2
 
 	s.logger.Info("stopping: draining", "calls_in_flight", s.inFlight.count(), "drain_timeout", s.cfg.DrainTimeout.String())
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.DrainTimeout)

@@ -92,6 +92,8 @@ type Config struct {
 	DrainTimeout time.Duration
 
 	headerTimeout, bodyTimeout time.Duration // readHeaderTimeout and readBodyTimeout, except in tests
+
+	after func(time.Duration) <-chan time.Time // waits for DrainDelay; nil, which means time.After, except in tests
 }
 
 // Clusters knows the Kafka clusters of a service.

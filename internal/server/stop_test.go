@@ -112,23 +112,34 @@ func canDial(a net.Addr) bool {
 // ready, and serves whoever comes all the same.
 func TestDrainDelayServes(t *testing.T) {
 	t.Parallel()
-	r := start(t, &fakeService{}, func(c *Config) { c.DrainDelay = 2 * time.Second })
+	delay := make(chan time.Duration, 1)
+	over := make(chan time.Time)
+	endDelay := sync.OnceFunc(func() { close(over) })
+	defer endDelay()
+	r := start(t, &fakeService{}, func(c *Config) {
+		c.DrainDelay = time.Hour
+		c.after = func(d time.Duration) <-chan time.Time {
+			delay <- d
+			return over
+		}
+	})
 	h := healthv1.NewHealthClient(r.conn)
 	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_SERVING }, 5*time.Second, 5*time.Millisecond)
 	require.Empty(t, r.do(t, "GET", "/v1/brokers", "").header.Get("Connection"))
 
 	r.stop()
-	require.Eventually(t, func() bool { return r.drain.stopping.Load() }, 5*time.Second, time.Millisecond)
+	require.Equal(t, time.Hour, <-delay)
 	got := r.doAt(t, r.AdminAddr(), "GET", "/readyz", "")
 	require.Equal(t, 503, got.status)
 	require.Contains(t, string(got.body), "stopping")
-	require.Eventually(t, func() bool { return healthOf(t, h) == healthv1.HealthCheckResponse_NOT_SERVING }, time.Second, time.Millisecond)
+	require.Equal(t, healthv1.HealthCheckResponse_NOT_SERVING, healthOf(t, h))
 	for name, call := range bothProtocols(r) {
 		require.NoError(t, call(t.Context(), "a"), name)
 	}
 	// New connections too. (The test's client hides the header from resp.Header.)
 	raw := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\n\r\n")
 	require.Equal(t, 200, raw.status)
+	endDelay()
 	r.waitStopped(t)
 }
 
@@ -163,11 +174,10 @@ func TestDrainTimeoutCutsOff(t *testing.T) {
 	}
 	<-entered
 	<-entered
-	began := time.Now()
 	r.stop()
 	r.waitStopped(t)
 	require.Zero(t, inside.Load())
-	require.Less(t, time.Since(began), 2*time.Second)
+	require.NotContains(t, r.log.String(), "did not return")
 	require.Contains(t, r.log.String(), "canceling")
 	calls.Wait()
 }
@@ -238,10 +248,9 @@ func TestHealthWithoutAMessage(t *testing.T) {
 	}
 	require.Equal(t, map[string]int{"TOO_MANY_STREAMS": 3, "REQUEST_TOO_SLOW": checksPerConnection}, refused)
 	open()
-	began := time.Now()
 	r.stop()
 	r.waitStopped(t)
-	require.Less(t, time.Since(began), 5*time.Second)
+	require.NotContains(t, r.log.String(), "drain timeout")
 }
 
 // TestWatchersDoNotHoldUpTheStop: streams of health and reflection that their
@@ -269,10 +278,8 @@ func TestWatchersDoNotHoldUpTheStop(t *testing.T) {
 	require.Contains(t, names, "coordsvc.v1.CoordinatorService")
 	require.Contains(t, names, "grpc.health.v1.Health")
 
-	began := time.Now()
 	r.stop()
 	r.waitStopped(t)
-	require.Less(t, time.Since(began), 5*time.Second)
 	require.NotContains(t, r.log.String(), "canceling")
 	_, err = reflect.Recv()
 	require.Equal(t, codes.Unavailable, status.Code(err))
