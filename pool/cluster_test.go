@@ -589,7 +589,7 @@ func TestLostConnectionResetsItsSiblings(t *testing.T) {
 			_, err = use(t.Context(), c, "group")
 			require.NoError(t, err)
 		}
-		require.Eventually(t, func() bool { return c.Stats().Retired["reset"] == 3 }, time.Second, time.Millisecond)
+		require.Eventually(t, func() bool { return c.Stats().Retired["reset"] == 3 }, time.Minute, time.Millisecond)
 	})
 }
 

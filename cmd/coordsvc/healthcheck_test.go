@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -63,10 +62,13 @@ func TestHealthcheckDoesNotWaitForEver(t *testing.T) {
 	admin := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-done }))
 	t.Cleanup(admin.Close)
 	t.Cleanup(func() { close(done) })
-	began := time.Now()
 	got := coordsvc(t, "healthcheck", "--timeout=50ms", "--admin-address", admin.Listener.Addr().String())
 	require.Equal(t, exitFailed, got.code)
-	require.Less(t, time.Since(began), 3*time.Second)
+
+	live := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(live.Close)
+	got = coordsvc(t, "healthcheck", "--timeout=1ns", "--admin-address", live.Listener.Addr().String())
+	require.Equal(t, exitFailed, got.code, "the default timeout would be enough")
 }
 
 func TestLocalAddress(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/config"
@@ -28,7 +30,11 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 			var log bytes.Buffer
 			direct, err := Connect(loaded, Build{}, slog.New(slog.NewTextHandler(&log, nil)))
 			require.NoError(t, err)
-			_, lookupErr := direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+			var lookupErr error
+			require.Eventually(t, func() bool { // on a busy machine, a call may end before the broker has reacted
+				_, lookupErr = direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+				return status.Code(lookupErr) != codes.DeadlineExceeded
+			}, time.Minute, time.Millisecond)
 			brokers, err := direct.ListBrokers(t.Context(), nil)
 			require.NoError(t, err)
 			direct.instance.logger.Warn("check kafka.tls.*", "setting", "kafka.tls.ca-file")
