@@ -181,3 +181,12 @@ func TestCachePath(t *testing.T) {
 		require.ErrorContains(t, err, "is of the type "+kind+", and coordsvc reads only files; run kinit -c FILE")
 	}
 }
+
+func TestNamesThatAMessageMayShow(t *testing.T) {
+	for _, name := range []string{"app/host.test", "j\u00fcrgen m", strings.Repeat("\u00fc", 255)} {
+		require.True(t, isPrintable(name), name)
+	}
+	for _, name := range []string{"", "a\x00", "a\xff", "a\u202e", strings.Repeat("a", 256)} {
+		require.False(t, isPrintable(name), "%q", name)
+	}
+}

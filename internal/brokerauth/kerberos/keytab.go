@@ -3,9 +3,10 @@ package kerberos
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
@@ -23,11 +24,15 @@ type principal struct{ name, realm string }
 
 func (p principal) String() string { return p.name + "@" + p.realm }
 
-// printable matches what a message may show. In a damaged file, a name can run on into a key.
-var printable = regexp.MustCompile(`^[^\p{C}\x{FFFD}]{1,255}$`)
+// isPrintable reports whether a message may show a name. In a damaged file, a name can run on into a key.
+func isPrintable(name string) bool {
+	const longest = 255 // characters
+	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) }
+	return name != "" && utf8.RuneCountInString(name) <= longest && !strings.ContainsFunc(name, isHidden)
+}
 
 func (p principal) isValid() bool {
-	return printable.MatchString(p.name) && printable.MatchString(p.realm)
+	return isPrintable(p.name) && isPrintable(p.realm)
 }
 
 // parsePrincipal returns the zero principal for "". The realm may be empty.

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -14,13 +15,16 @@ import (
 
 const word = `((\p{Lu}+|\p{Lu}?\p{Ll}+(\p{Lu}{1,3}\p{Ll}+)*\p{Lu}*)\d{0,4}|\d{1,4})`
 
-var words = regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
+// words is compiled at its first use, because its Unicode classes are large and most commands never need it.
+var words = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^` + word + `([ ._-]+` + word + `)*$`)
+})
 
 // IsName reports whether a text has the form of a name, such as dial-timeout, clientId or
 // KAFKA_1_USER. One word with digits has the form of a password.
 func IsName(text string) bool {
 	const longest = 80
-	if len(text) > longest || !words.MatchString(text) || IsRandom(text) {
+	if len(text) > longest || !words().MatchString(text) || IsRandom(text) {
 		return false
 	}
 	return strings.ContainsAny(text, " ._-") || !strings.ContainsFunc(text, unicode.IsDigit)

@@ -9,12 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// validPattern has the characters and the length of Kafka's topic names, and the wildcards.
-var validPattern = regexp.MustCompile(`^[a-zA-Z0-9._*?-]{1,249}$`)
+// validPattern has the characters of Kafka's topic names, and the wildcards.
+var validPattern = regexp.MustCompile(`^[a-zA-Z0-9._*?-]+$`)
 
 // CheckPattern returns an error for a pattern that no topic can match.
 func CheckPattern(pattern string) error {
-	if validPattern.MatchString(pattern) {
+	const longestTopic = 249
+	if len(pattern) <= longestTopic && validPattern.MatchString(pattern) {
 		return nil
 	}
 	const shownBytes = 60

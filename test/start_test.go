@@ -1,0 +1,33 @@
+package test
+
+import (
+	"regexp"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Every command pays for what the packages allocate before main. The usual cause of a jump is a regular expression
+// with a count, such as {1,255}, because the compiler makes that many copies of the repeated part.
+func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
+	t.Parallel()
+	const (
+		maxPerPackage = 1 << 20
+		maxTotal      = 4 << 20
+	)
+	cmd := command("version")
+	cmd.Env = append(cmd.Env, "GODEBUG=inittrace=1")
+	trace, err := cmd.CombinedOutput()
+	require.NoError(t, err, "%s", trace)
+	packages := regexp.MustCompile(`(?m)^init (\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1)
+	require.NotEmpty(t, packages, "the format of the trace has changed:\n%s", trace)
+	total := 0
+	for _, found := range packages {
+		allocated, err := strconv.Atoi(found[2])
+		require.NoError(t, err)
+		require.LessOrEqual(t, allocated, maxPerPackage, "bytes that %s allocates", found[1])
+		total += allocated
+	}
+	require.LessOrEqual(t, total, maxTotal, "%s", trace)
+}
