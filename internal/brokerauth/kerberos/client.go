@@ -167,7 +167,7 @@ func (c *Client) logIn(conf *conf, k *keys) (*ticket, error) {
 	if last := c.refusal.Load(); last != nil && last.keys == k && time.Since(last.at) < refusalPause {
 		return nil, last.err
 	}
-	tgt, err := conf.logIn(k)
+	tgt, err := conf.kdcsOf(k.owner.realm).logIn(k)
 	explained := explainLogin(err, k)
 	if refusesKey(err) {
 		c.refusal.Store(&refusal{keys: k, err: explained, at: time.Now()})
@@ -183,23 +183,6 @@ func (c *Client) currentConf() *conf {
 	}
 	c.conf.Store(conf)
 	return conf
-}
-
-var errNoTrust = errors.New("the realms have no trust")
-
-// ticketInRealm first crosses to the realm of the server, if that is another one.
-func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
-	if own := tgt.owner.realm; server.realm != own {
-		var err error
-		tgt, err = c.ticketFor(principal{"krbtgt/" + server.realm, own}, tgt)
-		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
-			return nil, errNoTrust
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return c.ticketFor(server, tgt)
 }
 
 // namesOf returns the names that the principal of a broker may have. Kerberos writes hosts in lower case. For an

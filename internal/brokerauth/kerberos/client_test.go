@@ -2,11 +2,8 @@ package kerberos
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
-	"io"
 	"log/slog"
-	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,7 +13,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/gssapi"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -73,29 +70,6 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 	})
 }
 
-// refusingKDC returns the address of a KDC that returns an error code. With 0 it stays silent.
-func refusingKDC(t *testing.T, code int32) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { listener.Close() })
-	refusal := messages.NewKRBError(types.PrincipalName{NameString: []string{"krbtgt"}}, "A.TEST", code, "")
-	encoded, err := refusal.Marshal()
-	require.NoError(t, err)
-	go func() {
-		for code != 0 {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(encoded))), encoded...))
-			_, _ = io.Copy(io.Discard, conn)
-			conn.Close()
-		}
-	}()
-	return listener.Addr().String()
-}
-
 func TestWhatAKDCRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		codes []int32 // one for each KDC
@@ -143,7 +117,7 @@ func TestRefusedKeysAreNotOfferedAgain(t *testing.T) {
 	noKDC := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_lookup_kdc"): {"false"}}}}
 	_, err := c.logIn(noKDC, refused)
 	require.EqualError(t, err, "old key")
-	_, err = c.logIn(noKDC, &keys{owner: refused.owner})
+	_, err = c.logIn(noKDC, &keys{owner: refused.owner, table: keytab.New()})
 	require.ErrorContains(t, err, "knows no KDC", "a new keytab is tried immediately")
 }
 
@@ -151,8 +125,7 @@ func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {
 	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
 	require.NoError(t, err)
 	name := types.PrincipalName{NameString: []string{"app"}}
-	_, _, err = k.table.GetEncryptionKey(name, "A.TEST", 7, 17)
-	key, _, err := k.withVersion(wantedVersion(err)).table.GetEncryptionKey(name, "A.TEST", 7, 17)
+	key, _, err := k.withVersion(7).table.GetEncryptionKey(name, "A.TEST", 7, 17)
 	require.NoError(t, err)
 	require.Equal(t, someKey, string(key.KeyValue))
 }

@@ -102,13 +102,3 @@ func (c *conf) realmsOf(host, ofClient string) []string {
 	}
 	return slices.Compact([]string{ofClient, cmp.Or(c.defaultRealm(), ofClient)})
 }
-
-// realms returns the realms that have a KDC.
-func (c *conf) realms() (names []string) {
-	for path := range c.values {
-		if parts := strings.Split(path, "\n"); len(parts) == 3 && parts[0] == "realms" && parts[2] == "kdc" {
-			names = append(names, parts[1])
-		}
-	}
-	return names
-}

@@ -6,7 +6,9 @@
 //	keytab.go   the keys of one principal
 //	cache.go    the ticket that kinit has saved
 //	tickets.go  keeps tickets, and fetches each one once for all connections
-//	kdc.go      the requests to the KDCs
+//	login.go    gets the ticket-granting ticket with a key
+//	service.go  gets the ticket for a broker
+//	kdc.go      sends a request to the KDCs of a realm
 //	gssapi.go   the tokens for the broker
 //	errors.go   the words for what a KDC refuses
 //

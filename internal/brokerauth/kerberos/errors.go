@@ -3,16 +3,13 @@ package kerberos
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-var errPanic = errors.New("the library has failed")
+var errPanic = errors.New("coordsvc cannot read a ticket or a response of the KDC; get a new keytab or ticket")
 
 // withoutPanic calls the library, which panics on some damaged input.
 func withoutPanic(call func() error) (err error) {
@@ -27,48 +24,18 @@ func withoutPanic(call func() error) (err error) {
 // These codes are ours. The others are those of a KDC (RFC 4120, section 7.5.9).
 const (
 	noResponse int32 = -1 - iota
+	noKDC            // neither krb5.conf nor DNS names one
+	notKDC           // the server speaks another protocol
 	wrongKey
 	unreadable
 )
-
-var kdcCode = regexp.MustCompile(`KRB Error: \((\d{1,3})\)`)
-
-// codeOf reads the text of a library's error, which has no other place for the cause.
-func codeOf(err error) int32 {
-	text := err.Error()
-	if found := kdcCode.FindStringSubmatch(text); found != nil {
-		code, _ := strconv.ParseInt(found[1], 10, 32)
-		return int32(code)
-	}
-	switch {
-	case strings.Contains(text, "Networking_Error"):
-		return noResponse
-	case strings.Contains(text, "clock skew"):
-		return errorcode.KRB_AP_ERR_SKEW
-	case strings.Contains(text, "matching key not found"), strings.Contains(text, "error decrypting AS_REP"):
-		return wrongKey
-	default:
-		return unreadable
-	}
-}
-
-var missingVersion = regexp.MustCompile(`matching key not found.* kvno: (\d{1,9}) `)
-
-// wantedVersion returns the key version that a KDC has named and the keytab lacks, or 0.
-func wantedVersion(err error) uint32 {
-	found := missingVersion.FindStringSubmatch(fmt.Sprint(err))
-	if found == nil {
-		return 0
-	}
-	version, _ := strconv.ParseUint(found[1], 10, 32)
-	return uint32(version)
-}
 
 // A kdcError says why the KDCs of a realm gave no ticket.
 type kdcError struct {
 	code  int32
 	realm string
 	addrs []string
+	data  []byte // what the KDC has added to its code
 }
 
 func hasCode(err error, code int32) bool {
@@ -80,11 +47,12 @@ func hasCode(err error, code int32) bool {
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
+	case noKDC:
+		return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
+			"and check the letter case of the realm", e.realm, confSetting)
+	case notKDC:
+		return fmt.Sprintf("the server at %s is not a KDC; correct the host and the port (usually 88) for %s in the section [realms] of krb5.conf", e.addrs[0], e.realm)
 	case noResponse:
-		if e.addrs == nil {
-			return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
-				"and check the letter case of the realm", e.realm, confSetting)
-		}
 		const maxNamed = 3
 		return fmt.Sprintf("%s does not respond at %s; check that it runs, and that firewalls let coordsvc reach it", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
 	case errorcode.KRB_AP_ERR_SKEW, errorcode.KRB_AP_ERR_TKT_NYV, errorcode.KDC_ERR_NEVER_VALID:

@@ -68,7 +68,6 @@ includedir DIR/absent
 	require.Equal(t, []string{"first.test:88", "second.test:750", "[2001:db8::1]:88"}, c.kdcs("EU.TEST"))
 	require.Equal(t, []string{"us.test:88"}, c.kdcs("US.TEST"))
 	require.Equal(t, []string{"one.test:88"}, c.kdcs("ONE.TEST"))
-	require.ElementsMatch(t, []string{"EU.TEST", "US.TEST", "ONE.TEST"}, c.realms())
 	require.True(t, c.asksDNS())
 	for host, want := range map[string][]string{
 		"Kafka.a.US.test": {"US.TEST"}, "exact.us.test": {"EXACT.TEST"}, "kafka.bare.test": {"BARE.TEST"}, "us.test": {"MINE.TEST", "EU.TEST"},

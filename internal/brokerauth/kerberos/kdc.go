@@ -1,148 +1,172 @@
 package kerberos
 
 import (
+	"encoding/binary"
+	"errors"
+	"io"
 	"maps"
+	"net"
 	"slices"
 	"time"
 
-	"github.com/jcmturner/gokrb5/v8/client"
 	krbconfig "github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/iana/asnAppTag"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
-	"github.com/jcmturner/gokrb5/v8/iana/nametype"
-	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/messages"
-	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// logIn gets a ticket-granting ticket.
-func (c *conf) logIn(k *keys) (*ticket, error) {
-	return c.askKDCs(k.owner.realm, func(settings *krbconfig.Config) (*ticket, error) {
-		settings.LibDefaults.DefaultTktEnctypeIDs = k.types()
-		t, err := logInOnce(k, settings)
-		if version := wantedVersion(err); version != 0 { // keytabs from ktutil often have the right key, but another version
-			return logInOnce(k.withVersion(version), settings)
-		}
-		return t, err
-	})
-}
-
-func logInOnce(k *keys, settings *krbconfig.Config) (*ticket, error) {
-	library := newLibraryClient(k.owner, k.table, settings)
-	defer library.Destroy()
-	asked := time.Now()
-	request, err := messages.NewASReqForTGT(k.owner.realm, settings, library.Credentials.CName())
-	if err != nil {
-		return nil, err
-	}
-	reply, err := library.ASExchange(k.owner.realm, request, 0)
-	return newTicket(k.owner, &reply.KDCRepFields, asked), err
-}
-
-// ticketFor gets a ticket for a server from the KDCs of its realm. tgt must be valid there.
-func (c *conf) ticketFor(server principal, tgt *ticket) (*ticket, error) {
-	return c.askKDCs(server.realm, func(settings *krbconfig.Config) (*ticket, error) {
-		library := newLibraryClient(tgt.owner, keytab.New(), settings)
-		defer library.Destroy()
-		asked := time.Now()
-		name := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, server.name)
-		_, reply, err := library.TGSREQGenerateAndExchange(name, server.realm, tgt.sealed, tgt.key, false)
-		return newTicket(tgt.owner, &reply.KDCRepFields, asked), err
-	})
-}
-
-// newLibraryClient returns a client for one exchange. Active Directory does not know the negotiation of FAST.
-func newLibraryClient(owner principal, table *keytab.Keytab, settings *krbconfig.Config) *client.Client {
-	return client.NewWithKeytab(owner.name, owner.realm, table, settings, client.DisablePAFXFAST(true))
-}
-
-// nextKDCAfter is how long one KDC may be silent before the next one gets the request too. The library would wait
-// for ten seconds.
-const nextKDCAfter = 500 * time.Millisecond
-
-// These values of udp_preference_limit make the library use only TCP, or UDP first.
 const (
-	overTCP = 1
-	overUDP = 32700
+	// kdcTimeout limits one request to one KDC.
+	kdcTimeout = 5 * time.Second
+	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
+	nextKDCAfter = 500 * time.Millisecond
+	// maxReply is the size of the largest reply in bytes. Even a ticket with many groups is far smaller.
+	maxReply = 1 << 20
+	// maxDatagram is the size of the largest reply over UDP in bytes.
+	maxDatagram = 1 << 16
 )
 
-type exchange func(*krbconfig.Config) (*ticket, error)
-
-// askKDCs returns the first response of a KDC of the realm. It tries TCP first, because many firewalls drop UDP
-// silently. Its error is a *kdcError.
-func (c *conf) askKDCs(realm string, ask exchange) (*ticket, error) {
-	addrs := c.kdcs(realm)
-	if addrs == nil {
-		_, found, _ := c.settings("", "", overTCP).GetKDCs(realm, true) // from DNS, if it may
-		for _, rank := range slices.Sorted(maps.Keys(found)) {
-			addrs = append(addrs, found[rank])
-		}
-	}
-	t, code := c.askInTurn(realm, addrs, overTCP, ask)
-	if t == nil && code == noResponse {
-		t, code = c.askInTurn(realm, addrs, overUDP, ask)
-	}
-	if t == nil {
-		return nil, &kdcError{code: code, realm: realm, addrs: addrs}
-	}
-	return t, nil
+// A kdcList has the KDCs of a realm, for one login or one ticket.
+type kdcList struct {
+	realm  string
+	addrs  []string // the KDC that responded last is first
+	useUDP bool     // no KDC has responded over TCP
 }
 
-// askInTurn returns a ticket, or else the code of the failure. It goes on after a KDC that is sick.
-func (c *conf) askInTurn(realm string, addrs []string, transport int, ask exchange) (*ticket, int32) {
-	failure := noResponse
-	type result struct {
-		ticket *ticket
-		err    error
+// kdcsOf returns the KDCs in krb5.conf, or else those in DNS.
+func (c *conf) kdcsOf(realm string) *kdcList {
+	list := &kdcList{realm: realm, addrs: c.kdcs(realm)}
+	if list.addrs == nil && c.asksDNS() {
+		settings := krbconfig.New()
+		settings.LibDefaults.DNSLookupKDC = true
+		_, found, _ := settings.GetKDCs(realm, true) // without any, ask returns the error
+		for _, rank := range slices.Sorted(maps.Keys(found)) {
+			list.addrs = append(list.addrs, found[rank])
+		}
 	}
-	results := make(chan result, len(addrs))
-	for started, ended := 0, 0; ended < len(addrs); {
+	return list
+}
+
+func (l *kdcList) failure(code int32) *kdcError {
+	return &kdcError{code: code, realm: l.realm, addrs: slices.Sorted(slices.Values(l.addrs))}
+}
+
+// ask returns the first reply of a KDC. If a KDC is silent for the time of patience, the next one gets the request
+// too. It tries TCP first, because many firewalls drop UDP silently. Its error is a *kdcError.
+func (l *kdcList) ask(request []byte, patience time.Duration) ([]byte, error) {
+	if l.addrs == nil {
+		return nil, l.failure(noKDC)
+	}
+	reply, err := l.askInTurn(request, patience)
+	if hasCode(err, noResponse) && !l.useUDP {
+		l.useUDP = true
+		return l.askInTurn(request, patience)
+	}
+	return reply, err
+}
+
+// askInTurn goes on after a KDC that is sick.
+func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, error) {
+	type result struct {
+		index int
+		reply []byte
+		err   error
+	}
+	results := make(chan result, len(l.addrs))
+	failure := l.failure(noResponse)
+	for started, ended := 0, 0; ended < len(l.addrs); {
 		var next <-chan time.Time
-		if started < len(addrs) {
-			settings := c.settings(realm, addrs[started], transport)
-			go func() {
-				var r result
-				r.err = withoutPanic(func() (err error) {
-					r.ticket, err = ask(settings)
-					return err
-				})
-				results <- r
-			}()
+		if started < len(l.addrs) {
+			go func(index int, addr string, useUDP bool) {
+				reply, err := roundTrip(addr, useUDP, request)
+				results <- result{index, reply, err}
+			}(started, l.addrs[started], l.useUDP)
 			started++
-			next = time.After(nextKDCAfter)
+			next = time.After(patience)
 		}
 		select {
 		case <-next:
 		case r := <-results:
-			if r.err == nil {
-				return r.ticket, 0
-			}
-			switch code := codeOf(r.err); code {
-			case noResponse:
-			case unreadable, errorcode.KDC_ERR_SVC_UNAVAILABLE:
-				failure = code
-			default:
-				return nil, code
-			}
 			ended++
+			refused, isRefusal := errors.AsType[messages.KRBError](r.err)
+			switch {
+			case r.err == nil:
+				return r.reply, nil
+			case errors.Is(r.err, errNotKerberos):
+				failure = &kdcError{code: notKDC, realm: l.realm, addrs: []string{l.addrs[r.index]}}
+			case !isRefusal, refused.ErrorCode == errorcode.KRB_ERR_RESPONSE_TOO_BIG: // for UDP, and TCP has failed
+			case refused.ErrorCode == errorcode.KDC_ERR_SVC_UNAVAILABLE:
+				failure = l.failure(refused.ErrorCode)
+			default:
+				l.addrs[0], l.addrs[r.index] = l.addrs[r.index], l.addrs[0]
+				failure = l.failure(refused.ErrorCode)
+				failure.data = refused.EData
+				return nil, failure
+			}
 		}
 	}
 	return nil, failure
 }
 
-// settings returns the library's settings for one exchange, with only one KDC for the realm. The other realms are
-// for referrals. The library shuffles their lists, so no two exchanges may share them.
-func (c *conf) settings(realm, kdc string, transport int) *krbconfig.Config {
-	s := krbconfig.New()
-	s.LibDefaults.DNSLookupKDC = c.asksDNS()
-	s.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
-	s.LibDefaults.UDPPreferenceLimit = transport
-	for _, other := range c.realms() {
-		if other != realm {
-			s.Realms = append(s.Realms, krbconfig.Realm{Realm: other, KDC: c.kdcs(other)})
-		}
+var errNotKerberos = errors.New("the reply is not a Kerberos message")
+
+// roundTrip sends one request to one KDC (RFC 4120, section 7.2). If the KDC refuses, the error is a messages.KRBError.
+func roundTrip(addr string, useUDP bool, request []byte) ([]byte, error) {
+	network, exchange := "tcp", exchangeOverTCP
+	if useUDP {
+		network, exchange = "udp", exchangeOverUDP
 	}
-	if kdc != "" {
-		s.Realms = append(s.Realms, krbconfig.Realm{Realm: realm, KDC: []string{kdc}})
+	dialer := net.Dialer{Deadline: time.Now().Add(kdcTimeout)}
+	conn, err := dialer.Dial(network, addr)
+	if err != nil {
+		return nil, err
 	}
-	return s
+	defer conn.Close()
+	if err := conn.SetDeadline(dialer.Deadline); err != nil {
+		return nil, err
+	}
+	reply, err := exchange(conn, request)
+	if err != nil {
+		return nil, err
+	}
+	if hasTag(reply, asnAppTag.ASREP) || hasTag(reply, asnAppTag.TGSREP) {
+		return reply, nil
+	}
+	var refused messages.KRBError
+	if withoutPanic(func() error { return refused.Unmarshal(reply) }) != nil {
+		return nil, errNotKerberos
+	}
+	return nil, refused
+}
+
+// hasTag reports whether a message begins with the ASN.1 tag of a type.
+func hasTag(message []byte, tag byte) bool {
+	const constructedApplication = 0x60
+	return len(message) > 0 && message[0] == constructedApplication|tag
+}
+
+func exchangeOverTCP(conn net.Conn, request []byte) ([]byte, error) {
+	sized := binary.BigEndian.AppendUint32(nil, uint32(len(request)))
+	if _, err := conn.Write(append(sized, request...)); err != nil {
+		return nil, err
+	}
+	var size uint32
+	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
+		return nil, err
+	}
+	if size > maxReply { // for example the letters HTTP
+		return nil, errNotKerberos
+	}
+	reply := make([]byte, size)
+	_, err := io.ReadFull(conn, reply)
+	return reply, err
+}
+
+func exchangeOverUDP(conn net.Conn, request []byte) ([]byte, error) {
+	if _, err := conn.Write(request); err != nil {
+		return nil, err
+	}
+	reply := make([]byte, maxDatagram)
+	size, err := conn.Read(reply)
+	return reply[:size], err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
@@ -131,16 +132,24 @@ func (k *keys) withVersion(version uint32) *keys {
 	return other
 }
 
+// firstOf returns the key of the first of the types that the keytab has.
+func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
+	for _, keyType := range keyTypes {
+		for _, e := range k.table.Entries {
+			if e.Key.KeyType == keyType {
+				return e.Key, true
+			}
+		}
+	}
+	return key, false
+}
+
 // types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.
 // The others remain for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {
-		has := false
-		for _, e := range k.table.Entries {
-			has = has || e.Key.KeyType == t
-		}
-		if has {
+		if _, has := k.firstOf([]int32{t}); has {
 			own = append(own, t)
 		} else if t != etypeID.RC4_HMAC {
 			others = append(others, t)

@@ -21,12 +21,16 @@ type ticket struct {
 
 func newTicket(owner principal, reply *messages.KDCRepFields, asked time.Time) *ticket {
 	part := &reply.DecryptedEncPart
-	begins := part.StartTime
-	if begins.IsZero() {
-		begins = part.AuthTime
-	}
-	lifetime := part.EndTime.Sub(begins) - time.Second // the KDC counts whole seconds
+	lifetime := part.EndTime.Sub(startOf(reply)) - time.Second // the KDC counts whole seconds
 	return &ticket{owner: owner, sealed: reply.Ticket, key: part.Key, due: asked.Add(lifetime * 4 / 5), ends: asked.Add(lifetime * 19 / 20)}
+}
+
+// startOf returns the time from which a ticket is valid, on the clock of the KDC.
+func startOf(reply *messages.KDCRepFields) time.Time {
+	if start := reply.DecryptedEncPart.StartTime; !start.IsZero() {
+		return start
+	}
+	return reply.DecryptedEncPart.AuthTime
 }
 
 // tickets keeps tickets until they end. It never renews one, because the library cannot recover from a renewal that
@@ -91,7 +95,10 @@ func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *f
 
 func (t *tickets) run(id slotID, s *slot, f *fetch, request func() (*ticket, error)) {
 	defer close(f.done)
-	f.ticket, f.err = request()
+	f.err = withoutPanic(func() (err error) {
+		f.ticket, err = request()
+		return err
+	})
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.fetch = nil

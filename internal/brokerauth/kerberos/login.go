@@ -1,0 +1,111 @@
+package kerberos
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	krbconfig "github.com/jcmturner/gokrb5/v8/config"
+	krbcredentials "github.com/jcmturner/gokrb5/v8/credentials"
+	"github.com/jcmturner/gokrb5/v8/crypto"
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/iana/patype"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+)
+
+// logIn gets a ticket-granting ticket (RFC 4120, section 3.1).
+func (l *kdcList) logIn(k *keys) (*ticket, error) {
+	settings := krbconfig.New()
+	settings.LibDefaults.DefaultTktEnctypeIDs = k.types()
+	asked := time.Now()
+	request, err := messages.NewASReqForTGT(l.realm, settings, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, k.owner.name))
+	if err != nil {
+		return nil, l.failure(unreadable)
+	}
+	encoded, err := l.askWithProof(&request, k)
+	if err != nil {
+		return nil, err
+	}
+	var reply messages.ASRep
+	if reply.Unmarshal(encoded) != nil {
+		return nil, l.failure(unreadable)
+	}
+	// Keytabs from ktutil often have the right key, but another version.
+	table := k.withVersion(uint32(reply.EncPart.KVNO)).table
+	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(table)
+	if _, err := reply.DecryptEncPart(owner); err != nil {
+		return nil, l.failure(wrongKey)
+	}
+	if valid, _ := reply.Verify(settings, owner, request); !valid {
+		return nil, l.invalidReply(&reply.KDCRepFields, settings)
+	}
+	return newTicket(k.owner, &reply.KDCRepFields, asked), nil
+}
+
+// askWithProof sends a request, and repeats it with pre-authentication if the KDC demands that.
+func (l *kdcList) askWithProof(request *messages.ASReq, k *keys) ([]byte, error) {
+	send := func(patience time.Duration) ([]byte, error) {
+		encoded, err := request.Marshal()
+		if err != nil {
+			return nil, l.failure(unreadable)
+		}
+		return l.ask(encoded, patience)
+	}
+	reply, err := send(nextKDCAfter)
+	demand, ok := errors.AsType[*kdcError](err)
+	if !ok || demand.code != errorcode.KDC_ERR_PREAUTH_REQUIRED {
+		return reply, err
+	}
+	proof, err := k.encryptedTimestamp(demand.data)
+	if err != nil {
+		return nil, l.failure(wrongKey)
+	}
+	request.PAData = append(request.PAData, types.PAData{PADataType: patype.PA_ENC_TIMESTAMP, PADataValue: proof})
+	return send(kdcTimeout) // one KDC at a time, because each one would count a wrong key as a failed login
+}
+
+// encryptedTimestamp proves that we have the key (RFC 4120, section 5.2.7.2). hints are those of the KDC's demand.
+func (k *keys) encryptedTimestamp(hints []byte) ([]byte, error) {
+	key, found := k.firstOf(acceptedTypes(hints, k.types()))
+	if !found {
+		return nil, errors.New("the keytab has no key of a type that the KDC accepts")
+	}
+	now, err := types.GetPAEncTSEncAsnMarshalled()
+	if err != nil {
+		return nil, err
+	}
+	encrypted, err := crypto.GetEncryptedData(now, key, keyusage.AS_REQ_PA_ENC_TIMESTAMP, int(k.version))
+	if err != nil {
+		return nil, err
+	}
+	return encrypted.Marshal()
+}
+
+// acceptedTypes returns the key types that a KDC names in its hints. If it names none, all offered types remain.
+func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
+	var all types.PADataSequence
+	_ = all.Unmarshal(hints) // they are optional
+	index := slices.IndexFunc(all, func(hint types.PAData) bool { return hint.PADataType == patype.PA_ETYPE_INFO2 })
+	if index < 0 {
+		return offered
+	}
+	entries, err := all[index].GetETypeInfo2()
+	if err != nil {
+		return offered
+	}
+	for _, entry := range entries {
+		accepted = append(accepted, entry.EType)
+	}
+	return accepted
+}
+
+// invalidReply returns the error for a reply that we could decrypt, but that the library does not accept.
+func (l *kdcList) invalidReply(reply *messages.KDCRepFields, settings *krbconfig.Config) error {
+	if time.Since(startOf(reply)).Abs() > settings.LibDefaults.Clockskew {
+		return l.failure(errorcode.KRB_AP_ERR_SKEW)
+	}
+	return l.failure(unreadable)
+}
