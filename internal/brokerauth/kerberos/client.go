@@ -26,18 +26,7 @@ type Client struct {
 	keytab   *reload.Value[keys]  // nil without one
 	conf     atomic.Pointer[conf] // the last one that could be read
 	tickets  tickets
-	refusal  atomic.Pointer[refusal] // the last one
 }
-
-// A refusal says that the KDC does not take the keys. Each further attempt may count towards a lock of the account.
-type refusal struct {
-	keys *keys
-	err  error
-	at   time.Time
-}
-
-// refusalPause is the time before coordsvc offers refused keys again. A new keytab ends it.
-const refusalPause = 30 * time.Second
 
 // New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
@@ -137,7 +126,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	tgt := current.tgt
 	if tgt == nil {
 		var err error
-		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return c.logIn(conf, current.keys) })
+		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys) })
 		if err != nil {
 			return nil, err
 		}
@@ -161,18 +150,6 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 		}
 	}
 	return nil, unknown
-}
-
-func (c *Client) logIn(conf *conf, k *keys) (*ticket, error) {
-	if last := c.refusal.Load(); last != nil && last.keys == k && time.Since(last.at) < refusalPause {
-		return nil, last.err
-	}
-	tgt, err := conf.kdcsOf(k.owner.realm).logIn(k)
-	explained := explainLogin(err, k)
-	if refusesKey(err) {
-		c.refusal.Store(&refusal{keys: k, err: explained, at: time.Now()})
-	}
-	return tgt, explained
 }
 
 func (c *Client) currentConf() *conf {

@@ -13,7 +13,6 @@ import (
 	"github.com/jcmturner/gokrb5/v8/gssapi"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -108,17 +107,6 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			require.ErrorContains(t, err, c.want)
 		})
 	}
-}
-
-func TestRefusedKeysAreNotOfferedAgain(t *testing.T) {
-	refused := &keys{owner: principal{"app", "A.TEST"}}
-	c := new(Client)
-	c.refusal.Store(&refusal{keys: refused, err: errors.New("old key"), at: time.Now()})
-	noKDC := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_lookup_kdc"): {"false"}}}}
-	_, err := c.logIn(noKDC, refused)
-	require.EqualError(t, err, "old key")
-	_, err = c.logIn(noKDC, &keys{owner: refused.owner, table: keytab.New()})
-	require.ErrorContains(t, err, "knows no KDC", "a new keytab is tried immediately")
 }
 
 func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {

@@ -82,7 +82,9 @@ func explainLogin(err error, k *keys) error {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):
 		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab of a principal that exists", k.owner, principalSetting)
 	case refusesKey(err):
-		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s", k.owner, k.version, keytabSetting)
+		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s. "+
+			"Failed logins can lock the account, so a running coordsvc tries again when the key changes, and otherwise only every %g hours",
+			k.owner, k.version, keytabSetting, refusalPause.Hours())
 	default:
 		return err
 	}

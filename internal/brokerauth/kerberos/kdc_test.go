@@ -26,6 +26,7 @@ func serveTCP(t *testing.T, respond func(request []byte) []byte) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
+	t.Cleanup(offers.Clear) // another test may get the same port
 	serve := func(conn net.Conn) {
 		defer conn.Close()
 		var size uint32
@@ -147,7 +148,6 @@ func strictKDC(t *testing.T, failures *atomic.Int32, delay time.Duration) string
 }
 
 func TestSlowKDCsCountOneFailedLogin(t *testing.T) {
-	t.Parallel()
 	var failures atomic.Int32
 	settings := settingsFor(t, "", strictKDC(t, &failures, 2*nextKDCAfter), strictKDC(t, &failures, 2*nextKDCAfter))
 	_, err := newClient(t, settings).Begin(t.Context(), "kafka.test")
