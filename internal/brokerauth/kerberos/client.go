@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"log/slog"
 	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 
@@ -26,11 +24,12 @@ type Client struct {
 	keytab   *reload.Value[keys]  // nil without one
 	conf     atomic.Pointer[conf] // the last one that could be read
 	tickets  tickets
+	dns      resolver
 }
 
 // New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
-	c := &Client{settings: settings, logger: logger, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
+	c := &Client{settings: settings, logger: logger, dns: net.DefaultResolver, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
 	conf, err := readConf(settings.ConfigFile)
 	if err != nil {
 		return nil, err
@@ -132,7 +131,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 		}
 	}
 	var unknown error // for the first name
-	for name := range namesOf(host) {
+	for name := range conf.namesOf(host, c.dns) {
 		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
 			t, err := conf.ticketInRealm(server, tgt)
@@ -160,25 +159,4 @@ func (c *Client) currentConf() *conf {
 	}
 	c.conf.Store(conf)
 	return conf
-}
-
-// namesOf returns the names that the principal of a broker may have. Kerberos writes hosts in lower case. For an
-// IP address, Java's client asks DNS.
-func namesOf(host string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		names := slices.Compact([]string{strings.ToLower(strings.TrimSuffix(host, ".")), host})
-		for _, name := range names {
-			if !yield(name) {
-				return
-			}
-		}
-		if net.ParseIP(host) == nil {
-			return
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		if found, _ := net.DefaultResolver.LookupAddr(ctx, host); len(found) > 0 {
-			yield(strings.ToLower(strings.TrimSuffix(found[0], ".")))
-		}
-	}
 }

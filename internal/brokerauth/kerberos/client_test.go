@@ -101,7 +101,8 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			}
 			client, err := New(settings, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than the library waits for one KDC
+			client.dns = fixedDNS{}
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than kdcTimeout
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
 			require.ErrorContains(t, err, c.want)

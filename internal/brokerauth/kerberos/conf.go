@@ -64,8 +64,12 @@ func (c *conf) defaultRealm() string { return word(c.first("libdefaults", "defau
 
 // asksDNS reports whether SRV records may name the KDCs. That is the default of MIT Kerberos.
 func (c *conf) asksDNS() bool {
-	value := cmp.Or(c.first("libdefaults", "dns_lookup_kdc"), c.first("libdefaults", "dns_fallback"))
-	return !slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(word(value)))
+	return !isOff(cmp.Or(c.first("libdefaults", "dns_lookup_kdc"), c.first("libdefaults", "dns_fallback")))
+}
+
+// isOff reports whether a value is one of the words for false.
+func isOff(value string) bool {
+	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(word(value)))
 }
 
 // kdcs returns host:port of each KDC of a realm. It leaves out KDC proxies, which need HTTPS.

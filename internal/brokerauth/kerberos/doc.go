@@ -3,6 +3,7 @@
 //
 //	client.go   the way from the files to a token for one broker
 //	conf.go     what coordsvc needs of krb5.conf; profile.go reads its syntax
+//	hosts.go    the names that the principal of a broker may have
 //	keytab.go   the keys of one principal
 //	cache.go    the ticket that kinit has saved
 //	tickets.go  keeps tickets, and fetches each one once for all connections

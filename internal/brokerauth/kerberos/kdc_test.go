@@ -92,6 +92,7 @@ func newClient(t *testing.T, settings config.KafkaKerberos) *Client {
 	t.Helper()
 	client, err := New(settings, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
+	client.dns = fixedDNS{}
 	return client
 }
 

@@ -1,0 +1,46 @@
+package kerberos
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// fixedDNS has one address for all hosts.
+type fixedDNS struct{ reverse, canonical string }
+
+func (fixedDNS) LookupHost(context.Context, string) ([]string, error) {
+	return []string{"192.0.2.1"}, nil
+}
+
+func (d fixedDNS) LookupAddr(context.Context, string) ([]string, error) {
+	return []string{d.reverse}, nil
+}
+
+func (d fixedDNS) LookupCNAME(context.Context, string) (string, error) { return d.canonical, nil }
+
+func TestNamesOfABroker(t *testing.T) {
+	const long = "kafka1.corp.test"
+	usual := fixedDNS{reverse: "Kafka1.corp.test.", canonical: long + "."}
+	for name, c := range map[string]struct {
+		host, mode string
+		dns        resolver
+		want       []string
+	}{
+		"short name":         {"kafka1", "", usual, []string{long, "kafka1"}},
+		"capitals":           {"KAFKA1", "true", usual, []string{long, "kafka1", "KAFKA1"}},
+		"only reverse":       {"kafka1", "", fixedDNS{reverse: long}, []string{long, "kafka1"}},
+		"only search domain": {"kafka1", "", fixedDNS{canonical: long}, []string{long, "kafka1"}},
+		"part of the domain": {"kafka1.corp", "", usual, []string{"kafka1.corp", long}},
+		"full name":          {long, "", usual, []string{long}},
+		"alias":              {"kafka", "", usual, []string{"kafka"}},
+		"off":                {"kafka1", "False # no DNS", nil, []string{"kafka1"}},
+		"fallback":           {"kafka1", "fallback", usual, []string{"kafka1", long}},
+		"IP address":         {"192.0.2.1", "false", usual, []string{"192.0.2.1", long}},
+	} {
+		conf := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_canonicalize_hostname"): {c.mode}}}}
+		require.Equal(t, c.want, slices.Collect(conf.namesOf(c.host, c.dns)), name)
+	}
+}
