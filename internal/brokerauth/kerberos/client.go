@@ -10,8 +10,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
-
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/pool"
@@ -136,11 +134,8 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
 			t, err := conf.ticketInRealm(server, tgt)
 			switch {
-			case hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN):
-				unknown = cmp.Or(unknown, unknownServer(server))
-				continue
-			case errors.Is(err, errNoTrust):
-				unknown = cmp.Or(unknown, noTrust(tgt.owner.realm, realm))
+			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
+				unknown = cmp.Or(unknown, err)
 				continue
 			case err != nil && !hasCode(err, noResponse): // the KDC may have a new key
 				c.tickets.forget(slotID{owner: current.owner}, tgt)

@@ -9,7 +9,7 @@
 //	tickets.go  keeps tickets, and fetches each one once for all connections
 //	login.go    gets the ticket-granting ticket with a key
 //	lockout.go  pauses after the KDC has refused a key
-//	service.go  gets the ticket for a broker
+//	service.go  gets the ticket for a broker, also from another realm
 //	kdc.go      sends a request to the KDCs of a realm
 //	gssapi.go   the tokens for the broker
 //	errors.go   the words for what a KDC refuses

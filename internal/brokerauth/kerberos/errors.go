@@ -90,11 +90,18 @@ func explainLogin(err error, k *keys) error {
 	}
 }
 
+// After these errors, another name or realm of the broker may still work.
+var (
+	errUnknownServer = errors.New("the KDC does not know the broker's principal")
+	errNoTrust       = errors.New("no trust leads")
+)
+
 func unknownServer(server principal) error {
-	return fmt.Errorf("the KDC does not know the broker's principal %s; check kafka.sasl.kerberos.service-name, "+
-		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS", server)
+	return fmt.Errorf("%w %s; check kafka.sasl.kerberos.service-name, "+
+		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS. "+
+		"If the brokers are in another realm, map their domain to it in the section [domain_realm] of krb5.conf", errUnknownServer, server)
 }
 
 func noTrust(from, to string) error {
-	return fmt.Errorf("the realm %s does not trust %s; check the section [domain_realm] of krb5.conf, or use a principal of %s", to, from, to)
+	return fmt.Errorf("%w from the realm %s to %s; check the section [domain_realm] of krb5.conf, or use a principal of %s", errNoTrust, from, to, to)
 }

@@ -8,8 +8,6 @@ import (
 	"github.com/jcmturner/gokrb5/v8/gssapi"
 	"github.com/jcmturner/gokrb5/v8/iana/chksumtype"
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/iana/nametype"
-	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
@@ -23,20 +21,11 @@ var errUnusableTicket = errors.New("coordsvc cannot use the key of its ticket; g
 // firstToken returns a new token each time, because a broker refuses one that it has seen.
 func (t *ticket) firstToken() (token []byte, err error) {
 	err = withoutPanic(func() error {
-		authenticator, err := types.NewAuthenticator(t.owner.realm, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.owner.name))
-		if err != nil {
-			return err
-		}
 		const sizeOfBindings = 16 // which stay zero (4.1.1)
 		flags := make([]byte, 4+sizeOfBindings+4)
 		flags[0] = sizeOfBindings
 		flags[4+sizeOfBindings] = gssapi.ContextFlagInteg
-		authenticator.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: flags}
-		request, err := messages.NewAPReq(t.sealed, t.key, authenticator)
-		if err != nil {
-			return err
-		}
-		encoded, err := request.Marshal()
+		encoded, err := t.present(types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: flags})
 		token = asn1tools.AddASNAppTag(slices.Concat(beforeRequest, encoded), 0)
 		return err
 	})

@@ -2,43 +2,79 @@ package kerberos
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	krbconfig "github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/crypto"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/iana/patype"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-var errNoTrust = errors.New("the realms have no trust")
+const (
+	// trustPrefix begins the name of the principal whose tickets lead into a realm.
+	trustPrefix = "krbtgt/"
+	// maxRealms limits the referrals for one ticket, because KDCs may refer to each other.
+	maxRealms = 10
+)
 
 // ticketInRealm first crosses to the realm of the server, if that is another one.
 func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
 	if own := tgt.owner.realm; server.realm != own {
 		var err error
-		tgt, err = c.kdcsOf(own).ticketFor("krbtgt/"+server.realm, tgt)
-		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
-			return nil, errNoTrust
+		tgt, err = c.followReferrals(principal{trustPrefix + server.realm, own}, tgt)
+		if errors.Is(err, errUnknownServer) {
+			return nil, noTrust(own, server.realm)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	return c.kdcsOf(server.realm).ticketFor(server.name, tgt)
+	return c.followReferrals(server, tgt)
+}
+
+// followReferrals gets a ticket for a server. A KDC that does not have the server may return a ticket for the next
+// realm instead (RFC 6806, section 8). tgt must be valid in server.realm.
+func (c *conf) followReferrals(server principal, tgt *ticket) (*ticket, error) {
+	for range maxRealms {
+		t, err := c.kdcsOf(server.realm).ticketFor(server.name, tgt)
+		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
+			return nil, unknownServer(server)
+		}
+		if err != nil {
+			return nil, err
+		}
+		next, leadsToRealm := strings.CutPrefix(t.server, trustPrefix)
+		if !leadsToRealm || t.server == server.name {
+			return t, nil
+		}
+		server.realm = next
+		tgt = t
+	}
+	return nil, fmt.Errorf("the KDCs keep referring to each other for %s; name the realm of the brokers in the section [domain_realm] of krb5.conf", server.name)
 }
 
 // ticketFor asks for a ticket for a server (RFC 4120, section 3.3). tgt must be valid in the realm of the KDCs.
 func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 	settings := krbconfig.New()
 	settings.LibDefaults.DefaultTGSEnctypeIDs = aesTypes
+	name := types.NewPrincipalName(nametype.KRB_NT_SRV_INST, server)
+	if !strings.HasPrefix(server, trustPrefix) { // a KDC refers only if the request allows it, and names a host
+		settings.LibDefaults.Canonicalize = true
+		name.NameType = nametype.KRB_NT_SRV_HST
+	}
 	asked := time.Now()
 	owner := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, tgt.owner.name)
-	request, err := messages.NewTGSReq(owner, l.realm, settings, tgt.sealed, tgt.key, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, server), false)
+	request, err := messages.NewTGSReq(owner, l.realm, settings, tgt.sealed, tgt.key, name, false)
 	if err != nil {
 		return nil, errUnusableTicket
 	}
-	encoded, err := request.Marshal()
+	encoded, err := tgt.sign(request)
 	if err != nil {
 		return nil, errUnusableTicket
 	}
@@ -54,4 +90,27 @@ func (l *kdcList) ticketFor(server string, tgt *ticket) (*ticket, error) {
 		return nil, l.invalidReply(&reply.KDCRepFields, settings)
 	}
 	return newTicket(tgt.owner, &reply.KDCRepFields, asked), nil
+}
+
+// sign encodes a request with our own authenticator. The library's one has the realm that issued the ticket instead
+// of the client's realm, which fails in a third realm.
+func (t *ticket) sign(request messages.TGSReq) ([]byte, error) {
+	body, err := request.ReqBody.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	cipher, err := crypto.GetEtype(t.key.KeyType)
+	if err != nil {
+		return nil, err
+	}
+	checksum, err := cipher.GetChecksumHash(t.key.KeyValue, body, keyusage.TGS_REQ_PA_TGS_REQ_AP_REQ_AUTHENTICATOR_CHKSUM)
+	if err != nil {
+		return nil, err
+	}
+	proof, err := t.present(types.Checksum{CksumType: cipher.GetHashID(), Checksum: checksum})
+	if err != nil {
+		return nil, err
+	}
+	request.PAData = types.PADataSequence{{PADataType: patype.PA_TGS_REQ, PADataValue: proof}}
+	return request.Marshal()
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 )
@@ -13,6 +14,7 @@ import (
 // A ticket never changes.
 type ticket struct {
 	owner  principal
+	server string          // its name without the realm; empty for a ticket from a cache
 	sealed messages.Ticket // only its server can read it
 	key    types.EncryptionKey
 	// These times are on our clock. From due on, the next use fetches a new ticket.
@@ -22,7 +24,24 @@ type ticket struct {
 func newTicket(owner principal, reply *messages.KDCRepFields, asked time.Time) *ticket {
 	part := &reply.DecryptedEncPart
 	lifetime := part.EndTime.Sub(startOf(reply)) - time.Second // the KDC counts whole seconds
-	return &ticket{owner: owner, sealed: reply.Ticket, key: part.Key, due: asked.Add(lifetime * 4 / 5), ends: asked.Add(lifetime * 19 / 20)}
+	return &ticket{
+		owner: owner, server: part.SName.PrincipalNameString(), sealed: reply.Ticket, key: part.Key,
+		due: asked.Add(lifetime * 4 / 5), ends: asked.Add(lifetime * 19 / 20),
+	}
+}
+
+// present returns an AP-REQ, which has the ticket and proves that we know its key (RFC 4120, section 3.2).
+func (t *ticket) present(checksum types.Checksum) ([]byte, error) {
+	authenticator, err := types.NewAuthenticator(t.owner.realm, types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.owner.name))
+	if err != nil {
+		return nil, err
+	}
+	authenticator.Cksum = checksum
+	request, err := messages.NewAPReq(t.sealed, t.key, authenticator)
+	if err != nil {
+		return nil, err
+	}
+	return request.Marshal()
 }
 
 // startOf returns the time from which a ticket is valid, on the clock of the KDC.

@@ -20,11 +20,15 @@ const (
 	Realm = "BROKERS.TEST"
 	// OtherRealm is a realm that Realm trusts.
 	OtherRealm = "PEOPLE.TEST"
+	// FarRealm is a realm that trusts only Realm, so principals of OtherRealm must pass through Realm.
+	FarRealm = "FAR.TEST"
 	// ClockSkew is how long the KDC and the brokers accept an expired ticket.
 	ClockSkew = 3 * time.Second
 
 	brokerPrincipal = "kafka/localhost@" + Realm
 )
+
+var allRealms = []string{Realm, OtherRealm, FarRealm}
 
 // KDC is a running MIT Kerberos KDC. It uses no Kerberos file of the machine. Every KDC has the
 // same key for kafka/localhost, so tests can share a broker and still stop their own KDC.
@@ -38,26 +42,35 @@ type KDC struct {
 	process *process
 }
 
-// StartKDC starts a KDC for Realm and OtherRealm, and stops it at the end of the test. If a program
+// StartKDC starts a KDC for the three realms, and stops it at the end of the test. If a program
 // of MIT Kerberos is missing, the test fails.
 func StartKDC(t testing.TB) *KDC {
 	t.Helper()
 	k := &KDC{t: t, dir: t.TempDir(), addr: ReserveAddr(t)}
 	var realms, databases string
-	for _, realm := range []string{Realm, OtherRealm} {
+	for _, realm := range allRealms {
 		realms += fmt.Sprintf("%s = {\nkdc = %s\n}\n", realm, k.addr)
 		databases += fmt.Sprintf(databaseSettings, realm, filepath.Join(k.dir, realm))
 	}
 	k.Config = k.write("krb5.conf", fmt.Sprintf(clientSettings, Realm, int(ClockSkew.Seconds()), realms))
 	k.write("kdc.conf", fmt.Sprintf(kdcSettings, k.addr, databases))
-	for _, realm := range []string{Realm, OtherRealm} {
+	for _, realm := range allRealms {
 		k.run("kdb5_util", "-r", realm, "-P", "master", "create", "-s")
-		k.admin(realm, "addprinc", "-pw", "trust", "krbtgt/"+Realm+"@"+OtherRealm)
 	}
+	k.trust(OtherRealm, Realm)
+	k.trust(Realm, FarRealm)
 	k.admin(Realm, "addprinc", "-pw", "broker", brokerPrincipal)
 	k.Start()
 	t.Cleanup(k.Stop)
 	return k
+}
+
+// trust lets the principals of one realm get tickets in another one.
+func (k *KDC) trust(from, to string) {
+	k.t.Helper()
+	for _, realm := range []string{from, to} {
+		k.admin(realm, "addprinc", "-pw", "trust", "krbtgt/"+to+"@"+from)
+	}
 }
 
 const (
@@ -72,11 +85,19 @@ dns_canonicalize_hostname = false
 localhost = %[1]s
 [realms]
 %[3]s`
+	// Only the KDC knows the realms of the domains, and the way to FarRealm.
 	kdcSettings = `[kdcdefaults]
 kdc_listen = %[1]s
 kdc_tcp_listen = %[1]s
 [logging]
 default = STDERR
+[domain_realm]
+.brokers.test = ` + Realm + `
+.far.test = ` + FarRealm + `
+[capaths]
+` + OtherRealm + ` = {
+` + FarRealm + ` = ` + Realm + `
+}
 [realms]
 %[2]s`
 	databaseSettings = `%[1]s = {
@@ -132,7 +153,7 @@ func (k *KDC) Logins(name string) int {
 func (k *KDC) Start() {
 	k.t.Helper()
 	var err error
-	argv := k.command("krb5kdc", "-n", "-r", Realm, "-r", OtherRealm)
+	argv := k.command("krb5kdc", "-n", "-r", Realm, "-r", OtherRealm, "-r", FarRealm)
 	k.process, err = startProcess("the KDC", filepath.Join(k.dir, "log"), k.dir, argv)
 	require.NoError(k.t, err)
 	ctx, cancel := context.WithTimeout(k.t.Context(), startTimeout)
