@@ -189,3 +189,13 @@ func TestNamesThatAMessageMayShow(t *testing.T) {
 		require.False(t, isPrintable(name), "%q", name)
 	}
 }
+
+func TestConfWithACommentInLatin1(t *testing.T) {
+	for _, start := range []string{"", "\ufeff"} {
+		dir := t.TempDir()
+		write(t, dir, "z\u00fcrich", "[libdefaults]\ndefault_realm = A.TEST # Z\xfcrich\n")
+		c, err := readConf(write(t, dir, "krb5.conf", start+"# ge\xe4ndert\ninclude DIR/z\u00fcrich\n"))
+		require.NoError(t, err)
+		require.Equal(t, "A.TEST", c.defaultRealm())
+	}
+}

@@ -1,8 +1,10 @@
 package kerberos
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -60,14 +62,15 @@ func (p *profile) read(path string) error {
 	case p.bytes > reload.MaxTotalSize:
 		return fail(reload.ErrTooMuch)
 	}
-	text, err := textfile.Decode(content)
-	if err != nil || strings.ContainsRune(text, 0) {
+	// Kerberos takes the bytes as they are, so a comment may have any encoding.
+	text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(content)))
+	if err != nil || bytes.ContainsRune(text, 0) {
 		return fail(errors.New("is not a text file; give the path of a krb5.conf"))
 	}
 	p.reading = append(p.reading, info)
 	defer func() { p.reading = p.reading[:len(p.reading)-1] }()
 	var at place
-	for n, line := range strings.Split(text, "\n") {
+	for n, line := range strings.Split(string(text), "\n") {
 		if err := p.readLine(&at, strings.TrimSpace(line), filepath.Dir(path)); err != nil {
 			return fail(fmt.Errorf("line %d: %w", n+1, err))
 		}
