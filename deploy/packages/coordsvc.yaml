@@ -157,6 +157,11 @@ kafka:
       # Keytab for GSSAPI.
       #keytab-file: "/run/secrets/coordsvc.keytab"
 
+      # Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. That is
+      # default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then
+      # /etc/krb5.keytab.
+      #use-default-keytab: false
+
       # Ticket cache for GSSAPI, as kinit -c writes it. coordsvc does not renew its tickets. Without
       # a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.
       #ticket-cache-file: "/tmp/krb5cc_1000"

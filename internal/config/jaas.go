@@ -65,7 +65,7 @@ func (l *Loaded) javaOptionWarnings() []string {
 			warnings = append(warnings, l.OwnNames("KAFKA_OPTS (environment): coordsvc ignores "+option+"; set "+setting+" to the path of that file"))
 		}
 	}
-	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosCache, kerberosUseCache}, l.given) {
+	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache}, l.given) {
 		warn("-Djava.security.auth.login.config", jaasFile)
 	}
 	if !l.given(kerberosConfig) && lookupEnv(l.environ, "KRB5_CONFIG") == "" {

@@ -101,7 +101,7 @@ func overriddenIn(file *clientfile.File, given map[string][]located) map[string]
 		}
 	}
 	// A principal from another source keeps the file's keytab. Otherwise the login would fall back to the default cache.
-	for _, stronger := range []string{kerberosKeytab, kerberosCache, kerberosUseCache} {
+	for _, stronger := range []string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache} {
 		for _, path := range replaces[stronger] {
 			overridden[path] = overridden[path] || given[stronger] != nil
 		}

@@ -60,7 +60,7 @@ var (
 	roleSettings  = []string{"kafka.sasl.aws.role-external-id", "kafka.sasl.aws.sts-region", awsKeyID, awsSecretKey, awsSessionToken}
 	awsSettings   = append([]string{"kafka.sasl.aws.region", "kafka.sasl.aws.profile", "kafka.sasl.aws.role-arn", "kafka.sasl.aws.role-session-name"}, roleSettings...)
 
-	kerberosSettings = []string{jaasFile, kerberosService, kerberosPrincipal, kerberosKeytab, kerberosCache, kerberosUseCache, kerberosConfig}
+	kerberosSettings = []string{jaasFile, kerberosService, kerberosPrincipal, kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache, kerberosConfig}
 )
 
 const (
@@ -76,6 +76,7 @@ const (
 	kerberosService   = kerberosGroup + "service-name"
 	kerberosPrincipal = kerberosGroup + "principal"
 	kerberosKeytab    = kerberosGroup + "keytab-file"
+	kerberosUseKeytab = kerberosGroup + "use-default-keytab"
 	kerberosCache     = kerberosGroup + "ticket-cache-file"
 	kerberosUseCache  = kerberosGroup + "use-ticket-cache"
 	kerberosConfig    = kerberosGroup + "config-file"

@@ -69,12 +69,13 @@ type KafkaSASL struct {
 
 // KafkaKerberos has the settings of GSSAPI. Kerberos has defaults for those that are empty.
 type KafkaKerberos struct {
-	ServiceName     string
-	Principal       string
-	KeytabFile      string
-	TicketCacheFile string
-	UseTicketCache  bool
-	ConfigFile      string
+	ServiceName      string
+	Principal        string
+	KeytabFile       string
+	UseDefaultKeytab bool
+	TicketCacheFile  string
+	UseTicketCache   bool
+	ConfigFile       string
 }
 
 // KafkaOAuth has the settings of the token endpoint for brokers.

@@ -362,6 +362,13 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.KeytabFile },
 	},
 	{
+		Path:    "kafka.sasl.kerberos.use-default-keytab",
+		Default: "false",
+		Doc: "Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. " +
+			"That is default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then /etc/krb5.keytab.",
+		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.UseDefaultKeytab },
+	},
+	{
 		Path:    "kafka.sasl.kerberos.ticket-cache-file",
 		Example: "/tmp/krb5cc_1000",
 		Doc: "Ticket cache for GSSAPI, as kinit -c writes it. " +

@@ -23,10 +23,8 @@ var cacheType = regexp.MustCompile(`^([A-Z]+):(.*)$`)
 
 // cachePath returns the file of a ticket cache. name is the setting, which may be empty.
 func cachePath(name string, c *conf) (string, error) {
-	uid := strconv.Itoa(os.Getuid())
-	usual := "/tmp/krb5cc_" + uid
-	configured := strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).
-		Replace(word(c.first("libdefaults", "default_ccache_name")))
+	usual := "/tmp/krb5cc_" + strconv.Itoa(os.Getuid())
+	configured := expand(word(c.first("libdefaults", "default_ccache_name")))
 	given := cmp.Or(name, os.Getenv("KRB5CCNAME"))
 	name = cmp.Or(given, configured, usual)
 	found := cacheType.FindStringSubmatch(name)

@@ -33,13 +33,16 @@ func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
 		return nil, err
 	}
 	c.conf.Store(conf)
-	if settings.KeytabFile == "" {
+	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
+	if file.Path == "" && settings.UseDefaultKeytab {
+		file = reload.File{Setting: "kafka.sasl.kerberos.use-default-keytab", Path: conf.defaultKeytab()}
+	}
+	if file.Path == "" {
 		if _, err := cachePath(settings.TicketCacheFile, conf); err != nil {
 			return nil, &config.Error{Setting: cacheSetting, Reason: err.Error()}
 		}
 		return c, nil
 	}
-	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
 	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {
 		k, err := readKeytab(contents[0], c.wanted())
 		if err != nil {

@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/config/clientfile"
 )
 
 const (
@@ -60,6 +62,37 @@ func word(value string) string {
 	return ""
 }
 
+// expand replaces the parameters that MIT Kerberos allows in a path.
+func expand(path string) string {
+	uid := strconv.Itoa(os.Getuid())
+	return strings.NewReplacer("%{uid}", uid, "%{euid}", uid, "%{USERID}", uid, "%{TEMP}", os.TempDir(), "%{username}", os.Getenv("USER")).Replace(path)
+}
+
+// defaultKeytab returns the first default keytab that exists, or else the last one. Java allows several names, and
+// without any it looks in the home directory.
+func (c *conf) defaultKeytab() string {
+	var paths []string
+	for name := range strings.FieldsSeq(withoutComment(c.first("libdefaults", "default_keytab_name"))) {
+		path, _ := clientfile.KerberosPath(expand(name))
+		paths = append(paths, path)
+	}
+	if paths == nil {
+		home, _ := os.UserHomeDir()
+		paths = []string{filepath.Join(home, "krb5.keytab"), "/etc/krb5.keytab"}
+	}
+	if found := existing(paths...); found != nil {
+		return found[0]
+	}
+	return paths[len(paths)-1]
+}
+
+func withoutComment(value string) string {
+	if comment := strings.IndexAny(value, "#;"); comment >= 0 {
+		return value[:comment]
+	}
+	return value
+}
+
 func (c *conf) defaultRealm() string { return word(c.first("libdefaults", "default_realm")) }
 
 // asksDNS reports whether SRV records may name the KDCs. That is the default of MIT Kerberos.
@@ -75,10 +108,7 @@ func isOff(value string) bool {
 // kdcs returns host:port of each KDC of a realm. It leaves out KDC proxies, which need HTTPS.
 func (c *conf) kdcs(realm string) (addrs []string) {
 	for _, value := range c.values[pathOf("realms", realm, "kdc")] {
-		if comment := strings.IndexAny(value, "#;"); comment >= 0 {
-			value = value[:comment]
-		}
-		for addr := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
+		for addr := range strings.FieldsFuncSeq(withoutComment(value), func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
 			addr = strings.TrimPrefix(strings.TrimPrefix(addr, "tcp/"), "udp/")
 			if _, _, err := net.SplitHostPort(addr); err != nil {
 				addr = net.JoinHostPort(strings.Trim(addr, "[]"), "88")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
@@ -198,4 +199,26 @@ func TestConfWithACommentInLatin1(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "A.TEST", c.defaultRealm())
 	}
+}
+
+func TestDefaultKeytab(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("HOME", dir)
+	t.Setenv("USER", "app")
+	keytabOf := func(owner string) string {
+		return string(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: owner, Key: someKey}))
+	}
+	write(t, dir, "krb5.keytab", keytabOf("home@A.TEST"))
+	write(t, dir, "app.keytab", keytabOf("app@A.TEST"))
+	for line, want := range map[string]string{
+		"": "home",
+		"default_keytab_name = FILE:DIR/app.keytab # ours":        "app",
+		"default_keytab_name = DIR/absent DIR/%{username}.keytab": "app",
+	} {
+		settings := config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: write(t, dir, "krb5.conf", "[libdefaults]\n"+line)}
+		require.Equal(t, want, newClient(t, settings).keytab.Get().owner.name, line)
+	}
+	conf := write(t, dir, "krb5.conf", "[libdefaults]\ndefault_keytab_name = DIR/absent")
+	_, err := New(config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: conf}, nil)
+	require.ErrorContains(t, err, dir+"/absent")
 }

@@ -14,7 +14,6 @@ const (
 	ticketCacheFile = kerberos + "ticket-cache-file"
 
 	librdkafkaKeytab = "sasl.kerberos.keytab"
-	defaultKeytab    = "/etc/krb5.keytab"
 )
 
 // kerberos translates the login by GSSAPI.
@@ -38,7 +37,7 @@ func (t *translator) kerberosModule(module entry) {
 	// In each pair of names, the first is Sun's and the second is IBM's.
 	useKeytab := t.isTrue(option("useKeyTab"), option("useDefaultKeytab")) || t.has(option("useKeytab"))
 	if useKeytab && !t.kerberosFile(keytabFile, option("keyTab"), option("useKeytab")) {
-		t.give(keytabFile, defaultKeytab, module)
+		t.give(kerberos+"use-default-keytab", "true", module)
 	}
 	useCache := t.isTrue(option("useTicketCache"), option("useDefaultCcache")) || t.has(option("useCcache"))
 	if useCache && !t.kerberosFile(ticketCacheFile, option("ticketCache"), option("useCcache")) {

@@ -299,8 +299,10 @@ config.{{ . }}: {{ $why }}
 {{- if ne (include "coordsvc.setting" (list . "kafka.sasl.kerberos.service-name" "kafka")) "kafka" }}
 config.kafka.sasl.kerberos.service-name: {{ $why }}
 {{- end }}
-{{- if eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true" }}
-config.kafka.sasl.kerberos.use-ticket-cache: {{ $why }}
+{{- range list "kafka.sasl.kerberos.use-default-keytab" "kafka.sasl.kerberos.use-ticket-cache" }}
+{{- if eq (include "coordsvc.boolean" (list $ . "false")) "true" }}
+config.{{ . }}: {{ $why }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if ne $mechanism "AWS_MSK_IAM" }}
@@ -360,7 +362,7 @@ config.{{ . }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- range $clusters }}
 {{- $names = append $names .name }}
 {{- $at := empty .name | ternary "config.kafka" (print "config.clusters." .name) }}
-{{- $keytab := include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
+{{- $keytab := or (include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-default-keytab" "false")) "true") }}
 {{- $cache := or (include "coordsvc.setting" (list . "kafka.sasl.kerberos.ticket-cache-file" "")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true") (has "KRB5CCNAME" $extras) }}
 {{- if not (or $keytab $cache (include "coordsvc.setting" (list . "kafka.sasl.jaas-file" "")) (include "coordsvc.kafkaProperties" .)) }}
 {{ $at }}.sasl.mechanism: GSSAPI needs a keytab or a ticket cache; set {{ empty .name | ternary "secrets" (print "clusterSecrets." .name) }}.kafkaKeytab.name or {{ $at }}.sasl.kerberos.ticket-cache-file
