@@ -134,6 +134,7 @@ func kerberosLogins(t *testing.T, k kerberized) {
 		"keytab of the other realm":    {flags: k.flags(keytabFlag, guestKeytab, principalFlag, guest)},
 		"cache of the other realm":     {flags: k.flags(cacheFlag, k.kdc.Kinit(guest, guestKeytab))},
 		"reverse lookup of the broker": {flags: k.flagsAt(k.Broker(1).AddrOf("SASL_PLAINTEXT"), keytabFlag, keytab)},
+		"shared principal":             {flags: k.flagsAt("alias.test:1", "--kafka-address-map", "alias.test:1="+k.addr("SASL_PLAINTEXT"), keytabFlag, keytab, "--kafka-sasl-kerberos-domain-name", "localhost")},
 		"only AES-128":                 {flags: k.flags(keytabFlag, k.kdc.Add("small", "-e", aes128))},
 		"fewer keys than the KDC":      {flags: k.flags(keytabFlag, withoutFirstKey(t, k.kdc.Add("partial", "-e", aes256+","+aes128)))},
 		"only SHA-2":                   {flags: k.flags(keytabFlag, k.kdc.Add("modern", "-e", sha2))},

@@ -150,6 +150,10 @@ kafka:
       # First part of the brokers' Kerberos principal, SERVICE/HOST.
       #service-name: "kafka"
 
+      # Second part of the brokers' Kerberos principal, if all brokers share one. The default is the
+      # host of each broker.
+      #domain-name: "hadoop.example.com"
+
       # Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the
       # principal of the ticket cache, or the only one in the keytab.
       #principal: "coordsvc@EXAMPLE.COM"

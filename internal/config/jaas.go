@@ -54,7 +54,7 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 	return nil
 }
 
-// javaOptionWarnings returns a warning for each file in KAFKA_OPTS that the Kerberos login of this cluster may need.
+// javaOptionWarnings returns a warning for each option in KAFKA_OPTS that the Kerberos login of this cluster may need.
 func (l *Loaded) javaOptionWarnings() []string {
 	if l.Kafka.SASL.Mechanism != "GSSAPI" {
 		return nil
@@ -62,7 +62,7 @@ func (l *Loaded) javaOptionWarnings() []string {
 	var warnings []string
 	warn := func(option, setting string) {
 		if strings.Contains(lookupEnv(l.environ, "KAFKA_OPTS"), option+"=") {
-			warnings = append(warnings, l.OwnNames("KAFKA_OPTS (environment): coordsvc ignores "+option+"; set "+setting+" to the path of that file"))
+			warnings = append(warnings, l.OwnNames("KAFKA_OPTS (environment): coordsvc ignores "+option+"; set "+setting+" to its value"))
 		}
 	}
 	if !slices.ContainsFunc([]string{kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache}, l.given) {
@@ -70,6 +70,9 @@ func (l *Loaded) javaOptionWarnings() []string {
 	}
 	if !l.given(kerberosConfig) && lookupEnv(l.environ, "KRB5_CONFIG") == "" {
 		warn("-Djava.security.krb5.conf", kerberosConfig)
+	}
+	if !l.given(kerberosDomain) {
+		warn("-Dkerberos.domain.name", kerberosDomain)
 	}
 	return warnings
 }

@@ -60,7 +60,7 @@ var (
 	roleSettings  = []string{"kafka.sasl.aws.role-external-id", "kafka.sasl.aws.sts-region", awsKeyID, awsSecretKey, awsSessionToken}
 	awsSettings   = append([]string{"kafka.sasl.aws.region", "kafka.sasl.aws.profile", "kafka.sasl.aws.role-arn", "kafka.sasl.aws.role-session-name"}, roleSettings...)
 
-	kerberosSettings = []string{jaasFile, kerberosService, kerberosPrincipal, kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache, kerberosConfig}
+	kerberosSettings = []string{jaasFile, kerberosService, kerberosDomain, kerberosPrincipal, kerberosKeytab, kerberosUseKeytab, kerberosCache, kerberosUseCache, kerberosConfig}
 )
 
 const (
@@ -74,6 +74,7 @@ const (
 
 	kerberosGroup     = "kafka.sasl.kerberos."
 	kerberosService   = kerberosGroup + "service-name"
+	kerberosDomain    = kerberosGroup + "domain-name"
 	kerberosPrincipal = kerberosGroup + "principal"
 	kerberosKeytab    = kerberosGroup + "keytab-file"
 	kerberosUseKeytab = kerberosGroup + "use-default-keytab"

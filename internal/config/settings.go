@@ -70,6 +70,7 @@ type KafkaSASL struct {
 // KafkaKerberos has the settings of GSSAPI. Kerberos has defaults for those that are empty.
 type KafkaKerberos struct {
 	ServiceName      string
+	DomainName       string
 	Principal        string
 	KeytabFile       string
 	UseDefaultKeytab bool

@@ -349,6 +349,13 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.ServiceName },
 	},
 	{
+		Path:    "kafka.sasl.kerberos.domain-name",
+		Example: "hadoop.example.com",
+		Doc:     "Second part of the brokers' Kerberos principal, if all brokers share one. The default is the host of each broker.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.DomainName },
+	},
+	{
 		Path:    "kafka.sasl.kerberos.principal",
 		Example: "coordsvc@EXAMPLE.COM",
 		Doc:     "Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the principal of the ticket cache, or the only one in the keytab.",

@@ -43,6 +43,7 @@ var choices = map[string][]any{
 	"kafka.sasl.oauth.ca-file":               {"/a", ""},
 	"kafka.sasl.oauth.extensions":            {"a=b", []string{"a=b", "c=d"}, []string{}, "a", "1=b", "a=b,a=c", "auth=b"},
 	"kafka.sasl.kerberos.service-name":       {"a", "kafka", ""},
+	"kafka.sasl.kerberos.domain-name":        {"a", ""},
 	"kafka.sasl.kerberos.principal":          {"a", ""},
 	"kafka.sasl.kerberos.keytab-file":        {"/a", ""},
 	"kafka.sasl.kerberos.use-default-keytab": {true, false},

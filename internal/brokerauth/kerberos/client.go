@@ -94,6 +94,7 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	if err != nil {
 		return nil, err
 	}
+	host = cmp.Or(c.settings.DomainName, host)
 	id := slotID{current.owner, host}
 	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetch(current, host) })
 	if err != nil && ctx.Err() != nil {

@@ -99,6 +99,7 @@ var (
 func unknownServer(server principal) error {
 	return fmt.Errorf("%w %s; check kafka.sasl.kerberos.service-name, "+
 		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS. "+
+		"If all brokers share one principal, put its host into kafka.sasl.kerberos.domain-name. "+
 		"If the brokers are in another realm, map their domain to it in the section [domain_realm] of krb5.conf", errUnknownServer, server)
 }
 

@@ -4,8 +4,12 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // fixedDNS has one address for all hosts.
@@ -43,4 +47,12 @@ func TestNamesOfABroker(t *testing.T) {
 		conf := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_canonicalize_hostname"): {c.mode}}}}
 		require.Equal(t, c.want, slices.Collect(conf.namesOf(c.host, c.dns)), name)
 	}
+}
+
+func TestBrokersShareOnePrincipal(t *testing.T) {
+	settings := settingsFor(t, "", refusingKDC(t, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN))
+	settings.DomainName = "all.test"
+	settings.TicketCacheFile = write(t, t.TempDir(), "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))
+	_, err := newClient(t, settings).Begin(t.Context(), "kafka1.test")
+	require.ErrorContains(t, err, "principal kafka/all.test@A.TEST;")
 }

@@ -27,6 +27,7 @@ func (t *translator) kerberos() {
 		t.librdkafkaKerberos()
 	}
 	t.serviceName()
+	t.value(kerberos+"domain-name", "kerberos.domain.name", "sasl.kerberos.domain.name") // from the clients of some vendors
 	t.kinitCommand()
 }
 

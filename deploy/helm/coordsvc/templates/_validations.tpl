@@ -291,7 +291,7 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafk
 {{- if include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
 {{ include "coordsvc.whereFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}: {{ $why }}
 {{- end }}
-{{- range list "kafka.sasl.jaas-file" "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
+{{- range list "kafka.sasl.jaas-file" "kafka.sasl.kerberos.domain-name" "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: {{ $why }}
 {{- end }}
