@@ -86,7 +86,11 @@ func (b *broker) dialSucceeded(cn *conn) {
 
 func (b *broker) dialFailed(err error, now int64) {
 	b.note(err)
-	b.health.dialFailed(KindOf(err), b.open() > 0, now)
+	kind := KindOf(err)
+	if IsLoginOutage(err) { // nobody has refused the credentials, so no account can be locked
+		kind = Unreachable
+	}
+	b.health.dialFailed(kind, b.open() > 0, now)
 	b.logTrouble("broker cannot be connected to", err, now)
 }
 

@@ -14,7 +14,8 @@ import (
 //	----------------------------------------  ---------------------------  ------------------------------------
 //	a dial failed                             no dial                      after 0.1 s, 0.2 s, ... 1 s
 //	  in the TLS handshake                    no dial                      after 1 s, 2 s, 4 s, 5 s
-//	  in the SASL authentication              no dial                      after 1 s, 2 s, ... 30 s
+//	  in the SASL authentication, unless it   no dial                      after 1 s, 2 s, ... 30 s
+//	    is a [LoginOutageError]
 //	  and no other connection is open         avoided                      a dial succeeds
 //	it closed a connection instead of         not avoided: the pool        the next dial decides
 //	  responding                                closes its idle ones, too

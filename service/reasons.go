@@ -195,7 +195,7 @@ func generalContractOf(e *pool.Error) Contract {
 		return c
 	}
 	if e.Kind != pool.Unsupported {
-		return ContractOfReason(reasonOf(e.Kind))
+		return ContractOfReason(reasonOfError(e.Kind, e))
 	}
 	ours := kafkawire.Supported(kafkawire.APIKeyFindCoordinator)
 	if _, err := kafkawire.Negotiate(ours, e.Have); err != nil {
@@ -210,6 +210,14 @@ func noVersion() Contract {
 	c.Kafka, c.Code = false, kafkawire.ErrNone
 	c.Do = "check the host and the port in kafka.brokers: they must be a broker's"
 	return c
+}
+
+// reasonOfError is like reasonOf, but makes the outage of a token endpoint, a KDC or AWS retriable.
+func reasonOfError(k pool.ErrorKind, err error) Reason {
+	if k == pool.SASLFailed && pool.IsLoginOutage(err) {
+		return ReasonBrokerUnreachable
+	}
+	return reasonOf(k)
 }
 
 // reasonOf translates the kinds of the pool's errors.

@@ -106,7 +106,7 @@ func brokerErrorToProto(e *pool.BrokerError) *coordsvcv1.BrokerError {
 		return nil
 	}
 	return &coordsvcv1.BrokerError{
-		Reason: string(reasonOf(e.Kind)), Message: e.Message, Time: timestamppb.New(e.Time),
+		Reason: string(reasonOfError(e.Kind, e.Err())), Message: e.Message, Time: timestamppb.New(e.Time),
 		Cause: e.Cause, Advice: cmp.Or(e.Advice, pool.WithSettingNames(e.Err(), generalAdvice(e.Kind))),
 	}
 }

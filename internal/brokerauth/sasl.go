@@ -2,6 +2,7 @@ package brokerauth
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"strings"
 
@@ -22,7 +23,7 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &pool.SASL{Mechanism: settings.Mechanism, Sign: signer.Message}, nil
+		return &pool.SASL{Mechanism: settings.Mechanism, Sign: signWith(signer)}, nil
 	}
 	if settings.Mechanism == pool.MechanismGSSAPI {
 		client, err := kerberos.New(settings.Kerberos, logger)
@@ -78,6 +79,17 @@ func credentialOf(kafka *config.Kafka, logger *slog.Logger) (credential, error) 
 		return nil, err
 	}
 	return func(context.Context) (string, error) { return secret(), nil }, nil
+}
+
+// signWith returns the function Sign of [pool.SASL].
+func signWith(signer *mskiam.Signer) func(context.Context, string) (string, error) {
+	return func(ctx context.Context, host string) (string, error) {
+		message, err := signer.Message(ctx, host)
+		if errors.Is(err, mskiam.ErrOutage) {
+			return "", &pool.LoginOutageError{Service: "the AWS endpoint", Err: err}
+		}
+		return message, err
+	}
 }
 
 func newSigner(kafka *config.Kafka, logger *slog.Logger) (*mskiam.Signer, error) {

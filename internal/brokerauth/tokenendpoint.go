@@ -81,7 +81,11 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	}
 	token, err := e.authenticate(context.WithValue(ctx, oauth2.HTTPClient, e.client()), request)
 	if err != nil {
-		return nil, e.failed(e.explain(err, request.ClientSecret, secrets...))
+		failure := e.failed(e.explain(err, request.ClientSecret, secrets...))
+		if isOutage(err) {
+			failure = asOutage(failure)
+		}
+		return nil, failure
 	}
 	refresh.current = cmp.Or(token.RefreshToken, refresh.current)
 	if strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {

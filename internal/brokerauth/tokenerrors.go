@@ -11,7 +11,9 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // explain returns the error without the secrets of the request, which the endpoint may have
@@ -36,6 +38,9 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 		if doubt := envproxy.Doubt(e.settings.TokenEndpointURL, refused.Response.StatusCode); doubt != "" && refused.ErrorCode == "" {
 			return errors.New("the request got " + text + "; " + doubt)
 		}
+		if isOutage(err) {
+			return errors.New("it answered " + text)
+		}
 		return errors.New("it answered " + text + "; check kafka.sasl.oauth.*")
 	case errors.As(err, &unknownCA):
 		return fmt.Errorf("its certificate is from a CA that is not trusted here; add the CA to kafka.sasl.oauth.ca-file: %w", unknownCA)
@@ -46,6 +51,27 @@ func (e *tokenEndpoint) explain(err error, clientSecret string, others ...string
 		return errors.New(text)
 	}
 	return err
+}
+
+// isOutage reports whether the same request may get a token later. The error code counts more than the status,
+// because some endpoints send any code with 400 or with 500 (RFC 6749, sections 4.1.2.1 and 5.2).
+func isOutage(err error) bool {
+	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
+		return outage.InNetwork(err)
+	}
+	switch refused.ErrorCode {
+	case "server_error", "temporarily_unavailable":
+		return true
+	case invalidClient, "invalid_grant", "invalid_scope", "unauthorized_client", "unsupported_grant_type":
+		return false
+	default:
+		return outage.InStatus(refused.Response.StatusCode)
+	}
+}
+
+func asOutage(err error) error {
+	return &pool.LoginOutageError{Service: "the token endpoint", Err: err}
 }
 
 // minQuerySecret is the length of the shortest value in a query that counts as a secret. To

@@ -90,10 +90,55 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 	require.Equal(t, "one", token)
 	require.Contains(t, log.String(), "cannot fetch a new token for the brokers")
 	tokens.token.Expiry = now.Add(time.Second)
+	tokens.outageAt = time.Now().Add(time.Hour) // the pause lasts, however slow the test is
 	_, err = tokens.current(t.Context())
-	require.ErrorContains(t, err, "it answered 503 Service Unavailable; check kafka.sasl.oauth.*")
+	require.ErrorContains(t, err, "it answered 503 Service Unavailable")
 	require.NotContains(t, err.Error()+log.String(), "hunter2")
-	require.EqualValues(t, 3, asked.Load(), "once for each attempt")
+	require.EqualValues(t, 2, asked.Load(), "brokers share the pause after an outage")
+
+	broken.Store(false)
+	tokens.outageAt = time.Now().Add(-time.Second)
+	_, err = tokens.current(t.Context())
+	require.NoError(t, err)
+}
+
+func TestOutagesOfTheTokenEndpoint(t *testing.T) {
+	serving := func(handler http.HandlerFunc) string {
+		server := httptest.NewServer(handler)
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	answer := func(status int, code string) string {
+		return serving(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(status)
+			_ = json.NewEncoder(w).Encode(map[string]string{"error": code})
+		})
+	}
+	for name, test := range map[string]struct {
+		endpoint string
+		isOutage bool
+	}{
+		"500":                {answer(http.StatusInternalServerError, ""), true},
+		"503":                {answer(http.StatusServiceUnavailable, ""), true},
+		"429":                {answer(http.StatusTooManyRequests, "too_many_requests"), true},
+		"400 for an outage":  {answer(http.StatusBadRequest, "temporarily_unavailable"), true},
+		"refused connection": {"http://" + kafkatest.ReserveAddr(t), true},
+		"closed connection":  {serving(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }), true},
+		"401":                {answer(http.StatusUnauthorized, "invalid_client"), false},
+		"404":                {answer(http.StatusNotFound, ""), false},
+		"500 for a refusal":  {answer(http.StatusInternalServerError, "invalid_client"), false},
+		"unknown CA":         {newStrictEndpoint(t, true).URL, false},
+		"no TLS":             {strings.Replace(answer(http.StatusOK, ""), "http:", "https:", 1), false},
+	} {
+		settings := oauthSettings(test.endpoint, "hunter2").OAuth
+		_, err := startTokens(t, &settings, slog.New(slog.DiscardHandler)).current(t.Context())
+		require.ErrorContains(t, err, "token endpoint "+test.endpoint, name)
+		require.Equal(t, test.isOutage, pool.IsLoginOutage(err), "%s: %v", name, err)
+		if test.isOutage {
+			require.NotContains(t, err.Error(), "kafka.sasl", name)
+		}
+	}
 }
 
 func startTokens(t *testing.T, settings *config.KafkaOAuth, logger *slog.Logger) *tokens {
@@ -149,6 +194,7 @@ func TestTokenEndpointsThatRefuse(t *testing.T) {
 			require.ErrorContains(t, err, test.says)
 			require.ErrorContains(t, err, test.endpoint)
 			require.NotContains(t, err.Error(), "hunter2")
+			require.Equal(t, name == "refused" || name == "silence", pool.IsLoginOutage(err))
 			require.Equal(t, 1, strings.Count(err.Error(), test.endpoint), "%v", err)
 		})
 	}
@@ -335,4 +381,14 @@ func TestSecretInTheQueryOfTheEndpoint(t *testing.T) {
 	_, err = tokens.endpoint.fetch(ctx)
 	require.EqualError(t, err, name+"context canceled")
 	endpoint.Close()
+}
+
+func TestOutageOfAWSIsALoginOutage(t *testing.T) {
+	t.Setenv("AWS_ENDPOINT_URL_STS", "http://"+kafkatest.ReserveAddr(t))
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	aws := config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}
+	sasl, err := SASL(config.Kafka{SASL: config.KafkaSASL{Mechanism: pool.MechanismAWSMSKIAM, AWS: aws}}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	_, err = sasl.Sign(t.Context(), "kafka.test")
+	require.True(t, pool.IsLoginOutage(err), "%v", err)
 }

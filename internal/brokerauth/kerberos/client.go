@@ -98,7 +98,10 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	id := slotID{current.owner, host}
 	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetch(current, host) })
 	if err != nil && ctx.Err() != nil {
-		return nil, c.silence(current.owner, host)
+		err = c.silence(current.owner, host)
+	}
+	if isOutage(err) {
+		return nil, &pool.LoginOutageError{Service: "the KDC", Err: err}
 	}
 	if err != nil {
 		return nil, err
@@ -114,9 +117,6 @@ func (c *Client) silence(owner principal, host string) error {
 	var addrs []string
 	for _, realm := range realms {
 		addrs = append(addrs, conf.kdcs(realm)...)
-	}
-	if addrs == nil {
-		addrs = []string{"the address in DNS"}
 	}
 	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
 }
@@ -141,7 +141,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
 				unknown = cmp.Or(unknown, err)
 				continue
-			case err != nil && !hasCode(err, noResponse): // the KDC may have a new key
+			case err != nil && !isOutage(err): // the KDC may have a new key
 				c.tickets.forget(slotID{owner: current.owner}, tgt)
 			}
 			return t, err

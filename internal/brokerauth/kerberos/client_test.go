@@ -19,6 +19,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
@@ -81,6 +82,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 		"unknown broker":          {[]int32{errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN}, true, "the KDC does not know the broker's principal kafka/kafka-1.test@A.TEST; check "},
 		"only RC4":                {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
 		"silent":                  {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
+		"sick":                    {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE}, false, "the KDC of A.TEST says that it is unavailable"},
 		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"the first one is sick":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"no KDC":                  {nil, false, "coordsvc knows no KDC of the realm A.TEST; name one "},
@@ -106,6 +108,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
 			require.ErrorContains(t, err, c.want)
+			require.Equal(t, name == "silent" || name == "sick", pool.IsLoginOutage(err))
 		})
 	}
 }

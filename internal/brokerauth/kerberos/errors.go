@@ -53,8 +53,13 @@ func (e *kdcError) Error() string {
 	case notKDC:
 		return fmt.Sprintf("the server at %s is not a KDC; correct the host and the port (usually 88) for %s in the section [realms] of krb5.conf", e.addrs[0], e.realm)
 	case noResponse:
+		if e.addrs == nil {
+			return fmt.Sprintf("DNS or %s does not respond, and the section [realms] of krb5.conf names no KDC of this realm", kdc)
+		}
 		const maxNamed = 3
-		return fmt.Sprintf("%s does not respond at %s; check that it runs, and that firewalls let coordsvc reach it", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
+		return fmt.Sprintf("%s does not respond at %s", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
+	case errorcode.KDC_ERR_SVC_UNAVAILABLE:
+		return kdc + " says that it is unavailable"
 	case errorcode.KRB_AP_ERR_SKEW, errorcode.KRB_AP_ERR_TKT_NYV, errorcode.KDC_ERR_NEVER_VALID:
 		return fmt.Sprintf("the clocks of this machine and of %s differ too much; synchronize them, for example with NTP", kdc)
 	case errorcode.KRB_AP_ERR_TKT_EXPIRED:
@@ -70,6 +75,11 @@ func (e *kdcError) Error() string {
 	default:
 		return fmt.Sprintf("%s refuses with the Kerberos error %s; search its log for the cause", kdc, errorcode.Lookup(e.code))
 	}
+}
+
+// isOutage reports whether the same request may get a ticket later.
+func isOutage(err error) bool {
+	return hasCode(err, noResponse) || hasCode(err, errorcode.KDC_ERR_SVC_UNAVAILABLE)
 }
 
 func refusesKey(err error) bool {

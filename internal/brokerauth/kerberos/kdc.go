@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"maps"
 	"net"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
-	krbconfig "github.com/jcmturner/gokrb5/v8/config"
 	"github.com/jcmturner/gokrb5/v8/iana/asnAppTag"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
@@ -28,20 +28,21 @@ const (
 
 // A kdcList has the KDCs of a realm, for one login or one ticket.
 type kdcList struct {
-	realm  string
-	addrs  []string // the KDC that responded last is first
-	useUDP bool     // no KDC has responded over TCP
+	realm     string
+	addrs     []string // the KDC that responded last is first
+	dnsFailed bool     // DNS has not responded, so it may know KDCs
+	useUDP    bool     // no KDC has responded over TCP
 }
 
 // kdcsOf returns the KDCs in krb5.conf, or else those in DNS.
 func (c *conf) kdcsOf(realm string) *kdcList {
 	list := &kdcList{realm: realm, addrs: c.kdcs(realm)}
 	if list.addrs == nil && c.asksDNS() {
-		settings := krbconfig.New()
-		settings.LibDefaults.DNSLookupKDC = true
-		_, found, _ := settings.GetKDCs(realm, true) // without any, ask returns the error
-		for _, rank := range slices.Sorted(maps.Keys(found)) {
-			list.addrs = append(list.addrs, found[rank])
+		_, records, err := net.LookupSRV("kerberos", "tcp", realm)
+		failed, ok := errors.AsType[*net.DNSError](err)
+		list.dnsFailed = ok && !failed.IsNotFound && len(records) == 0
+		for _, record := range records[:min(len(records), maxKDCs)] {
+			list.addrs = append(list.addrs, net.JoinHostPort(strings.TrimSuffix(record.Target, "."), strconv.Itoa(int(record.Port))))
 		}
 	}
 	return list
@@ -54,6 +55,9 @@ func (l *kdcList) failure(code int32) *kdcError {
 // ask returns the first reply of a KDC. If a KDC is silent for the time of patience, the next one gets the request
 // too. It tries TCP first, because many firewalls drop UDP silently. Its error is a *kdcError.
 func (l *kdcList) ask(request []byte, patience time.Duration) ([]byte, error) {
+	if l.dnsFailed {
+		return nil, l.failure(noResponse)
+	}
 	if l.addrs == nil {
 		return nil, l.failure(noKDC)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
@@ -22,6 +23,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/logging"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/text/envproxy"
 )
@@ -152,6 +154,8 @@ func (s *source) explainLoad(err error) error {
 func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
 	credentials, err := provider.Retrieve(ctx)
 	switch {
+	case isOutage(err):
+		return aws.Credentials{}, s.explainOutage(err)
 	case err != nil:
 		return aws.Credentials{}, explain(err, s.route())
 	case credentials.Expired():
@@ -159,6 +163,44 @@ func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider)
 			credentials.Expires.UTC().Format(time.RFC3339), credentials.Source)
 	}
 	return credentials, nil
+}
+
+// ErrOutage is in the errors that say that AWS is unreachable or overloaded.
+var ErrOutage = errors.New("cannot issue credentials now")
+
+// isOutage reports whether AWS may issue the credentials later.
+func isOutage(err error) bool {
+	var response interface{ HTTPStatusCode() int }
+	var refused smithy.APIError
+	var request *smithy.OperationError
+	switch {
+	case errors.As(err, new(*processcreds.ProviderError)):
+		return false
+	case errors.As(err, &response) && outage.InStatus(response.HTTPStatusCode()):
+		return true
+	case errors.As(err, &refused): // STS sends these with the status 400
+		_, throttled := retry.DefaultThrottleErrorCodes[refused.ErrorCode()]
+		return throttled || refused.ErrorCode() == "IDPCommunicationError"
+	case errors.As(err, &request) && request.Service() == imds.ServiceID: // most machines have no such service
+		return false
+	default:
+		return outage.InNetwork(err)
+	}
+}
+
+// explainOutage names the endpoint.
+func (s *source) explainOutage(err error) error {
+	endpoint := "AWS"
+	if last := s.lastURL.Load(); last != nil {
+		endpoint = "the AWS endpoint " + last.Host + s.route()
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%s %w, because it did not respond within kafka.dial-timeout: %w", endpoint, ErrOutage, err)
+	}
+	if proxy := envproxy.Fault(err); proxy != nil {
+		err = proxy
+	}
+	return fmt.Errorf("%s %w: %w", endpoint, ErrOutage, err)
 }
 
 // explain puts the cause and the fix before the text of the SDK.
@@ -175,8 +217,6 @@ func explain(err error, route string) error {
 		return fmt.Errorf("found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: %w", err)
 	case proxy != nil:
 		return fmt.Errorf("cannot get AWS credentials: %w", proxy)
-	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches the AWS endpoint%s: %w", route, err)
 	default:
 		return fmt.Errorf("cannot get AWS credentials%s: %w", route, err)
 	}

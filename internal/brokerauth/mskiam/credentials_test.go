@@ -219,6 +219,36 @@ func TestRefusedRole(t *testing.T) {
 	require.EqualError(t, err, "AWS refused to issue credentials; check the IAM role and its trust policy: AccessDenied: not authorized to perform sts:AssumeRole")
 }
 
+func TestOutagesOfAWS(t *testing.T) {
+	answer := func(status int, code string) string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			fmt.Fprintf(w, `<ErrorResponse><Error><Code>%s</Code><Message>no</Message></Error></ErrorResponse>`, code)
+		}))
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	t.Setenv("AWS_MAX_ATTEMPTS", "1")
+	for endpoint, isOutage := range map[string]bool{
+		answer(http.StatusServiceUnavailable, "ServiceUnavailable"): true,
+		answer(http.StatusBadRequest, "Throttling"):                 true,
+		answer(http.StatusBadRequest, "IDPCommunicationError"):      true,
+		"http://" + kafkatest.ReserveAddr(t):                        true,
+		answer(http.StatusForbidden, "AccessDenied"):                false,
+		answer(http.StatusBadRequest, "ExpiredTokenException"):      false,
+	} {
+		t.Setenv("AWS_ENDPOINT_URL_STS", endpoint)
+		s, err := New(config.KafkaAWS{RoleARN: aRole}, slog.New(slog.DiscardHandler))
+		require.NoError(t, err)
+		_, err = s.Message(t.Context(), mskHost)
+		require.Error(t, err)
+		require.Equal(t, isOutage, errors.Is(err, ErrOutage), "%v", err)
+		if isOutage {
+			require.ErrorContains(t, err, "the AWS endpoint "+strings.TrimPrefix(endpoint, "http://")+" cannot issue credentials now")
+		}
+	}
+}
+
 // While AWS is silent, each connection waits only until its own deadline. Then all use the response.
 func TestSilentAWS(t *testing.T) {
 	aws := newIssuer(t)
@@ -235,7 +265,8 @@ func TestSilentAWS(t *testing.T) {
 	defer cancel()
 	_, err = s.Message(ctx, mskHost)
 	require.ErrorIs(t, err, context.DeadlineExceeded)
-	require.ErrorContains(t, err, "AWS did not issue credentials within kafka.dial-timeout; check that this machine reaches")
+	require.ErrorContains(t, err, "did not respond within kafka.dial-timeout")
+	require.ErrorIs(t, err, ErrOutage)
 	close(aws.hold)
 	require.NoError(t, <-patient)
 	_, _, err = login(t, s)
@@ -246,6 +277,7 @@ func TestSilentAWS(t *testing.T) {
 // This is the SDK's error after a search without success. No test searches as far as the metadata address.
 func TestNoCredentials(t *testing.T) {
 	sdk := fmt.Errorf("no EC2 IMDS role found, %w", &smithy.OperationError{ServiceID: imds.ServiceID, OperationName: "GetMetadata", Err: errors.New("connection refused")})
+	require.False(t, isOutage(sdk))
 	require.ErrorContains(t, explain(sdk, ""), "found no AWS credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile in kafka.sasl.aws.profile, or give this machine or Pod an IAM role: no EC2")
 }
 

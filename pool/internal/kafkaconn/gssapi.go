@@ -27,7 +27,7 @@ func needsKerberos(s *SASL) error {
 func beginGSSAPI(ctx context.Context, c *Conn) (conversation, string, error) {
 	login, err := c.cfg.SASL.Kerberos(ctx, c.host())
 	if err != nil {
-		return nil, "", Advise(asPrintable(err), "")
+		return nil, "", adviseOnLogin(err, "")
 	}
 	return &gssapi{KerberosLogin: login}, "", nil
 }

@@ -84,7 +84,7 @@ func (s *SASL) credential(ctx context.Context) (string, error) {
 	secret, err := s.Credential(ctx)
 	switch {
 	case err != nil:
-		return "", Advise(fmt.Errorf("no credential to authenticate with: %w", asPrintable(err)), "check kafka.sasl.*")
+		return "", adviseOnLogin(fmt.Errorf("no credential to authenticate with: %w", err), "check kafka.sasl.*")
 	case secret == "":
 		return "", Advise(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
 	}
@@ -113,7 +113,7 @@ func beginOAuthBearer(ctx context.Context, c *Conn) (conversation, string, error
 func beginIAM(ctx context.Context, c *Conn) (conversation, string, error) {
 	message, err := c.cfg.SASL.Sign(ctx, c.host())
 	if err != nil {
-		return nil, "", Advise(asPrintable(err), "")
+		return nil, "", adviseOnLogin(err, "")
 	}
 	return &oneMessage{message: message}, message, nil
 }

@@ -1,0 +1,27 @@
+package kafkaconn
+
+import "errors"
+
+// A LoginOutageError says that the service that issues the credentials is unreachable or overloaded. Nobody has
+// refused the credentials, so the login may succeed at any moment.
+type LoginOutageError struct {
+	// Service names that service in a sentence, such as "the KDC".
+	Service string
+	Err     error
+}
+
+func (e *LoginOutageError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *LoginOutageError) Unwrap() error { return e.Err }
+
+// IsLoginOutage reports whether err's chain has a [LoginOutageError].
+func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError)) }
+
+// adviseOnLogin returns the error for a failure of one of the functions in [SASL]. advice is for all causes but an outage.
+func adviseOnLogin(err error, advice string) error {
+	if outage, ok := errors.AsType[*LoginOutageError](err); ok {
+		advice = "retry, and if the error persists, check that " + outage.Service + " is up and that coordsvc can reach it"
+	}
+	return Advise(asPrintable(err), advice)
+}
