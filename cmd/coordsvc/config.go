@@ -3,10 +3,10 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -161,7 +161,7 @@ func settingsTable(w io.Writer, s style, entries []config.Entry) error {
 }
 
 // settingsYAML writes a settings file. Secrets and settings without a value are comments. YAML
-// reads JSON strings unchanged.
+// knows all escapes of Go's strings, which also hide control and direction characters.
 func settingsYAML(w io.Writer, entries []config.Entry) error {
 	var b strings.Builder
 	var groups []string // of the last setting
@@ -172,12 +172,9 @@ func settingsYAML(w io.Writer, entries []config.Entry) error {
 		if e.Value == "" || strings.Contains(e.Value, config.Redacted) {
 			comment = "# "
 		}
-		value, err := json.Marshal(e.Value)
-		if err != nil {
-			return err
-		}
+		value := strconv.Quote(e.Value)
 		if e.Type() == "boolean" || e.Type() == "integer" || e.Type() == "number" || e.Type() == "duration" {
-			value = []byte(e.Value)
+			value = e.Value
 		}
 		fmt.Fprintf(&b, "%s%s%s: %s # %s\n", strings.Repeat("  ", len(groups)), comment, path[len(path)-1], value, displayText(e.Origin.String()))
 	}
