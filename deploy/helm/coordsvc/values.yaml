@@ -260,7 +260,8 @@ ingress:
     annotations: {}
     # -- Host names.
     hosts: []
-    # -- Path. The controller must not remove it from requests.
+    # -- Path. coordsvc serves at `/`, so the controller must remove any other prefix from requests. docs/kubernetes.md has an
+    # example.
     path: /
     # -- Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
@@ -277,7 +278,8 @@ ingress:
     annotations: {}
     # -- Host names.
     hosts: []
-    # -- Path. The controller must not remove it from requests.
+    # -- Path. gRPC clients cannot add a prefix, so it must match the paths of the methods, such as
+    # `/coordsvc.v1.CoordinatorService`, and the controller must not change them.
     path: /
     # -- Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
@@ -296,6 +298,9 @@ gateway:
     parentRefs: []
     # -- Host names. If empty, the host names of the Gateway.
     hostnames: []
+    # -- Path prefix. coordsvc serves at `/`, so the route removes any other prefix from requests. The Gateway must then support
+    # the filter URLRewrite.
+    path: /
   # -- GRPCRoute for gRPC.
   grpcRoute:
     # -- Create it.

@@ -175,6 +175,19 @@ func TestDocsValues(t *testing.T) {
 	}
 }
 
+// TestDocsPathPrefix applies the documented rewrite as ingress-nginx does, because coordsvc serves only at the root.
+func TestDocsPathPrefix(t *testing.T) {
+	const annotation = "nginx.ingress.kubernetes.io/"
+	_, values := documented(t, "yaml")
+	args := slices.Concat(file(t, values[kafkaSection][0]), file(t, values["Serve under a path prefix"][0]))
+	ingress := one[*networkingv1.Ingress](t, decode(t, render(t, helms["Helm 4"], "coordsvc", args...)))
+	path := regexp.MustCompile("^" + ingress.Spec.Rules[0].HTTP.Paths[0].Path)
+	for _, inside := range []string{"/v1/coordinators/GROUP/orders", "/console/", "/docs"} {
+		outside := ingress.Annotations[annotation+"x-forwarded-prefix"] + inside
+		require.Equal(t, inside, path.ReplaceAllString(outside, ingress.Annotations[annotation+"rewrite-target"]))
+	}
+}
+
 // TestDocsTimes compares the pause of a rolling update with the rendered chart.
 func TestDocsTimes(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/kubernetes.md")

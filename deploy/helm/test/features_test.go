@@ -320,6 +320,16 @@ config:
 		require.Equal(t, []gatewayv1.Hostname{"grpc.coordsvc.example"}, route.Hostnames)
 		require.Equal(t, []gatewayv1.Hostname{"coordsvc.example"}, one[*gatewayv1.HTTPRoute](t, objects).Spec.Hostnames)
 	}},
+	{name: "a route without a prefix changes no request", base: "gateway", check: func(t *testing.T, objects []object) {
+		require.Empty(t, one[*gatewayv1.HTTPRoute](t, objects).Spec.Rules[0].Filters)
+	}},
+	{name: "a route removes its prefix", base: "gateway", values: `gateway: {httpRoute: {path: /kafka/}}`, check: func(t *testing.T, objects []object) {
+		rule := one[*gatewayv1.HTTPRoute](t, objects).Spec.Rules[0]
+		require.Equal(t, "/kafka", *rule.Matches[0].Path.Value)
+		require.Equal(t, "/", *rule.Filters[0].URLRewrite.Path.ReplacePrefixMatch)
+		require.Equal(t, []gatewayv1.HTTPHeader{{Name: "X-Forwarded-Prefix", Value: "/kafka"}}, rule.Filters[1].RequestHeaderModifier.Set)
+		require.Empty(t, one[*gatewayv1.GRPCRoute](t, objects).Spec.Rules[0].Matches)
+	}},
 	{name: "Pods spread over zones and nodes", base: "plain", check: func(t *testing.T, objects []object) {
 		spread := pod(t, objects).TopologySpreadConstraints
 		require.Equal(t, []string{"topology.kubernetes.io/zone", "kubernetes.io/hostname"}, []string{spread[0].TopologyKey, spread[1].TopologyKey})

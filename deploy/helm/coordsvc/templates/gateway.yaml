@@ -16,5 +16,18 @@ spec:
     - backendRefs:
         - name: {{ include "coordsvc.fullname" $ | quote }}
           port: {{ ternary $.Values.service.httpPort $.Values.service.grpcPort (eq $kind "HTTPRoute") }}
+      {{- with $route.path | default "" | trimSuffix "/" }}
+      matches:
+        - path: {type: PathPrefix, value: {{ quote . }}}
+      filters:
+        - type: URLRewrite
+          urlRewrite:
+            path: {type: ReplacePrefixMatch, replacePrefixMatch: /}
+        # The console needs the prefix for the commands that it shows.
+        - type: RequestHeaderModifier
+          requestHeaderModifier:
+            set:
+              - {name: X-Forwarded-Prefix, value: {{ quote . }}}
+      {{- end }}
 {{- end }}
 {{- end }}

@@ -232,6 +232,7 @@ ingress.*.tls: ingressTLS
 gateway.*.annotations: annotations
 gateway.*.parentRefs: parentRefs
 gateway.*.hostnames: hostNames
+gateway.httpRoute.path: {type: string, pattern: "^(/|(/[-A-Za-z0-9._~]+)+/?)$"}
 metrics.*.labels: labels
 metrics.*.annotations: annotations
 metrics.*.interval: prometheusDuration
