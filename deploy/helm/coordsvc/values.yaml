@@ -201,6 +201,8 @@ service:
   httpPort: 8080
   # -- Annotations.
   annotations: {}
+  # -- Labels of only this Service, and not of the headless one.
+  labels: {}
   # -- Pods to prefer: PreferClose, PreferSameZone or PreferSameNode, if the cluster supports it. If empty, no preference.
   trafficDistribution: ""
   # -- Source ranges that a LoadBalancer accepts.
@@ -258,6 +260,8 @@ ingress:
     className: ""
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Host names.
     hosts: []
     # -- Path. coordsvc serves at `/`, so the controller must remove any other prefix from requests. docs/kubernetes.md has an
@@ -276,6 +280,8 @@ ingress:
     className: ""
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Host names.
     hosts: []
     # -- Path. gRPC clients cannot add a prefix, so it must match the paths of the methods, such as
@@ -294,6 +300,8 @@ gateway:
     enabled: false
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
     # -- Host names. If empty, the host names of the Gateway.
@@ -307,6 +315,8 @@ gateway:
     enabled: false
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
     # -- Host names. If empty, the host names of the Gateway.

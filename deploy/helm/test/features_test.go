@@ -330,6 +330,27 @@ config:
 		require.Equal(t, []gatewayv1.HTTPHeader{{Name: "X-Forwarded-Prefix", Value: "/kafka"}}, rule.Filters[1].RequestHeaderModifier.Set)
 		require.Empty(t, one[*gatewayv1.GRPCRoute](t, objects).Spec.Rules[0].Matches)
 	}},
+	{name: "recommended labels that the chart does not set", base: "plain",
+		values: `{commonLabels: {app.kubernetes.io/part-of: kafka}, podLabels: {app.kubernetes.io/version: v2}}`,
+		check: func(t *testing.T, objects []object) {
+			for _, o := range objects {
+				require.Equal(t, "kafka", o.GetLabels()["app.kubernetes.io/part-of"], o.GetName())
+			}
+			require.Equal(t, "v2", one[*appsv1.Deployment](t, objects).Spec.Template.Labels["app.kubernetes.io/version"])
+		}},
+	{name: "labels of single objects", base: "gateway", values: `
+service: {labels: {only: service}}
+ingress: {http: {enabled: true, hosts: [a.example], labels: {only: ingress}}}
+gateway: {httpRoute: {labels: {only: route}}}`,
+		check: func(t *testing.T, objects []object) {
+			var labeled []string
+			for _, o := range objects {
+				if value := o.GetLabels()["only"]; value != "" {
+					labeled = append(labeled, o.GetObjectKind().GroupVersionKind().Kind+" "+value)
+				}
+			}
+			require.ElementsMatch(t, []string{"Service service", "Ingress ingress", "HTTPRoute route"}, labeled)
+		}},
 	{name: "Pods spread over zones and nodes", base: "plain", check: func(t *testing.T, objects []object) {
 		spread := pod(t, objects).TopologySpreadConstraints
 		require.Equal(t, []string{"topology.kubernetes.io/zone", "kubernetes.io/hostname"}, []string{spread[0].TopologyKey, spread[1].TopologyKey})

@@ -421,6 +421,12 @@ var wrong = []struct {
 		key: "extraContainers", reason: "another container has the name coordsvc"},
 	{name: "label that Services look for", values: `podLabels: {app.kubernetes.io/name: a}`,
 		key: "podLabels", reason: "the chart sets app.kubernetes.io/name itself"},
+	{name: "common label of the chart", values: `commonLabels: {app.kubernetes.io/version: a}`,
+		key: "commonLabels", reason: "the chart sets app.kubernetes.io/version itself"},
+	{name: "common label of the Pods", values: `commonLabels: {app.kubernetes.io/component: a}`,
+		key: "commonLabels", reason: "the chart sets app.kubernetes.io/component itself"},
+	{name: "label of the chart on an Ingress", values: `ingress: {http: {labels: {helm.sh/chart: a}}}`,
+		key: "ingress.http.labels", reason: "the chart sets helm.sh/chart itself"},
 	{name: "annotation of the chart", values: `podAnnotations: {checksum/config: a}`,
 		key: "podAnnotations", reason: "the chart sets checksum/config itself"},
 }

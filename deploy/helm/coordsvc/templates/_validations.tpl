@@ -678,6 +678,15 @@ metrics.prometheusRule.disabledAlerts: the alert {{ quote . }} does not exist; t
 {{- end }}
 {{- end }}
 
+{{/* Labels that the chart would overwrite: (list PATH LABELS LABELS-OF-THE-CHART) */}}
+{{- define "coordsvc.check.labels" -}}
+{{- range $label, $value := index . 1 }}
+{{- if hasKey (index $ 2) $label }}
+{{ index $ 0 }}: the chart sets {{ $label }} itself; choose another label
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "coordsvc.check.extras" -}}
 {{- $names := list }}
 {{- range .Values.extraEnv }}
@@ -726,12 +735,16 @@ extraContainers: another container has the name {{ .name }}; choose another name
 {{- end }}
 {{- $containers = append $containers .name }}
 {{- end }}
-{{- range $field := list "podLabels" "commonLabels" }}
-{{- range $label, $value := index $.Values $field }}
-{{- if or (hasPrefix "app.kubernetes.io/" $label) (eq $label "helm.sh/chart") }}
-{{ $field }}: the chart sets {{ $label }} itself, because Services select Pods by it; choose another label
+{{- $ofPods := include "coordsvc.selectorLabels" . | fromYaml }}
+{{- $ofObjects := include "coordsvc.baseLabels" . | fromYaml }}
+{{- include "coordsvc.check.labels" (list "podLabels" .Values.podLabels $ofPods) }}
+{{- include "coordsvc.check.labels" (list "commonLabels" .Values.commonLabels (merge (dict) $ofPods $ofObjects)) }}
+{{- include "coordsvc.check.labels" (list "service.labels" .Values.service.labels $ofObjects) }}
+{{- range $protocol, $ingress := .Values.ingress }}
+{{- include "coordsvc.check.labels" (list (printf "ingress.%s.labels" $protocol) $ingress.labels $ofObjects) }}
 {{- end }}
-{{- end }}
+{{- range $name, $route := .Values.gateway }}
+{{- include "coordsvc.check.labels" (list (printf "gateway.%s.labels" $name) $route.labels $ofObjects) }}
 {{- end }}
 {{- if hasKey (.Values.podAnnotations | default dict) "checksum/config" }}
 podAnnotations: the chart sets checksum/config itself, to restart Pods after a change of settings; choose another annotation

@@ -4,7 +4,7 @@
 apiVersion: gateway.networking.k8s.io/v1
 kind: {{ $kind }}
 metadata:
-  {{- include "coordsvc.metadata" (list $ "" $route.annotations nil) | nindent 2 }}
+  {{- include "coordsvc.metadata" (list $ "" $route.annotations $route.labels) | nindent 2 }}
 spec:
   parentRefs:
     {{- toYaml $route.parentRefs | nindent 4 }}

@@ -4,7 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  {{- include "coordsvc.metadata" (list $ (printf "-%s" $protocol) $ingress.annotations nil) | nindent 2 }}
+  {{- include "coordsvc.metadata" (list $ (printf "-%s" $protocol) $ingress.annotations $ingress.labels) | nindent 2 }}
 spec:
   {{- with $ingress.className }}
   ingressClassName: {{ . | quote }}

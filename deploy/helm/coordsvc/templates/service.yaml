@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "coordsvc.metadata" (list . "" .Values.service.annotations nil) | nindent 2 }}
+  {{- include "coordsvc.metadata" (list . "" .Values.service.annotations .Values.service.labels) | nindent 2 }}
 spec:
   type: {{ .Values.service.type | quote }}
   {{- with .Values.service.trafficDistribution }}

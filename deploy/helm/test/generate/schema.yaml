@@ -190,6 +190,7 @@ service.type: {type: string, enum: [ClusterIP, NodePort, LoadBalancer]}
 service.grpcPort: port
 service.httpPort: port
 service.annotations: annotations
+service.labels: labels
 service.trafficDistribution: {type: string, enum: ["", PreferClose, PreferSameZone, PreferSameNode]}
 service.loadBalancerSourceRanges: {type: array, items: *cidr}
 serviceAccount.name: name
@@ -224,12 +225,14 @@ networkPolicy.egress.extra:
     additionalProperties: false
     properties: {to: *networkPeers, ports: *networkPorts}
 ingress.*.annotations: annotations
+ingress.*.labels: labels
 ingress.*.className: name
 ingress.*.hosts: hostNames
 ingress.*.path: {type: string, pattern: "^(/|(/[^/ ]+)+/?)$"}
 ingress.*.pathType: {type: string, enum: [Exact, Prefix, ImplementationSpecific]}
 ingress.*.tls: ingressTLS
 gateway.*.annotations: annotations
+gateway.*.labels: labels
 gateway.*.parentRefs: parentRefs
 gateway.*.hostnames: hostNames
 gateway.httpRoute.path: {type: string, pattern: "^(/|(/[-A-Za-z0-9._~]+)+/?)$"}
