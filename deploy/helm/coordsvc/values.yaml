@@ -155,7 +155,7 @@ revisionHistoryLimit: 3
 # -- Seconds between the removal of a Pod from the Services and SIGTERM. Load balancers need this time to stop sending calls.
 preStopSleepSeconds: 5
 # -- Seconds until Kubernetes kills a stopping Pod. If null, 5 more than the sum of preStopSleepSeconds,
-# `config.shutdown.drain-delay` and `config.shutdown.drain-timeout`. The chart refuses a value below this sum.
+# `config.shutdown.drain-delay` and `config.shutdown.drain-timeout`. Below this sum, Kubernetes may kill a Pod during a slow call.
 terminationGracePeriodSeconds: null
 
 # -- CPU and memory of a Pod. The service keeps its heap below 90% of the memory limit (GOMEMLIMIT). It uses as many threads as
@@ -422,7 +422,8 @@ affinity: {}
 # -- How to spread the Pods. If null, over zones and nodes if possible. [] disables spreading.
 topologySpreadConstraints: null
 
-# -- More environment variables, such as GOMEMLIMIT or HTTPS_PROXY. Put settings (COORDSVC_...) into `config` or `configFrom`.
+# -- More environment variables, such as GOMEMLIMIT or HTTPS_PROXY. Settings (COORDSVC_...) belong in `config` or
+# `configFrom`, except `kafka.client-id` and those of `log`, `tracing`, `lookup`, `pool` and `limits`.
 extraEnv: []
 # -- More volumes.
 extraVolumes: []

@@ -351,6 +351,50 @@ gateway: {httpRoute: {labels: {only: route}}}`,
 			}
 			require.ElementsMatch(t, []string{"Service service", "Ingress ingress", "HTTPRoute route"}, labeled)
 		}},
+	{name: "an autoscaler from one Pod on", base: "plain", values: `autoscaling: {enabled: true, minReplicas: 1}`, check: func(t *testing.T, objects []object) {
+		require.EqualValues(t, 1, *one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec.MinReplicas)
+	}},
+	{name: "a budget for all Pods", base: "plain", values: `podDisruptionBudget: {maxUnavailable: 2}`, check: func(t *testing.T, objects []object) {
+		require.Equal(t, 2, one[*policyv1.PodDisruptionBudget](t, objects).Spec.MaxUnavailable.IntValue())
+	}},
+	{name: "the default grace period of Kubernetes", base: "plain", values: `terminationGracePeriodSeconds: 30`, check: func(t *testing.T, objects []object) {
+		require.EqualValues(t, 30, *pod(t, objects).TerminationGracePeriodSeconds)
+	}},
+	{name: "REST behind a sidecar", base: "plain", values: `{config: {http: {address: "127.0.0.1:8080"}}, extraContainers: [{name: proxy, image: a}]}`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, pod(t, objects).Containers, 2)
+		}},
+	{name: "certificate and key in one file", base: "tls", values: `secrets: {serverTLS: {certKey: both.pem, keyKey: both.pem}}`,
+		check: func(t *testing.T, objects []object) {
+			volumes := pod(t, objects).Volumes
+			index := slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == "server-tls" })
+			require.Equal(t, []corev1.KeyToPath{{Key: "both.pem", Path: "both.pem"}}, volumes[index].Secret.Items)
+		}},
+	{name: "permissions of a policy that is off", base: "plain",
+		values: `networkPolicy: {enabled: false, extraIngress: [{ports: [{port: 15008}]}], egress: {brokerPorts: [9094], extra: [{ports: [{port: 443}]}]}}`,
+		check: func(t *testing.T, objects []object) {
+			require.Empty(t, all[*networkingv1.NetworkPolicy](objects))
+		}},
+	{name: "variables that the chart does not depend on", base: "plain", values: `
+extraEnv:
+  - {name: COORDSVC_LOG_LEVEL, value: debug}
+  - {name: COORDSVC_KAFKA_CLIENT_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: GOMEMLIMIT, value: $(LIMIT)MiB}`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, container(t, objects).Env, 4)
+		}},
+	{name: "mounts at paths that the chart leaves free", base: "plain", values: `
+extraVolumes: [{name: a, emptyDir: {}}]
+extraVolumeMounts: [{name: a, mountPath: /etc/coordsvc/policy}, {name: a, mountPath: /etc/coordsvc/secrets/vault}]`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, container(t, objects).VolumeMounts, 3)
+		}},
+	{name: "a krb5.conf for a client's file", base: "plain",
+		values: `{secrets: {kafkaProperties: {name: a}}, kerberos: {config: a}, networkPolicy: {egress: {enabled: true}}}`,
+		check: func(t *testing.T, objects []object) {
+			require.Contains(t, named[*corev1.ConfigMap](t, objects, "release-coordsvc").Data["coordsvc.yaml"], "config-file: /etc/coordsvc/kerberos/krb5.conf")
+			require.Contains(t, egress(t, objects), "TCP/88")
+		}},
 	{name: "Pods spread over zones and nodes", base: "plain", check: func(t *testing.T, objects []object) {
 		spread := pod(t, objects).TopologySpreadConstraints
 		require.Equal(t, []string{"topology.kubernetes.io/zone", "kubernetes.io/hostname"}, []string{spread[0].TopologyKey, spread[1].TopologyKey})

@@ -52,6 +52,12 @@ var (
 	resolved  = regexp.MustCompile(`dns:///([^.]+)\.kafka-tools\.svc:(\d+)`)
 )
 
+func TestNotesWarnOfAShortGracePeriod(t *testing.T) {
+	const warning = "terminationGracePeriodSeconds is below 45"
+	require.Contains(t, notes(t, "--values", valuesFiles(t)["plain"], "--set", "terminationGracePeriodSeconds=30"), warning)
+	require.NotContains(t, notes(t, "--values", valuesFiles(t)["plain"]), warning)
+}
+
 // TestNotes: the notes name objects and ports that are there, whatever the values.
 func TestNotes(t *testing.T) {
 	for name, path := range valuesFiles(t) {

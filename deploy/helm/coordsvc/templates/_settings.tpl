@@ -212,7 +212,8 @@ too long for a volume, so a number stands for the cluster.
 
 {{/*
 The clusters whose mechanism is GSSAPI, as in coordsvc.clusters. The cluster of `config.kafka` has an empty name. A named cluster does not
-take the mechanism from `config.kafka` if it has its own properties file, or if the protocol of its brokers has no SASL.
+take the mechanism from `config.kafka` if it has its own properties file, or if the protocol of its brokers has no SASL. The chart
+cannot read a properties file, but if there is only one cluster, a krb5.conf shows that it uses GSSAPI.
 */}}
 {{- define "coordsvc.kerberosClusters" -}}
 {{- $clusters := include "coordsvc.clusters" . | fromJsonArray -}}
@@ -227,7 +228,9 @@ take the mechanism from `config.kafka` if it has its own properties file, or if 
 {{- end -}}
 {{- $found := list -}}
 {{- range $clusters -}}
-{{- if eq (include "coordsvc.kafkaMechanism" .) "GSSAPI" -}}
+{{- $mechanism := include "coordsvc.kafkaMechanism" . -}}
+{{- $inProperties := and (not $mechanism) (eq (len $clusters) 1) (include "coordsvc.kafkaProperties" .) (include "coordsvc.krb5Conf" $) -}}
+{{- if or (eq $mechanism "GSSAPI") $inProperties -}}
 {{- $protocols := (include "coordsvc.brokers" . | fromJson).protocols -}}
 {{- if not (or (has "PLAINTEXT" $protocols) (has "SSL" $protocols)) -}}
 {{- $found = append $found . -}}
@@ -318,8 +321,10 @@ take the mechanism from `config.kafka` if it has its own properties file, or if 
     # The Pod's group (podSecurityContext.fsGroup) must be able to read the files.
     defaultMode: 0440
     items:
-      {{- range $keyField := values $settings | sortAlpha }}
-      - {key: {{ index $secret $keyField | quote }}, path: {{ index $secret $keyField | quote }}}
+      {{- $keys := list }}
+      {{- range values $settings | sortAlpha }}{{ $keys = append $keys (index $secret .) }}{{ end }}
+      {{- range uniq $keys }}
+      - {key: {{ quote . }}, path: {{ quote . }}}
       {{- end }}
 {{- end }}
 {{- end }}
@@ -329,7 +334,7 @@ take the mechanism from `config.kafka` if it has its own properties file, or if 
     secretName: {{ .secret | quote }}
     defaultMode: 0440
     items:
-      {{- range values .files | sortAlpha }}
+      {{- range values .files | uniq | sortAlpha }}
       - {key: {{ quote . }}, path: {{ quote . }}}
       {{- end }}
 {{- end }}

@@ -95,7 +95,8 @@ config.{{ $path }}: config.{{ index $taken $port }} uses port {{ $port }} too; c
 {{- else }}
 {{- $_ := set $taken $port $path }}
 {{- end }}
-{{- if regexMatch "^(127\\.|localhost:|\\[::1\\])" $address }}
+{{- $behindSidecar := and $.Values.extraContainers (ne $path "admin.address") }}
+{{- if and (regexMatch "^(127\\.|localhost:|\\[::1\\])" $address) (not $behindSidecar) }}
 config.{{ $path }}: nobody outside the Pod can connect to {{ quote $address }}; remove the host
 {{- end }}
 {{- end }}
@@ -119,9 +120,6 @@ config.{{ $path }}: everybody who can read ConfigMaps could read this secret; {{
 {{- if and $secret.name (include "coordsvc.setting" (list $ $path "")) }}
 config.{{ $path }}: secrets.{{ $name }}.name sets this too; remove one of them
 {{- end }}
-{{- end }}
-{{- if and (hasKey $secret "certKey") $secret.name (eq $secret.certKey $secret.keyKey) }}
-secrets.{{ $name }}.keyKey: is the same as secrets.{{ $name }}.certKey; the certificate and its key are two entries of the Secret
 {{- end }}
 {{- end }}
 {{- if and .Values.policy (include "coordsvc.setting" (list . "auth.policy-file" "")) }}
@@ -383,9 +381,6 @@ kerberos.config: kerberos.configMap.name is set too; remove one of them
 {{- if include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "") }}
 config.kafka.sasl.kerberos.config-file: {{ $conf }} sets this too; remove one of them
 {{- end }}
-{{- if has "/etc/coordsvc/kerberos" $extras }}
-extraVolumeMounts: the chart uses /etc/coordsvc/kerberos for the krb5.conf; choose another path
-{{- end }}
 {{- end }}
 {{- range list $conf (empty .Values.networkPolicy.egress.kdcTo | ternary "" "networkPolicy.egress.kdcTo") | compact }}
 {{- if not $clusters }}
@@ -486,20 +481,11 @@ config.limits.max-waiting-keys: is less than config.lookup.max-keys, which is {{
 config.limits.max-calls-memory: {{ $memory }} is less than {{ divf $min 1048576 | ceil }}MiB, which a call with config.limits.max-message-bytes and config.lookup.max-keys needs
 {{- end }}
 {{- if not (kindIs "invalid" .Values.terminationGracePeriodSeconds) }}
-{{- if lt (int .Values.terminationGracePeriodSeconds) (include "coordsvc.stopSeconds" . | int) }}
-terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} is less than {{ include "coordsvc.stopSeconds" . }}, the sum of preStopSleepSeconds, config.shutdown.drain-delay and config.shutdown.drain-timeout; Kubernetes would kill Pods with calls in flight
+{{- $beforeDrain := add .Values.preStopSleepSeconds (include "coordsvc.drainDelaySeconds" .) }}
+{{- if le (int .Values.terminationGracePeriodSeconds) $beforeDrain }}
+terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} is not more than {{ $beforeDrain }}, the sum of preStopSleepSeconds and config.shutdown.drain-delay; Kubernetes would kill Pods that still accept calls
 {{- end }}
 {{- end }}
-{{- end }}
-
-{{/* A number or a percentage of Pods as a number, rounded up: (list "25%" 3) */}}
-{{- define "coordsvc.share" -}}
-{{- $text := index . 0 | toString -}}
-{{- if hasSuffix "%" $text -}}
-{{- divf (mulf (trimSuffix "%" $text | float64) (index . 1)) 100 | ceil | int -}}
-{{- else -}}
-{{- int (index . 0) -}}
-{{- end -}}
 {{- end }}
 
 {{/* What a Pod requests of a resource: (list . "cpu"). Without a request, Kubernetes uses the limit. */}}
@@ -536,14 +522,10 @@ resources.requests.{{ $resource }}: {{ $request }} is more than resources.limits
 
 {{- define "coordsvc.check.availability" -}}
 {{- $hpa := .Values.autoscaling }}
-{{- $pods := ternary $hpa.minReplicas .Values.replicaCount $hpa.enabled | int }}
-{{- $from := ternary "autoscaling.minReplicas" "replicaCount" $hpa.enabled }}
 {{- if .Values.podDisruptionBudget.enabled }}
 {{- $budget := .Values.podDisruptionBudget.maxUnavailable }}
 {{- if has (toString $budget) (list "0" "0%") }}
 podDisruptionBudget.maxUnavailable: with {{ $budget }}, nobody could drain a node; set it to 1, or disable the budget
-{{- else if and (or (gt $pods 1) $hpa.enabled) (ge (include "coordsvc.share" (list $budget $pods) | int) $pods) }}
-podDisruptionBudget.maxUnavailable: {{ $budget }} allows a drain to evict all Pods, because {{ $from }} is {{ $pods }}; reduce it, or increase {{ $from }}
 {{- end }}
 {{- end }}
 {{- if $hpa.enabled }}
@@ -618,7 +600,8 @@ service.loadBalancerSourceRanges: has no effect while service.type is {{ .Values
 service.trafficDistribution: {{ .Values.service.trafficDistribution }} needs Kubernetes 1.34; this is {{ .Capabilities.KubeVersion.Version }}
 {{- end }}
 {{- with .Values.networkPolicy }}
-{{- range list "grpcFrom" "httpFrom" "adminFrom" "extraIngress" }}
+{{- /* A limit without effect would leave access open unnoticed. A permission without effect is harmless. */}}
+{{- range list "grpcFrom" "httpFrom" "adminFrom" }}
 {{- if and (index $.Values.networkPolicy .) (not $.Values.networkPolicy.enabled) }}
 networkPolicy.{{ . }}: has no effect while networkPolicy.enabled is false
 {{- end }}
@@ -633,7 +616,7 @@ networkPolicy.{{ $path }}: an entry has ipBlock and a selector; split it into tw
 {{- if and .egress.enabled (not .enabled) }}
 networkPolicy.egress.enabled: has no effect while networkPolicy.enabled is false
 {{- end }}
-{{- range list "brokersTo" "brokerPorts" "kdcTo" "extra" }}
+{{- range list "brokersTo" "kdcTo" }}
 {{- if and (index $.Values.networkPolicy.egress .) (not $.Values.networkPolicy.egress.enabled) }}
 networkPolicy.egress.{{ . }}: has no effect while networkPolicy.egress.enabled is false
 {{- end }}
@@ -690,13 +673,14 @@ metrics.prometheusRule.disabledAlerts: the alert {{ quote . }} does not exist; t
 {{- define "coordsvc.check.extras" -}}
 {{- $names := list }}
 {{- range .Values.extraEnv }}
-{{- if hasPrefix "COORDSVC_" .name }}
+{{- /* The chart derives ports, probes, mounts and its checks of access from the other settings. */}}
+{{- if and (hasPrefix "COORDSVC_" .name) (not (regexMatch "^COORDSVC_((LOG|TRACING|LOOKUP|POOL|LIMITS)_|KAFKA_CLIENT_ID$)" .name)) }}
 extraEnv: {{ .name }} is a setting; use config, configFrom or secrets instead, so that the chart knows it
 {{- end }}
 {{- if has .name $names }}
 extraEnv: has {{ .name }} twice
 {{- end }}
-{{- if and (eq .name "GOMEMLIMIT") (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$" (.value | default ""))) }}
+{{- if and (eq .name "GOMEMLIMIT") (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$|[$][(]" (.value | default ""))) }}
 extraEnv: GOMEMLIMIT {{ quote .value }} is not valid in Go, and the service would not start; write for example 200MiB
 {{- end }}
 {{- if and .value .valueFrom }}
@@ -724,8 +708,12 @@ extraVolumeMounts: has {{ .mountPath }} twice
 {{- if not (has .name $volumes) }}
 extraVolumeMounts: the volume {{ .name }} does not exist; add it to extraVolumes
 {{- end }}
-{{- if regexMatch "^/etc/coordsvc(/(config|policy|secrets)(/.*)?)?$" (clean .mountPath) }}
-extraVolumeMounts: the chart uses {{ .mountPath }} for settings and Secrets; choose another path
+{{- $path := printf "%s/" (clean .mountPath) }}
+{{- range include "coordsvc.volumeMounts" $ | fromYamlArray }}
+{{- $own := printf "%s/" .mountPath }}
+{{- if or (hasPrefix $own $path) (and (hasPrefix $path $own) (hasPrefix "/etc/coordsvc/" $path)) }}
+extraVolumeMounts: {{ clean $path }} overlaps with {{ .mountPath }}, which the chart mounts; choose another path
+{{- end }}
 {{- end }}
 {{- end }}
 {{- $containers := list "coordsvc" }}
