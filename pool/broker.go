@@ -91,7 +91,11 @@ func (b *broker) dialFailed(err error, now int64) {
 	if b.open() == 0 {
 		b.witness = witness{} // the broker will start with new Metadata
 	}
-	b.health.dialFailed(KindOf(err), b.open() > 0, now)
+	kind := KindOf(err)
+	if IsLoginOutage(err) { // nobody has refused the credentials, so no account can be locked
+		kind = Unreachable
+	}
+	b.health.dialFailed(kind, b.open() > 0, now)
 	b.logTrouble("broker cannot be connected to", err, now)
 }
 

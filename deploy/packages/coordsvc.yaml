@@ -150,12 +150,21 @@ kafka:
       # First part of the brokers' Kerberos principal, SERVICE/HOST.
       #service-name: "kafka"
 
+      # Second part of the brokers' Kerberos principal, if all brokers share one. The default is the
+      # host of each broker.
+      #domain-name: "hadoop.example.com"
+
       # Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the
       # principal of the ticket cache, or the only one in the keytab.
       #principal: "coordsvc@EXAMPLE.COM"
 
       # Keytab for GSSAPI.
       #keytab-file: "/run/secrets/coordsvc.keytab"
+
+      # Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. That is
+      # default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then
+      # /etc/krb5.keytab.
+      #use-default-keytab: false
 
       # Ticket cache for GSSAPI, as kinit -c writes it. coordsvc does not renew its tickets. Without
       # a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.

@@ -349,6 +349,13 @@ var table = []*Setting{
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.ServiceName },
 	},
 	{
+		Path:    "kafka.sasl.kerberos.domain-name",
+		Example: "hadoop.example.com",
+		Doc:     "Second part of the brokers' Kerberos principal, if all brokers share one. The default is the host of each broker.",
+		Limit:   oneLine(),
+		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.DomainName },
+	},
+	{
 		Path:    "kafka.sasl.kerberos.principal",
 		Example: "coordsvc@EXAMPLE.COM",
 		Doc:     "Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the principal of the ticket cache, or the only one in the keytab.",
@@ -360,6 +367,13 @@ var table = []*Setting{
 		Example: "/run/secrets/coordsvc.keytab",
 		Doc:     "Keytab for GSSAPI.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.KeytabFile },
+	},
+	{
+		Path:    "kafka.sasl.kerberos.use-default-keytab",
+		Default: "false",
+		Doc: "Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. " +
+			"That is default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then /etc/krb5.keytab.",
+		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.UseDefaultKeytab },
 	},
 	{
 		Path:    "kafka.sasl.kerberos.ticket-cache-file",

@@ -64,7 +64,7 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=outage":  {"have no coordinator. __consumer_offsets-43: Broker 2 has the only in-sync replica and is down. Start broker 2."},
 		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 is down", "If you have removed it"},
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "coordsvc could not check broker 2.",
-			"Not seen: groups of broker 2 and transactional ids of broker 2. Broker 2 is not reachable", "Stop broker 1: Check"},
+			"Not seen: groups of broker 2 and transactional ids of broker 2. No server listens", "Stop broker 1: Check"},
 		"brokers?cluster=empty":  {"The cluster has no groups yet."},
 		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
 

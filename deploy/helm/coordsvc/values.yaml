@@ -155,7 +155,7 @@ revisionHistoryLimit: 3
 # -- Seconds between the removal of a Pod from the Services and SIGTERM. Load balancers need this time to stop sending calls.
 preStopSleepSeconds: 5
 # -- Seconds until Kubernetes kills a stopping Pod. If null, 5 more than the sum of preStopSleepSeconds,
-# `config.shutdown.drain-delay` and `config.shutdown.drain-timeout`. The chart refuses a value below this sum.
+# `config.shutdown.drain-delay` and `config.shutdown.drain-timeout`. Below this sum, Kubernetes may kill a Pod during a slow call.
 terminationGracePeriodSeconds: null
 
 # -- CPU and memory of a Pod. The service keeps its heap below 90% of the memory limit (GOMEMLIMIT). It uses as many threads as
@@ -201,6 +201,8 @@ service:
   httpPort: 8080
   # -- Annotations.
   annotations: {}
+  # -- Labels of only this Service, and not of the headless one.
+  labels: {}
   # -- Pods to prefer: PreferClose, PreferSameZone or PreferSameNode, if the cluster supports it. If empty, no preference.
   trafficDistribution: ""
   # -- Source ranges that a LoadBalancer accepts.
@@ -258,9 +260,12 @@ ingress:
     className: ""
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Host names.
     hosts: []
-    # -- Path. The controller must not remove it from requests.
+    # -- Path. coordsvc serves at `/`, so the controller must remove any other prefix from requests. docs/kubernetes.md has an
+    # example.
     path: /
     # -- Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
@@ -275,9 +280,12 @@ ingress:
     className: ""
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Host names.
     hosts: []
-    # -- Path. The controller must not remove it from requests.
+    # -- Path. gRPC clients cannot add a prefix, so it must match the paths of the methods, such as
+    # `/coordsvc.v1.CoordinatorService`, and the controller must not change them.
     path: /
     # -- Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
@@ -292,16 +300,23 @@ gateway:
     enabled: false
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
     # -- Host names. If empty, the host names of the Gateway.
     hostnames: []
+    # -- Path prefix. coordsvc serves at `/`, so the route removes any other prefix from requests. The Gateway must then support
+    # the filter URLRewrite.
+    path: /
   # -- GRPCRoute for gRPC.
   grpcRoute:
     # -- Create it.
     enabled: false
     # -- Annotations.
     annotations: {}
+    # -- Labels.
+    labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
     # -- Host names. If empty, the host names of the Gateway.
@@ -407,7 +422,8 @@ affinity: {}
 # -- How to spread the Pods. If null, over zones and nodes if possible. [] disables spreading.
 topologySpreadConstraints: null
 
-# -- More environment variables, such as GOMEMLIMIT or HTTPS_PROXY. Put settings (COORDSVC_...) into `config` or `configFrom`.
+# -- More environment variables, such as GOMEMLIMIT or HTTPS_PROXY. Settings (COORDSVC_...) belong in `config` or
+# `configFrom`, except `kafka.client-id` and those of `log`, `tracing`, `lookup`, `pool` and `limits`.
 extraEnv: []
 # -- More volumes.
 extraVolumes: []

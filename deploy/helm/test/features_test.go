@@ -320,6 +320,81 @@ config:
 		require.Equal(t, []gatewayv1.Hostname{"grpc.coordsvc.example"}, route.Hostnames)
 		require.Equal(t, []gatewayv1.Hostname{"coordsvc.example"}, one[*gatewayv1.HTTPRoute](t, objects).Spec.Hostnames)
 	}},
+	{name: "a route without a prefix changes no request", base: "gateway", check: func(t *testing.T, objects []object) {
+		require.Empty(t, one[*gatewayv1.HTTPRoute](t, objects).Spec.Rules[0].Filters)
+	}},
+	{name: "a route removes its prefix", base: "gateway", values: `gateway: {httpRoute: {path: /kafka/}}`, check: func(t *testing.T, objects []object) {
+		rule := one[*gatewayv1.HTTPRoute](t, objects).Spec.Rules[0]
+		require.Equal(t, "/kafka", *rule.Matches[0].Path.Value)
+		require.Equal(t, "/", *rule.Filters[0].URLRewrite.Path.ReplacePrefixMatch)
+		require.Equal(t, []gatewayv1.HTTPHeader{{Name: "X-Forwarded-Prefix", Value: "/kafka"}}, rule.Filters[1].RequestHeaderModifier.Set)
+		require.Empty(t, one[*gatewayv1.GRPCRoute](t, objects).Spec.Rules[0].Matches)
+	}},
+	{name: "recommended labels that the chart does not set", base: "plain",
+		values: `{commonLabels: {app.kubernetes.io/part-of: kafka}, podLabels: {app.kubernetes.io/version: v2}}`,
+		check: func(t *testing.T, objects []object) {
+			for _, o := range objects {
+				require.Equal(t, "kafka", o.GetLabels()["app.kubernetes.io/part-of"], o.GetName())
+			}
+			require.Equal(t, "v2", one[*appsv1.Deployment](t, objects).Spec.Template.Labels["app.kubernetes.io/version"])
+		}},
+	{name: "labels of single objects", base: "gateway", values: `
+service: {labels: {only: service}}
+ingress: {http: {enabled: true, hosts: [a.example], labels: {only: ingress}}}
+gateway: {httpRoute: {labels: {only: route}}}`,
+		check: func(t *testing.T, objects []object) {
+			var labeled []string
+			for _, o := range objects {
+				if value := o.GetLabels()["only"]; value != "" {
+					labeled = append(labeled, o.GetObjectKind().GroupVersionKind().Kind+" "+value)
+				}
+			}
+			require.ElementsMatch(t, []string{"Service service", "Ingress ingress", "HTTPRoute route"}, labeled)
+		}},
+	{name: "an autoscaler from one Pod on", base: "plain", values: `autoscaling: {enabled: true, minReplicas: 1}`, check: func(t *testing.T, objects []object) {
+		require.EqualValues(t, 1, *one[*autoscalingv2.HorizontalPodAutoscaler](t, objects).Spec.MinReplicas)
+	}},
+	{name: "a budget for all Pods", base: "plain", values: `podDisruptionBudget: {maxUnavailable: 2}`, check: func(t *testing.T, objects []object) {
+		require.Equal(t, 2, one[*policyv1.PodDisruptionBudget](t, objects).Spec.MaxUnavailable.IntValue())
+	}},
+	{name: "the default grace period of Kubernetes", base: "plain", values: `terminationGracePeriodSeconds: 30`, check: func(t *testing.T, objects []object) {
+		require.EqualValues(t, 30, *pod(t, objects).TerminationGracePeriodSeconds)
+	}},
+	{name: "REST behind a sidecar", base: "plain", values: `{config: {http: {address: "127.0.0.1:8080"}}, extraContainers: [{name: proxy, image: a}]}`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, pod(t, objects).Containers, 2)
+		}},
+	{name: "certificate and key in one file", base: "tls", values: `secrets: {serverTLS: {certKey: both.pem, keyKey: both.pem}}`,
+		check: func(t *testing.T, objects []object) {
+			volumes := pod(t, objects).Volumes
+			index := slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == "server-tls" })
+			require.Equal(t, []corev1.KeyToPath{{Key: "both.pem", Path: "both.pem"}}, volumes[index].Secret.Items)
+		}},
+	{name: "permissions of a policy that is off", base: "plain",
+		values: `networkPolicy: {enabled: false, extraIngress: [{ports: [{port: 15008}]}], egress: {brokerPorts: [9094], extra: [{ports: [{port: 443}]}]}}`,
+		check: func(t *testing.T, objects []object) {
+			require.Empty(t, all[*networkingv1.NetworkPolicy](objects))
+		}},
+	{name: "variables that the chart does not depend on", base: "plain", values: `
+extraEnv:
+  - {name: COORDSVC_LOG_LEVEL, value: debug}
+  - {name: COORDSVC_KAFKA_CLIENT_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  - {name: GOMEMLIMIT, value: $(LIMIT)MiB}`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, container(t, objects).Env, 4)
+		}},
+	{name: "mounts at paths that the chart leaves free", base: "plain", values: `
+extraVolumes: [{name: a, emptyDir: {}}]
+extraVolumeMounts: [{name: a, mountPath: /etc/coordsvc/policy}, {name: a, mountPath: /etc/coordsvc/secrets/vault}]`,
+		check: func(t *testing.T, objects []object) {
+			require.Len(t, container(t, objects).VolumeMounts, 3)
+		}},
+	{name: "a krb5.conf for a client's file", base: "plain",
+		values: `{secrets: {kafkaProperties: {name: a}}, kerberos: {config: a}, networkPolicy: {egress: {enabled: true}}}`,
+		check: func(t *testing.T, objects []object) {
+			require.Contains(t, named[*corev1.ConfigMap](t, objects, "release-coordsvc").Data["coordsvc.yaml"], "config-file: /etc/coordsvc/kerberos/krb5.conf")
+			require.Contains(t, egress(t, objects), "TCP/88")
+		}},
 	{name: "Pods spread over zones and nodes", base: "plain", check: func(t *testing.T, objects []object) {
 		spread := pod(t, objects).TopologySpreadConstraints
 		require.Equal(t, []string{"topology.kubernetes.io/zone", "kubernetes.io/hostname"}, []string{spread[0].TopologyKey, spread[1].TopologyKey})

@@ -4,15 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"log/slog"
 	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
-
-	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
@@ -26,34 +22,27 @@ type Client struct {
 	keytab   *reload.Value[keys]  // nil without one
 	conf     atomic.Pointer[conf] // the last one that could be read
 	tickets  tickets
-	refusal  atomic.Pointer[refusal] // the last one
+	dns      resolver
 }
-
-// A refusal says that the KDC does not take the keys. Each further attempt may count towards a lock of the account.
-type refusal struct {
-	keys *keys
-	err  error
-	at   time.Time
-}
-
-// refusalPause is the time before coordsvc offers refused keys again. A new keytab ends it.
-const refusalPause = 30 * time.Second
 
 // New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
-	c := &Client{settings: settings, logger: logger, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
+	c := &Client{settings: settings, logger: logger, dns: net.DefaultResolver, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
 	conf, err := readConf(settings.ConfigFile)
 	if err != nil {
 		return nil, err
 	}
 	c.conf.Store(conf)
-	if settings.KeytabFile == "" {
+	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
+	if file.Path == "" && settings.UseDefaultKeytab {
+		file = reload.File{Setting: "kafka.sasl.kerberos.use-default-keytab", Path: conf.defaultKeytab()}
+	}
+	if file.Path == "" {
 		if _, err := cachePath(settings.TicketCacheFile, conf); err != nil {
 			return nil, &config.Error{Setting: cacheSetting, Reason: err.Error()}
 		}
 		return c, nil
 	}
-	file := reload.File{Setting: keytabSetting, Path: settings.KeytabFile}
 	c.keytab, err = reload.Load([]reload.File{file}, func(contents [][]byte) (*keys, error) {
 		k, err := readKeytab(contents[0], c.wanted())
 		if err != nil {
@@ -105,10 +94,14 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	if err != nil {
 		return nil, err
 	}
+	host = cmp.Or(c.settings.DomainName, host)
 	id := slotID{current.owner, host}
 	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetch(current, host) })
 	if err != nil && ctx.Err() != nil {
-		return nil, c.silence(current.owner, host)
+		err = c.silence(current.owner, host)
+	}
+	if isOutage(err) {
+		return nil, &pool.LoginOutageError{Service: "the KDC", Err: err}
 	}
 	if err != nil {
 		return nil, err
@@ -125,9 +118,6 @@ func (c *Client) silence(owner principal, host string) error {
 	for _, realm := range realms {
 		addrs = append(addrs, conf.kdcs(realm)...)
 	}
-	if addrs == nil {
-		addrs = []string{"the address in DNS"}
-	}
 	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
 }
 
@@ -137,42 +127,27 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	tgt := current.tgt
 	if tgt == nil {
 		var err error
-		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return c.logIn(conf, current.keys) })
+		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys) })
 		if err != nil {
 			return nil, err
 		}
 	}
 	var unknown error // for the first name
-	for name := range namesOf(host) {
+	for name := range conf.namesOf(host, c.dns) {
 		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
 			t, err := conf.ticketInRealm(server, tgt)
 			switch {
-			case hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN):
-				unknown = cmp.Or(unknown, unknownServer(server))
+			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
+				unknown = cmp.Or(unknown, err)
 				continue
-			case errors.Is(err, errNoTrust):
-				unknown = cmp.Or(unknown, noTrust(tgt.owner.realm, realm))
-				continue
-			case err != nil && !hasCode(err, noResponse): // the KDC may have a new key
+			case err != nil && !isOutage(err): // the KDC may have a new key
 				c.tickets.forget(slotID{owner: current.owner}, tgt)
 			}
 			return t, err
 		}
 	}
 	return nil, unknown
-}
-
-func (c *Client) logIn(conf *conf, k *keys) (*ticket, error) {
-	if last := c.refusal.Load(); last != nil && last.keys == k && time.Since(last.at) < refusalPause {
-		return nil, last.err
-	}
-	tgt, err := conf.logIn(k)
-	explained := explainLogin(err, k)
-	if refusesKey(err) {
-		c.refusal.Store(&refusal{keys: k, err: explained, at: time.Now()})
-	}
-	return tgt, explained
 }
 
 func (c *Client) currentConf() *conf {
@@ -183,42 +158,4 @@ func (c *Client) currentConf() *conf {
 	}
 	c.conf.Store(conf)
 	return conf
-}
-
-var errNoTrust = errors.New("the realms have no trust")
-
-// ticketInRealm first crosses to the realm of the server, if that is another one.
-func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
-	if own := tgt.owner.realm; server.realm != own {
-		var err error
-		tgt, err = c.ticketFor(principal{"krbtgt/" + server.realm, own}, tgt)
-		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
-			return nil, errNoTrust
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return c.ticketFor(server, tgt)
-}
-
-// namesOf returns the names that the principal of a broker may have. Kerberos writes hosts in lower case. For an
-// IP address, Java's client asks DNS.
-func namesOf(host string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		names := slices.Compact([]string{strings.ToLower(strings.TrimSuffix(host, ".")), host})
-		for _, name := range names {
-			if !yield(name) {
-				return
-			}
-		}
-		if net.ParseIP(host) == nil {
-			return
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		if found, _ := net.DefaultResolver.LookupAddr(ctx, host); len(found) > 0 {
-			yield(strings.ToLower(strings.TrimSuffix(found[0], ".")))
-		}
-	}
 }

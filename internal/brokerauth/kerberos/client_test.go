@@ -2,11 +2,8 @@ package kerberos
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
-	"io"
 	"log/slog"
-	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,13 +13,13 @@ import (
 	"github.com/jcmturner/gokrb5/v8/gssapi"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
-	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
@@ -73,29 +70,6 @@ func TestOneFetchServesAllAndOutlivesItsCallers(t *testing.T) {
 	})
 }
 
-// refusingKDC returns the address of a KDC that returns an error code. With 0 it stays silent.
-func refusingKDC(t *testing.T, code int32) string {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { listener.Close() })
-	refusal := messages.NewKRBError(types.PrincipalName{NameString: []string{"krbtgt"}}, "A.TEST", code, "")
-	encoded, err := refusal.Marshal()
-	require.NoError(t, err)
-	go func() {
-		for code != 0 {
-			conn, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(encoded))), encoded...))
-			_, _ = io.Copy(io.Discard, conn)
-			conn.Close()
-		}
-	}()
-	return listener.Addr().String()
-}
-
 func TestWhatAKDCRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		codes []int32 // one for each KDC
@@ -108,6 +82,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 		"unknown broker":          {[]int32{errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN}, true, "the KDC does not know the broker's principal kafka/kafka-1.test@A.TEST; check "},
 		"only RC4":                {[]int32{errorcode.KDC_ERR_ETYPE_NOSUPP}, true, "does not support RC4; give "},
 		"silent":                  {[]int32{0}, false, "the KDC of A.TEST does not respond at 127.0.0.1:"},
+		"sick":                    {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE}, false, "the KDC of A.TEST says that it is unavailable"},
 		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"the first one is sick":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"no KDC":                  {nil, false, "coordsvc knows no KDC of the realm A.TEST; name one "},
@@ -128,31 +103,21 @@ func TestWhatAKDCRefuses(t *testing.T) {
 			}
 			client, err := New(settings, slog.New(slog.DiscardHandler))
 			require.NoError(t, err)
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than the library waits for one KDC
+			client.dns = fixedDNS{}
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // less than kdcTimeout
 			defer cancel()
 			_, err = client.Begin(ctx, "Kafka-1.test")
 			require.ErrorContains(t, err, c.want)
+			require.Equal(t, name == "silent" || name == "sick", pool.IsLoginOutage(err))
 		})
 	}
-}
-
-func TestRefusedKeysAreNotOfferedAgain(t *testing.T) {
-	refused := &keys{owner: principal{"app", "A.TEST"}}
-	c := new(Client)
-	c.refusal.Store(&refusal{keys: refused, err: errors.New("old key"), at: time.Now()})
-	noKDC := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_lookup_kdc"): {"false"}}}}
-	_, err := c.logIn(noKDC, refused)
-	require.EqualError(t, err, "old key")
-	_, err = c.logIn(noKDC, &keys{owner: refused.owner})
-	require.ErrorContains(t, err, "knows no KDC", "a new keytab is tried immediately")
 }
 
 func TestKeysTakeTheVersionOfTheKDC(t *testing.T) {
 	k, err := readKeytab(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: "app@A.TEST", Version: 1, Key: someKey}), principal{})
 	require.NoError(t, err)
 	name := types.PrincipalName{NameString: []string{"app"}}
-	_, _, err = k.table.GetEncryptionKey(name, "A.TEST", 7, 17)
-	key, _, err := k.withVersion(wantedVersion(err)).table.GetEncryptionKey(name, "A.TEST", 7, 17)
+	key, _, err := k.withVersion(7).table.GetEncryptionKey(name, "A.TEST", 7, 17)
 	require.NoError(t, err)
 	require.Equal(t, someKey, string(key.KeyValue))
 }

@@ -3,16 +3,13 @@ package kerberos
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-var errPanic = errors.New("the library has failed")
+var errPanic = errors.New("coordsvc cannot read a ticket or a response of the KDC; get a new keytab or ticket")
 
 // withoutPanic calls the library, which panics on some damaged input.
 func withoutPanic(call func() error) (err error) {
@@ -27,48 +24,18 @@ func withoutPanic(call func() error) (err error) {
 // These codes are ours. The others are those of a KDC (RFC 4120, section 7.5.9).
 const (
 	noResponse int32 = -1 - iota
+	noKDC            // neither krb5.conf nor DNS names one
+	notKDC           // the server speaks another protocol
 	wrongKey
 	unreadable
 )
-
-var kdcCode = regexp.MustCompile(`KRB Error: \((\d{1,3})\)`)
-
-// codeOf reads the text of a library's error, which has no other place for the cause.
-func codeOf(err error) int32 {
-	text := err.Error()
-	if found := kdcCode.FindStringSubmatch(text); found != nil {
-		code, _ := strconv.ParseInt(found[1], 10, 32)
-		return int32(code)
-	}
-	switch {
-	case strings.Contains(text, "Networking_Error"):
-		return noResponse
-	case strings.Contains(text, "clock skew"):
-		return errorcode.KRB_AP_ERR_SKEW
-	case strings.Contains(text, "matching key not found"), strings.Contains(text, "error decrypting AS_REP"):
-		return wrongKey
-	default:
-		return unreadable
-	}
-}
-
-var missingVersion = regexp.MustCompile(`matching key not found.* kvno: (\d{1,9}) `)
-
-// wantedVersion returns the key version that a KDC has named and the keytab lacks, or 0.
-func wantedVersion(err error) uint32 {
-	found := missingVersion.FindStringSubmatch(fmt.Sprint(err))
-	if found == nil {
-		return 0
-	}
-	version, _ := strconv.ParseUint(found[1], 10, 32)
-	return uint32(version)
-}
 
 // A kdcError says why the KDCs of a realm gave no ticket.
 type kdcError struct {
 	code  int32
 	realm string
 	addrs []string
+	data  []byte // what the KDC has added to its code
 }
 
 func hasCode(err error, code int32) bool {
@@ -80,13 +47,19 @@ func hasCode(err error, code int32) bool {
 func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
+	case noKDC:
+		return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
+			"and check the letter case of the realm", e.realm, confSetting)
+	case notKDC:
+		return fmt.Sprintf("the server at %s is not a KDC; correct the host and the port (usually 88) for %s in the section [realms] of krb5.conf", e.addrs[0], e.realm)
 	case noResponse:
 		if e.addrs == nil {
-			return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
-				"and check the letter case of the realm", e.realm, confSetting)
+			return fmt.Sprintf("DNS or %s does not respond, and the section [realms] of krb5.conf names no KDC of this realm", kdc)
 		}
 		const maxNamed = 3
-		return fmt.Sprintf("%s does not respond at %s; check that it runs, and that firewalls let coordsvc reach it", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
+		return fmt.Sprintf("%s does not respond at %s", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
+	case errorcode.KDC_ERR_SVC_UNAVAILABLE:
+		return kdc + " says that it is unavailable"
 	case errorcode.KRB_AP_ERR_SKEW, errorcode.KRB_AP_ERR_TKT_NYV, errorcode.KDC_ERR_NEVER_VALID:
 		return fmt.Sprintf("the clocks of this machine and of %s differ too much; synchronize them, for example with NTP", kdc)
 	case errorcode.KRB_AP_ERR_TKT_EXPIRED:
@@ -104,6 +77,11 @@ func (e *kdcError) Error() string {
 	}
 }
 
+// isOutage reports whether the same request may get a ticket later.
+func isOutage(err error) bool {
+	return hasCode(err, noResponse) || hasCode(err, errorcode.KDC_ERR_SVC_UNAVAILABLE)
+}
+
 func refusesKey(err error) bool {
 	return hasCode(err, errorcode.KDC_ERR_PREAUTH_FAILED) || hasCode(err, errorcode.KRB_AP_ERR_BAD_INTEGRITY) || hasCode(err, wrongKey)
 }
@@ -114,17 +92,27 @@ func explainLogin(err error, k *keys) error {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):
 		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab of a principal that exists", k.owner, principalSetting)
 	case refusesKey(err):
-		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s", k.owner, k.version, keytabSetting)
+		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s. "+
+			"Failed logins can lock the account, so a running coordsvc tries again when the key changes, and otherwise only every %g hours",
+			k.owner, k.version, keytabSetting, refusalPause.Hours())
 	default:
 		return err
 	}
 }
 
+// After these errors, another name or realm of the broker may still work.
+var (
+	errUnknownServer = errors.New("the KDC does not know the broker's principal")
+	errNoTrust       = errors.New("no trust leads")
+)
+
 func unknownServer(server principal) error {
-	return fmt.Errorf("the KDC does not know the broker's principal %s; check kafka.sasl.kerberos.service-name, "+
-		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS", server)
+	return fmt.Errorf("%w %s; check kafka.sasl.kerberos.service-name, "+
+		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS. "+
+		"If all brokers share one principal, put its host into kafka.sasl.kerberos.domain-name. "+
+		"If the brokers are in another realm, map their domain to it in the section [domain_realm] of krb5.conf", errUnknownServer, server)
 }
 
 func noTrust(from, to string) error {
-	return fmt.Errorf("the realm %s does not trust %s; check the section [domain_realm] of krb5.conf, or use a principal of %s", to, from, to)
+	return fmt.Errorf("%w from the realm %s to %s; check the section [domain_realm] of krb5.conf, or use a principal of %s", errNoTrust, from, to, to)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
@@ -68,7 +69,6 @@ includedir DIR/absent
 	require.Equal(t, []string{"first.test:88", "second.test:750", "[2001:db8::1]:88"}, c.kdcs("EU.TEST"))
 	require.Equal(t, []string{"us.test:88"}, c.kdcs("US.TEST"))
 	require.Equal(t, []string{"one.test:88"}, c.kdcs("ONE.TEST"))
-	require.ElementsMatch(t, []string{"EU.TEST", "US.TEST", "ONE.TEST"}, c.realms())
 	require.True(t, c.asksDNS())
 	for host, want := range map[string][]string{
 		"Kafka.a.US.test": {"US.TEST"}, "exact.us.test": {"EXACT.TEST"}, "kafka.bare.test": {"BARE.TEST"}, "us.test": {"MINE.TEST", "EU.TEST"},
@@ -180,4 +180,45 @@ func TestCachePath(t *testing.T) {
 		_, err := cachePath(kind+":1000", c)
 		require.ErrorContains(t, err, "is of the type "+kind+", and coordsvc reads only files; run kinit -c FILE")
 	}
+}
+
+func TestNamesThatAMessageMayShow(t *testing.T) {
+	for _, name := range []string{"app/host.test", "j\u00fcrgen m", strings.Repeat("\u00fc", 255)} {
+		require.True(t, isPrintable(name), name)
+	}
+	for _, name := range []string{"", "a\x00", "a\xff", "a\u202e", strings.Repeat("a", 256)} {
+		require.False(t, isPrintable(name), "%q", name)
+	}
+}
+
+func TestConfWithACommentInLatin1(t *testing.T) {
+	for _, start := range []string{"", "\ufeff"} {
+		dir := t.TempDir()
+		write(t, dir, "z\u00fcrich", "[libdefaults]\ndefault_realm = A.TEST # Z\xfcrich\n")
+		c, err := readConf(write(t, dir, "krb5.conf", start+"# ge\xe4ndert\ninclude DIR/z\u00fcrich\n"))
+		require.NoError(t, err)
+		require.Equal(t, "A.TEST", c.defaultRealm())
+	}
+}
+
+func TestDefaultKeytab(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("HOME", dir)
+	t.Setenv("USER", "app")
+	keytabOf := func(owner string) string {
+		return string(kafkatest.Keytab(kafkatest.KeytabEntry{Principal: owner, Key: someKey}))
+	}
+	write(t, dir, "krb5.keytab", keytabOf("home@A.TEST"))
+	write(t, dir, "app.keytab", keytabOf("app@A.TEST"))
+	for line, want := range map[string]string{
+		"": "home",
+		"default_keytab_name = FILE:DIR/app.keytab # ours":        "app",
+		"default_keytab_name = DIR/absent DIR/%{username}.keytab": "app",
+	} {
+		settings := config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: write(t, dir, "krb5.conf", "[libdefaults]\n"+line)}
+		require.Equal(t, want, newClient(t, settings).keytab.Get().owner.name, line)
+	}
+	conf := write(t, dir, "krb5.conf", "[libdefaults]\ndefault_keytab_name = DIR/absent")
+	_, err := New(config.KafkaKerberos{UseDefaultKeytab: true, ConfigFile: conf}, nil)
+	require.ErrorContains(t, err, dir+"/absent")
 }

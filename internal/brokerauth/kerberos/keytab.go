@@ -3,12 +3,14 @@ package kerberos
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/types"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
@@ -23,11 +25,15 @@ type principal struct{ name, realm string }
 
 func (p principal) String() string { return p.name + "@" + p.realm }
 
-// printable matches what a message may show. In a damaged file, a name can run on into a key.
-var printable = regexp.MustCompile(`^[^\p{C}\x{FFFD}]{1,255}$`)
+// isPrintable reports whether a message may show a name. In a damaged file, a name can run on into a key.
+func isPrintable(name string) bool {
+	const longest = 255 // characters
+	isHidden := func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) }
+	return name != "" && utf8.RuneCountInString(name) <= longest && !strings.ContainsFunc(name, isHidden)
+}
 
 func (p principal) isValid() bool {
-	return printable.MatchString(p.name) && printable.MatchString(p.realm)
+	return isPrintable(p.name) && isPrintable(p.realm)
 }
 
 // parsePrincipal returns the zero principal for "". The realm may be empty.
@@ -126,16 +132,24 @@ func (k *keys) withVersion(version uint32) *keys {
 	return other
 }
 
+// firstOf returns the key of the first of the types that the keytab has.
+func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
+	for _, keyType := range keyTypes {
+		for _, e := range k.table.Entries {
+			if e.Key.KeyType == keyType {
+				return e.Key, true
+			}
+		}
+	}
+	return key, false
+}
+
 // types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.
 // The others remain for the session key.
 func (k *keys) types() []int32 {
 	var own, others []int32
 	for _, t := range append(slices.Clone(aesTypes), etypeID.RC4_HMAC) {
-		has := false
-		for _, e := range k.table.Entries {
-			has = has || e.Key.KeyType == t
-		}
-		if has {
+		if _, has := k.firstOf([]int32{t}); has {
 			own = append(own, t)
 		} else if t != etypeID.RC4_HMAC {
 			others = append(others, t)

@@ -91,6 +91,9 @@ func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Brok
 		b.Cause, b.Advice = problem.Message, problem.Advice
 	case errors.Is(err, pool.ErrUnknownBroker):
 		b.Advice = "Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
+	case contact.DialError != nil && pool.IsLoginOutage(contact.DialError.Err()):
+		b.Cause = "coordsvc cannot log in at the moment: " + contact.DialError.Cause
+		b.Advice = "Check the service that issues coordsvc's tokens or tickets, and ask again."
 	case contact.DialError != nil && !contact.Unanswered && !timedOut(err):
 		b.Cause = "the connection or the login failed: " + contact.DialError.Cause
 		b.Advice = english.Capitalized(cmp.Or(contact.DialError.Advice, "check kafka.tls.* and kafka.sasl.*, and read the broker's log")) + "."

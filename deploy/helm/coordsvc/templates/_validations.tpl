@@ -95,7 +95,8 @@ config.{{ $path }}: config.{{ index $taken $port }} uses port {{ $port }} too; c
 {{- else }}
 {{- $_ := set $taken $port $path }}
 {{- end }}
-{{- if regexMatch "^(127\\.|localhost:|\\[::1\\])" $address }}
+{{- $behindSidecar := and $.Values.extraContainers (ne $path "admin.address") }}
+{{- if and (regexMatch "^(127\\.|localhost:|\\[::1\\])" $address) (not $behindSidecar) }}
 config.{{ $path }}: nobody outside the Pod can connect to {{ quote $address }}; remove the host
 {{- end }}
 {{- end }}
@@ -119,9 +120,6 @@ config.{{ $path }}: everybody who can read ConfigMaps could read this secret; {{
 {{- if and $secret.name (include "coordsvc.setting" (list $ $path "")) }}
 config.{{ $path }}: secrets.{{ $name }}.name sets this too; remove one of them
 {{- end }}
-{{- end }}
-{{- if and (hasKey $secret "certKey") $secret.name (eq $secret.certKey $secret.keyKey) }}
-secrets.{{ $name }}.keyKey: is the same as secrets.{{ $name }}.certKey; the certificate and its key are two entries of the Secret
 {{- end }}
 {{- end }}
 {{- if and .Values.policy (include "coordsvc.setting" (list . "auth.policy-file" "")) }}
@@ -291,7 +289,7 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafk
 {{- if include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
 {{ include "coordsvc.whereFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}: {{ $why }}
 {{- end }}
-{{- range list "kafka.sasl.jaas-file" "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
+{{- range list "kafka.sasl.jaas-file" "kafka.sasl.kerberos.domain-name" "kafka.sasl.kerberos.principal" "kafka.sasl.kerberos.ticket-cache-file" "kafka.sasl.kerberos.config-file" }}
 {{- if include "coordsvc.setting" (list $ . "") }}
 config.{{ . }}: {{ $why }}
 {{- end }}
@@ -299,8 +297,10 @@ config.{{ . }}: {{ $why }}
 {{- if ne (include "coordsvc.setting" (list . "kafka.sasl.kerberos.service-name" "kafka")) "kafka" }}
 config.kafka.sasl.kerberos.service-name: {{ $why }}
 {{- end }}
-{{- if eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true" }}
-config.kafka.sasl.kerberos.use-ticket-cache: {{ $why }}
+{{- range list "kafka.sasl.kerberos.use-default-keytab" "kafka.sasl.kerberos.use-ticket-cache" }}
+{{- if eq (include "coordsvc.boolean" (list $ . "false")) "true" }}
+config.{{ . }}: {{ $why }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if ne $mechanism "AWS_MSK_IAM" }}
@@ -360,7 +360,7 @@ config.{{ . }}: has no effect without config.kafka.sasl.oauth.token-endpoint-url
 {{- range $clusters }}
 {{- $names = append $names .name }}
 {{- $at := empty .name | ternary "config.kafka" (print "config.clusters." .name) }}
-{{- $keytab := include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab") }}
+{{- $keytab := or (include "coordsvc.hasFile" (list . "kafka.sasl.kerberos.keytab-file" "kafkaKeytab")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-default-keytab" "false")) "true") }}
 {{- $cache := or (include "coordsvc.setting" (list . "kafka.sasl.kerberos.ticket-cache-file" "")) (eq (include "coordsvc.boolean" (list . "kafka.sasl.kerberos.use-ticket-cache" "false")) "true") (has "KRB5CCNAME" $extras) }}
 {{- if not (or $keytab $cache (include "coordsvc.setting" (list . "kafka.sasl.jaas-file" "")) (include "coordsvc.kafkaProperties" .)) }}
 {{ $at }}.sasl.mechanism: GSSAPI needs a keytab or a ticket cache; set {{ empty .name | ternary "secrets" (print "clusterSecrets." .name) }}.kafkaKeytab.name or {{ $at }}.sasl.kerberos.ticket-cache-file
@@ -380,9 +380,6 @@ kerberos.config: kerberos.configMap.name is set too; remove one of them
 {{- end }}
 {{- if include "coordsvc.setting" (list . "kafka.sasl.kerberos.config-file" "") }}
 config.kafka.sasl.kerberos.config-file: {{ $conf }} sets this too; remove one of them
-{{- end }}
-{{- if has "/etc/coordsvc/kerberos" $extras }}
-extraVolumeMounts: the chart uses /etc/coordsvc/kerberos for the krb5.conf; choose another path
 {{- end }}
 {{- end }}
 {{- range list $conf (empty .Values.networkPolicy.egress.kdcTo | ternary "" "networkPolicy.egress.kdcTo") | compact }}
@@ -484,20 +481,11 @@ config.limits.max-waiting-keys: is less than config.lookup.max-keys, which is {{
 config.limits.max-calls-memory: {{ $memory }} is less than {{ divf $min 1048576 | ceil }}MiB, which a call with config.limits.max-message-bytes and config.lookup.max-keys needs
 {{- end }}
 {{- if not (kindIs "invalid" .Values.terminationGracePeriodSeconds) }}
-{{- if lt (int .Values.terminationGracePeriodSeconds) (include "coordsvc.stopSeconds" . | int) }}
-terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} is less than {{ include "coordsvc.stopSeconds" . }}, the sum of preStopSleepSeconds, config.shutdown.drain-delay and config.shutdown.drain-timeout; Kubernetes would kill Pods with calls in flight
+{{- $beforeDrain := add .Values.preStopSleepSeconds (include "coordsvc.drainDelaySeconds" .) }}
+{{- if le (int .Values.terminationGracePeriodSeconds) $beforeDrain }}
+terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} is not more than {{ $beforeDrain }}, the sum of preStopSleepSeconds and config.shutdown.drain-delay; Kubernetes would kill Pods that still accept calls
 {{- end }}
 {{- end }}
-{{- end }}
-
-{{/* A number or a percentage of Pods as a number, rounded up: (list "25%" 3) */}}
-{{- define "coordsvc.share" -}}
-{{- $text := index . 0 | toString -}}
-{{- if hasSuffix "%" $text -}}
-{{- divf (mulf (trimSuffix "%" $text | float64) (index . 1)) 100 | ceil | int -}}
-{{- else -}}
-{{- int (index . 0) -}}
-{{- end -}}
 {{- end }}
 
 {{/* What a Pod requests of a resource: (list . "cpu"). Without a request, Kubernetes uses the limit. */}}
@@ -534,14 +522,10 @@ resources.requests.{{ $resource }}: {{ $request }} is more than resources.limits
 
 {{- define "coordsvc.check.availability" -}}
 {{- $hpa := .Values.autoscaling }}
-{{- $pods := ternary $hpa.minReplicas .Values.replicaCount $hpa.enabled | int }}
-{{- $from := ternary "autoscaling.minReplicas" "replicaCount" $hpa.enabled }}
 {{- if .Values.podDisruptionBudget.enabled }}
 {{- $budget := .Values.podDisruptionBudget.maxUnavailable }}
 {{- if has (toString $budget) (list "0" "0%") }}
 podDisruptionBudget.maxUnavailable: with {{ $budget }}, nobody could drain a node; set it to 1, or disable the budget
-{{- else if and (or (gt $pods 1) $hpa.enabled) (ge (include "coordsvc.share" (list $budget $pods) | int) $pods) }}
-podDisruptionBudget.maxUnavailable: {{ $budget }} allows a drain to evict all Pods, because {{ $from }} is {{ $pods }}; reduce it, or increase {{ $from }}
 {{- end }}
 {{- end }}
 {{- if $hpa.enabled }}
@@ -616,7 +600,8 @@ service.loadBalancerSourceRanges: has no effect while service.type is {{ .Values
 service.trafficDistribution: {{ .Values.service.trafficDistribution }} needs Kubernetes 1.34; this is {{ .Capabilities.KubeVersion.Version }}
 {{- end }}
 {{- with .Values.networkPolicy }}
-{{- range list "grpcFrom" "httpFrom" "adminFrom" "extraIngress" }}
+{{- /* A limit without effect would leave access open unnoticed. A permission without effect is harmless. */}}
+{{- range list "grpcFrom" "httpFrom" "adminFrom" }}
 {{- if and (index $.Values.networkPolicy .) (not $.Values.networkPolicy.enabled) }}
 networkPolicy.{{ . }}: has no effect while networkPolicy.enabled is false
 {{- end }}
@@ -631,7 +616,7 @@ networkPolicy.{{ $path }}: an entry has ipBlock and a selector; split it into tw
 {{- if and .egress.enabled (not .enabled) }}
 networkPolicy.egress.enabled: has no effect while networkPolicy.enabled is false
 {{- end }}
-{{- range list "brokersTo" "brokerPorts" "kdcTo" "extra" }}
+{{- range list "brokersTo" "kdcTo" }}
 {{- if and (index $.Values.networkPolicy.egress .) (not $.Values.networkPolicy.egress.enabled) }}
 networkPolicy.egress.{{ . }}: has no effect while networkPolicy.egress.enabled is false
 {{- end }}
@@ -676,16 +661,26 @@ metrics.prometheusRule.disabledAlerts: the alert {{ quote . }} does not exist; t
 {{- end }}
 {{- end }}
 
+{{/* Labels that the chart would overwrite: (list PATH LABELS LABELS-OF-THE-CHART) */}}
+{{- define "coordsvc.check.labels" -}}
+{{- range $label, $value := index . 1 }}
+{{- if hasKey (index $ 2) $label }}
+{{ index $ 0 }}: the chart sets {{ $label }} itself; choose another label
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "coordsvc.check.extras" -}}
 {{- $names := list }}
 {{- range .Values.extraEnv }}
-{{- if hasPrefix "COORDSVC_" .name }}
+{{- /* The chart derives ports, probes, mounts and its checks of access from the other settings. */}}
+{{- if and (hasPrefix "COORDSVC_" .name) (not (regexMatch "^COORDSVC_((LOG|TRACING|LOOKUP|POOL|LIMITS)_|KAFKA_CLIENT_ID$)" .name)) }}
 extraEnv: {{ .name }} is a setting; use config, configFrom or secrets instead, so that the chart knows it
 {{- end }}
 {{- if has .name $names }}
 extraEnv: has {{ .name }} twice
 {{- end }}
-{{- if and (eq .name "GOMEMLIMIT") (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$" (.value | default ""))) }}
+{{- if and (eq .name "GOMEMLIMIT") (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$|[$][(]" (.value | default ""))) }}
 extraEnv: GOMEMLIMIT {{ quote .value }} is not valid in Go, and the service would not start; write for example 200MiB
 {{- end }}
 {{- if and .value .valueFrom }}
@@ -713,8 +708,12 @@ extraVolumeMounts: has {{ .mountPath }} twice
 {{- if not (has .name $volumes) }}
 extraVolumeMounts: the volume {{ .name }} does not exist; add it to extraVolumes
 {{- end }}
-{{- if regexMatch "^/etc/coordsvc(/(config|policy|secrets)(/.*)?)?$" (clean .mountPath) }}
-extraVolumeMounts: the chart uses {{ .mountPath }} for settings and Secrets; choose another path
+{{- $path := printf "%s/" (clean .mountPath) }}
+{{- range include "coordsvc.volumeMounts" $ | fromYamlArray }}
+{{- $own := printf "%s/" .mountPath }}
+{{- if or (hasPrefix $own $path) (and (hasPrefix $path $own) (hasPrefix "/etc/coordsvc/" $path)) }}
+extraVolumeMounts: {{ clean $path }} overlaps with {{ .mountPath }}, which the chart mounts; choose another path
+{{- end }}
 {{- end }}
 {{- end }}
 {{- $containers := list "coordsvc" }}
@@ -724,12 +723,16 @@ extraContainers: another container has the name {{ .name }}; choose another name
 {{- end }}
 {{- $containers = append $containers .name }}
 {{- end }}
-{{- range $field := list "podLabels" "commonLabels" }}
-{{- range $label, $value := index $.Values $field }}
-{{- if or (hasPrefix "app.kubernetes.io/" $label) (eq $label "helm.sh/chart") }}
-{{ $field }}: the chart sets {{ $label }} itself, because Services select Pods by it; choose another label
+{{- $ofPods := include "coordsvc.selectorLabels" . | fromYaml }}
+{{- $ofObjects := include "coordsvc.baseLabels" . | fromYaml }}
+{{- include "coordsvc.check.labels" (list "podLabels" .Values.podLabels $ofPods) }}
+{{- include "coordsvc.check.labels" (list "commonLabels" .Values.commonLabels (merge (dict) $ofPods $ofObjects)) }}
+{{- include "coordsvc.check.labels" (list "service.labels" .Values.service.labels $ofObjects) }}
+{{- range $protocol, $ingress := .Values.ingress }}
+{{- include "coordsvc.check.labels" (list (printf "ingress.%s.labels" $protocol) $ingress.labels $ofObjects) }}
 {{- end }}
-{{- end }}
+{{- range $name, $route := .Values.gateway }}
+{{- include "coordsvc.check.labels" (list (printf "gateway.%s.labels" $name) $route.labels $ofObjects) }}
 {{- end }}
 {{- if hasKey (.Values.podAnnotations | default dict) "checksum/config" }}
 podAnnotations: the chart sets checksum/config itself, to restart Pods after a change of settings; choose another annotation
