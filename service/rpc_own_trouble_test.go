@@ -14,8 +14,10 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // In these tests Kafka is healthy, and the trouble is between it and coordsvc.
@@ -180,6 +182,32 @@ func TestBrokerThatOnlyCoordsvcCannotReachIsNotDown(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLoginThatFailsAtTheCoordinator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute) // until shared reads have ended
+		network := kafkatest.NewNetwork()
+		c := &trio{stubs: kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network}), trioState: trioState{replicas: [][]int32{{2, 1, 3}}}}
+		for n, password := range []string{"right", "changed", "right"} {
+			stub := c.stubs[n]
+			stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"alice": password}})
+			stub.On(kafkawire.APIKeyMetadata, c.metadata)
+			stub.SetCoordinator(func(kafkawire.KeyType, string) kafkawire.Coordinator {
+				return kafkatest.CoordinatorAt(c.stubs[1].Broker())
+			})
+		}
+		l := &link{network: network, addrs: kafkatest.Addrs(c.stubs[0])}
+		s := l.service(t, func(cfg *pool.Config) {
+			cfg.Dial = network.DialContext
+			cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "right", nil }}
+		})
+		a := askEverything(t, s, 0)
+		a.requireNoAlarm(t)
+		requireQuietMetrics(t, s)
+		require.Contains(t, a.explanation().GetMessage(), "login failed")
+		require.NotRegexp(t, `does not respond|[Ww]ait`, a.explanation().GetMessage()+a.explanation().GetAdvice())
+	})
 }
 
 func TestSlowVerdictNamesItsWait(t *testing.T) {
