@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -35,53 +34,54 @@ func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	return nil
 }
 
-// compare asks in the steady state, and notes the disagreements that occur in two rounds. A
-// round counts only if the witness finds the same before and after it. compare returns the
-// last survey, and the SAFE answers in this state.
+// compare asks in the steady state, and notes every disagreement. It returns the last survey, and
+// the SAFE answers in this state.
 func (r *run) compare() (found survey, safe map[int32]string, err error) {
-	const maxRounds, maxChanges = 3, 4
-	seen := map[string][]string{} // answers by question
-	once := func(answers []string) bool { return len(answers) == 1 }
-	for rounds, changes := 0, 0; rounds < maxRounds; {
+	safe = map[int32]string{}
+	for range r.rounds() {
+		round, err := r.askSteadily(found)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !round.found.equal(found) {
+			clear(safe)
+		}
+		found = round.found
+		maps.Copy(safe, round.safe)
+	}
+	return found, safe, nil
+}
+
+// rounds returns how often the drill asks all questions.
+func (r *run) rounds() int {
+	if r.has(stopZooKeeper, freezeZooKeeper) {
+		return 3 // each request may hold one more thread
+	}
+	return 1
+}
+
+// askSteadily asks until the witness finds the same before and after a round, and notes the
+// disagreements of that round. found is the last survey, or nil.
+func (r *run) askSteadily(found survey) (_ *round, err error) {
+	const attempts = 4
+	for range attempts {
 		if found == nil {
 			if found, err = r.witness.steady(); err != nil {
-				return nil, nil, err
+				return nil, err
 			}
 			r.steadySince = time.Now()
-			safe = map[int32]string{}
 		}
 		round := r.askInState(found)
-		if !r.unchangedSince(found) {
-			changes++
-			if changes == maxChanges {
-				return nil, nil, errors.New("the state keeps changing during the questions")
+		if r.unchangedSince(found) {
+			for question, answer := range round.disagreements {
+				r.wrong = append(r.wrong, question+": "+answer)
 			}
-			found = nil
-			continue
+			r.working = found.String()
+			return round, nil
 		}
-		rounds++
-		maps.Copy(safe, round.safe)
-		for question, answer := range round.disagreements {
-			seen[question] = append(seen[question], answer)
-		}
-		undecided := slices.ContainsFunc(slices.Collect(maps.Values(seen)), once)
-		harmAddsUp := r.has(stopZooKeeper, freezeZooKeeper) // each request may hold one more thread
-		if !undecided && !harmAddsUp {
-			break
-		}
+		found = nil
 	}
-	// A failed call makes coordsvc replace its connections, so this failure need not repeat.
-	onlyForgets := r.has(forget) && r.kafkaIsHealthy()
-	for question, answers := range seen {
-		mustRepeat := !onlyForgets || strings.HasPrefix(question, "metric")
-		if mustRepeat && once(answers) {
-			r.notes = append(r.notes, question+": "+answers[0])
-		} else {
-			r.wrong = append(r.wrong, question+": "+answers[0])
-		}
-	}
-	r.working = found.String()
-	return found, safe, nil
+	return nil, errors.New("the state keeps changing during the questions")
 }
 
 // askInState asks one round. If Kafka itself is healthy, every answer must be good.

@@ -17,7 +17,6 @@ type result struct {
 	working    string   // what the witness found
 	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
 	wrong      []string // the disagreements
-	notes      []string // disagreements that did not repeat
 	complete   bool     // the drill has made all comparisons
 	err        error
 
@@ -67,11 +66,8 @@ func (r *report) add(s state, result *result) {
 	}
 	fmt.Fprintf(os.Stdout, "seed %d: %s: %v [%s] %.0f s (%s)\n", s.seed, result.outcome(), s,
 		strings.Join(facts, ", "), time.Since(result.start).Seconds(), strings.Join(result.laps, ", "))
-	for _, line := range slices.Sorted(slices.Values(result.wrong)) {
+	for _, line := range slices.Compact(slices.Sorted(slices.Values(result.wrong))) {
 		fmt.Fprintf(os.Stdout, "    seed %d disagrees: %s\n", s.seed, line)
-	}
-	for _, line := range slices.Sorted(slices.Values(result.notes)) {
-		fmt.Fprintf(os.Stdout, "    seed %d, only once: %s\n", s.seed, line)
 	}
 	if result.err != nil {
 		fmt.Fprintf(os.Stdout, "    seed %d, the drill failed: %v\n", s.seed, result.err)
@@ -84,9 +80,6 @@ func (r *report) add(s state, result *result) {
 	}
 	if len(s.faults) == 0 {
 		r.counts["fault: none"]++
-	}
-	if len(result.notes) > 0 {
-		r.counts["states with a disagreement that did not repeat"]++
 	}
 	if result.outcome() != passed {
 		r.failed = append(r.failed, fmt.Sprintf("seed %d: %s: %v", s.seed, result.outcome(), s))

@@ -39,6 +39,7 @@ type witness struct {
 // An attempt is a write to one partition. For an internal topic, it is a commit.
 type attempt struct {
 	leader   int32
+	epoch    int32 // of the leader; it shows a leader that left and came back
 	replicas int
 	inSync   int
 	err      error
@@ -69,7 +70,7 @@ func (s survey) String() string {
 
 func (s survey) equal(other survey) bool {
 	return maps.EqualFunc(s, other, func(a, b attempt) bool {
-		sameLayout := a.leader == b.leader && a.inSync == b.inSync
+		sameLayout := a.leader == b.leader && a.epoch == b.epoch && a.inSync == b.inSync
 		return sameLayout && (a.err == nil) == (b.err == nil)
 	})
 }
@@ -112,7 +113,7 @@ func (w *witness) survey() survey {
 			attempts.Go(func() {
 				p := place{name, partition}
 				listed := l.partitions[p]
-				a := attempt{leader: listed.Leader, replicas: len(listed.Replicas), inSync: len(listed.ISR)}
+				a := attempt{leader: listed.Leader, epoch: listed.LeaderEpoch, replicas: len(listed.Replicas), inSync: len(listed.ISR)}
 				if slices.Contains(l.brokers, a.leader) {
 					a.err = w.write(w.cluster.Broker(a.leader), p)
 				} else {
