@@ -63,8 +63,7 @@ func (r *run) remove(how kind, b *kafkatest.Broker) error {
 		r.network.block(func(way route) bool { return way.crosses(b.ID) && way.traffic != fromCoordsvc })
 	}
 	r.outdated[b.ID] = true
-	quorumIsLost := !r.usesZooKeeper() && len(r.outdated) > 1
-	if quorumIsLost {
+	if !r.usesZooKeeper() && r.quorumIsLost() {
 		return nil // Metadata no longer changes
 	}
 	return r.await(func(l layout) error {

@@ -11,9 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -102,18 +100,6 @@ func (p *program) call(path string, request, answer any) error {
 		return err
 	}
 	return json.Unmarshal(body, answer)
-}
-
-// healthyPartitions reads the metric. It returns 0 if the series is absent.
-func (p *program) healthyPartitions(keyType string) int {
-	series := regexp.MustCompile(`(?im)^coordsvc_key_partitions\{.*key_type="` + keyType + `".*state="healthy".*\} (\d+)$`)
-	page, _ := download(http.MethodGet, "http://"+p.admin+"/metrics", nil)
-	match := series.FindSubmatch(page)
-	if match == nil {
-		return 0
-	}
-	healthy, _ := strconv.Atoi(string(match[1]))
-	return healthy
 }
 
 func download(method, url string, body []byte) ([]byte, error) {

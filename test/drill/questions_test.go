@@ -1,19 +1,10 @@
 package drill
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
-	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
-
-// metricDelay is how long the metric may show the time before a fault.
-const metricDelay = 15 * time.Second
 
 var internalTopics = map[string]string{"GROUP": offsetsTopic, "TRANSACTION": transactionsTopic}
 
@@ -27,6 +18,8 @@ type round struct {
 	disagreements map[string]string // by question
 	complaints    map[string]string // answers that are not good on a healthy cluster, by question
 	safe          map[int32]string  // the answer, by broker
+	blamed        map[string]string // an answer, by the list of brokers that it calls down
+	whole         string            // the answer of is-whole, if it passed
 }
 
 func (r *round) disagree(question, format string, args ...any) {
@@ -43,7 +36,10 @@ func (r *round) complain(question string, answer any) {
 
 // ask asks all questions concurrently.
 func (r *run) ask(found survey) *round {
-	round := &round{run: r, found: found, disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}}
+	round := &round{
+		run: r, found: found,
+		disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}, blamed: map[string]string{},
+	}
 	var questions sync.WaitGroup
 	ask := func(question string, check func(question string) error) {
 		questions.Go(func() {
@@ -54,6 +50,7 @@ func (r *run) ask(found survey) *round {
 	}
 	for keyType := range internalTopics {
 		ask("partitions "+keyType, func(string) error { return round.partitions(keyType) })
+		ask("lookup "+keyType, func(q string) error { return round.lookup(q, keyType) })
 		if keyType == "TRANSACTION" && r.usesZooKeeper() {
 			continue // Kafka describes and lists transactional ids from 3.0 on
 		}
@@ -63,6 +60,7 @@ func (r *run) ask(found survey) *round {
 	for _, b := range r.Brokers() {
 		ask(fmt.Sprint("ok-to-stop ", b.ID), func(q string) error { return round.okToStop(q, b) })
 	}
+	ask("lookup at the terminal", round.lookupAtTerminal)
 	// If a broker lacks ZooKeeper, each run of a command holds one of its threads.
 	holdsThreads := r.usesZooKeeper() && r.has(stopZooKeeper, freezeZooKeeper, cut, cutFromControllers)
 	if !holdsThreads {
@@ -71,44 +69,14 @@ func (r *run) ask(found survey) *round {
 			ask(fmt.Sprintf("ok-to-stop %d at the terminal", b.ID), func(q string) error { return round.okToStopAtTerminal(q, b) })
 		}
 	}
-	var whole struct {
-		Whole   bool
-		Message string
-	}
-	ask("is-whole", func(string) error {
-		err := r.program.call("/v1/cluster:isWhole?strict=true&timeout="+r.timeout(), nil, &whole)
-		if err == nil && !whole.Whole {
-			return errors.New(whole.Message)
-		}
-		return err
-	})
+	ask("is-whole", round.isWhole)
 	questions.Wait()
-	for keyType := range internalTopics {
-		round.compareMetric(keyType)
-	}
-	if whole.Whole {
-		round.compareWhole(whole.Message) // last, because it creates a topic
+	round.compareBlames()
+	round.compareMetrics()
+	if round.whole != "" {
+		round.compareWhole() // last, because it creates a topic
 	}
 	return round
-}
-
-// timeout is the timeout of a question. To replace a connection, coordsvc gets its default.
-func (r *run) timeout() string {
-	if r.has(forget) {
-		return "10s"
-	}
-	return "4s"
-}
-
-// terminalFlags name one bootstrap broker. It is a broker that is cut off, if there is one.
-func (r *run) terminalFlags() []string {
-	bootstrap := r.informed()
-	for id := range r.outdated {
-		if !r.down[id] && !r.frozen[id] {
-			bootstrap = r.Broker(id)
-		}
-	}
-	return []string{"--kafka-brokers", bootstrap.Addr(), "--timeout", r.timeout()}
 }
 
 type explanations struct {
@@ -118,18 +86,20 @@ type explanations struct {
 		Explanation struct {
 			Finding     string
 			Message     string
+			Cause       string
+			Advice      string
 			Description struct{ Problem string }
 		}
 	}
 }
 
 func (r *round) explain(question, keyType string) error {
-	request := map[string]any{"keyType": keyType, "keys": keys, "explain": true, "timeout": r.timeout()}
+	request := map[string]any{"keyType": keyType, "keys": keys, "explain": true, "timeout": r.timeout(service)}
 	var answer explanations
 	if err := r.program.call("/v1/coordinators:find", request, &answer); err != nil {
 		return err
 	}
-	return r.compareExplanations(question, internalTopics[keyType], answer)
+	return r.compareExplanations(question, service, internalTopics[keyType], answer)
 }
 
 func (r *round) explainAtTerminal(question string) error {
@@ -137,10 +107,10 @@ func (r *round) explainAtTerminal(question string) error {
 	if err := r.program.run(r.ctx, &answer, slices.Concat([]string{"explain"}, keys[:], r.terminalFlags())...); err != nil {
 		return err
 	}
-	return r.compareExplanations(question, offsetsTopic, answer)
+	return r.compareExplanations(question, terminal, offsetsTopic, answer)
 }
 
-func (r *round) compareExplanations(question, topic string, answer explanations) error {
+func (r *round) compareExplanations(question string, by caller, topic string, answer explanations) error {
 	if len(answer.Results) != len(keys) {
 		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
 	}
@@ -151,6 +121,7 @@ func (r *round) compareExplanations(question, topic string, answer explanations)
 		about := question + ", " + result.Key
 		serving := e.Finding == "SERVING" && e.Description.Problem == ""
 		failing := !slices.Contains([]string{"", "SERVING", "NOT_CHECKED", "PARTITIONS_CHANGED"}, e.Finding)
+		r.compareBlame(blame{question: about, by: by, action: e.Advice})
 		worksThere := found.err == nil && found.leader == result.Coordinator.NodeID
 		tooGood := serving && !worksThere
 		tooBad := failing && found.err == nil
@@ -158,7 +129,7 @@ func (r *round) compareExplanations(question, topic string, answer explanations)
 			r.disagree(about, "%s %q, but a commit in %v %v", e.Finding, e.Message, p, found)
 		}
 		if !serving {
-			r.complain(about, e.Finding+" "+e.Message)
+			r.complain(about, fmt.Sprintf("%s %q %q %q", e.Finding, e.Message, e.Cause, e.Advice))
 		}
 	}
 	return nil
@@ -171,7 +142,7 @@ func (r *round) keys(question, keyType string) error {
 		Incomplete bool
 		NotSeen    []string
 	}
-	if err := r.program.call("/v1/keys?keyType="+keyType+"&timeout="+r.timeout(), nil, &answer); err != nil {
+	if err := r.program.call("/v1/keys?keyType="+keyType+"&timeout="+r.timeout(service), nil, &answer); err != nil {
 		return err
 	}
 	if answer.Incomplete {
@@ -190,6 +161,7 @@ type keyPartition struct {
 	Topic          string
 	Partition      int32
 	Health         string
+	Problem        string
 	Leader         *int32
 	InSync         []int32
 	RequiredInSync *int
@@ -204,9 +176,14 @@ func (p keyPartition) healthy() bool {
 	return p.Leader != nil && enoughInSync
 }
 
+// failing reports whether the health claims that commits fail.
+func (p keyPartition) failing() bool {
+	return !slices.Contains([]string{"", "HEALTHY", "NOT_CHECKED"}, p.Health)
+}
+
 func (r *round) partitions(keyType string) error {
 	var answer struct{ Partitions []keyPartition }
-	if err := r.program.call("/v1/partitions?keyType="+keyType+"&timeout="+r.timeout(), nil, &answer); err != nil {
+	if err := r.program.call("/v1/partitions?keyType="+keyType+"&timeout="+r.timeout(service), nil, &answer); err != nil {
 		return err
 	}
 	if len(answer.Partitions) != partitions {
@@ -216,78 +193,13 @@ func (r *round) partitions(keyType string) error {
 		p := place{listed.Topic, listed.Partition}
 		about := fmt.Sprint("partitions, ", p)
 		switch {
+		case listed.failing() && r.found[p].err == nil:
+			r.disagree(about, "%s %q, but a commit %v", listed.Health, listed.Problem, r.found[p])
 		case !listed.healthy():
-			r.complain(about, "not healthy "+listed.Health)
+			r.complain(about, fmt.Sprintf("health %s %q", listed.Health, listed.Problem))
 		case r.found[p].err != nil:
 			r.disagree(about, "healthy with %v in sync, but a commit %v", listed.InSync, r.found[p])
 		}
 	}
 	return nil
-}
-
-// compareMetric gives the service metricDelay to notice the state, unless the state changes.
-func (r *round) compareMetric(keyType string) {
-	question := "metric " + keyType
-	working := r.found.working(internalTopics[keyType])
-	healthy := r.program.healthyPartitions(keyType)
-	for healthy > working && time.Since(r.steadySince) < metricDelay && r.witness.survey().equal(r.found) {
-		time.Sleep(250 * time.Millisecond)
-		healthy = r.program.healthyPartitions(keyType)
-	}
-	if healthy > working {
-		r.disagree(question, "%d partitions are healthy, but commits work in %d", healthy, working)
-	}
-	if healthy < partitions {
-		r.complain(question, fmt.Sprintf("%d of %d partitions are healthy", healthy, partitions))
-	}
-}
-
-type verdict struct{ Verdict, Message string }
-
-func (r *round) okToStop(question string, b *kafkatest.Broker) error {
-	var answer verdict
-	path := fmt.Sprintf("/v1/brokers:okToStop?nodeIds=%d&strict=true&timeout=%s", b.ID, r.timeout())
-	if err := r.program.call(path, nil, &answer); err != nil {
-		return err
-	}
-	return r.noteVerdict(question, b, answer)
-}
-
-func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
-	var answer verdict
-	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(b.ID), "--strict"}, r.terminalFlags())
-	if err := r.program.run(r.ctx, &answer, args...); err != nil {
-		return err
-	}
-	return r.noteVerdict(question, b, answer)
-}
-
-// noteVerdict remembers a SAFE for the stop. It returns an error if a healthy cluster deserves another verdict.
-func (r *round) noteVerdict(question string, b *kafkatest.Broker, answer verdict) error {
-	if answer.Verdict == "SAFE" {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.safe[b.ID] = fmt.Sprintf("%s: SAFE %q", question, answer.Message)
-	}
-	want := "NOT_SAFE"
-	if r.survivesStop() {
-		want = "SAFE"
-	}
-	if answer.Verdict != want {
-		return fmt.Errorf("%s %q, and not %s", answer.Verdict, answer.Message, want)
-	}
-	return nil
-}
-
-func (r *round) compareWhole(message string) {
-	err := r.found.failure(nil)
-	if err == nil && r.faulty {
-		// Only now, because this request holds a thread of the controller if ZooKeeper is down.
-		name := fmt.Sprintf("drill-%d-new-%d", r.seed, len(r.created))
-		r.created = append(r.created, name)
-		err = r.create(kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: brokers})
-	}
-	if err != nil {
-		r.disagree("is-whole", "%q, but %v", message, err)
-	}
 }

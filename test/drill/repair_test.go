@@ -23,6 +23,8 @@ func (r *run) repair() error {
 		return err
 	}
 	clear(r.outdated)
+	clear(r.down)
+	clear(r.frozen)
 	if r.throttled != nil {
 		if err := setThrottle(r.throttled, 1<<30); err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -114,15 +113,6 @@ func (r *run) deleteTopics() error {
 
 // serve starts a new service, so that earlier states have no effect on its answers.
 func (r *run) serve() error {
-	var bootstrap, relays []string
-	for _, role := range r.order {
-		b := r.broker(role)
-		bootstrap = append(bootstrap, b.Addr())
-		relays = append(relays, b.Addr()+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, b.Addr()))
-	}
-	flags := []string{"--kafka-brokers", strings.Join(bootstrap, ",")}
-	if r.has(forget) { // only then, because a relay accepts connections for a dead broker
-		flags = append(flags, "--kafka-address-map", strings.Join(relays, ","))
-	}
+	flags := r.connectionFlags(service, r.bootstrap()...)
 	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("coordsvc-%d.log", r.seed)), flags...)
 }

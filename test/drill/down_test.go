@@ -1,0 +1,112 @@
+package drill
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+const brokerList = `brokers? (\d+(?:(?:, | and | or )\d+)*)`
+
+var (
+	downClause  = regexp.MustCompile(`(?i)` + brokerList + ` (?:is|are) down`)
+	startAdvice = regexp.MustCompile(`^Start ` + brokerList)
+)
+
+// brokersIn returns the ids in all matches of a pattern, in order.
+func brokersIn(pattern *regexp.Regexp, text string) (ids []int32) {
+	for _, match := range pattern.FindAllStringSubmatch(text, -1) {
+		for _, number := range firstNumber.FindAllString(match[1], -1) {
+			id, _ := strconv.Atoi(number)
+			ids = append(ids, int32(id))
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// A blame is the part of an answer that may call brokers down.
+type blame struct {
+	question string
+	by       caller
+	cause    string
+	action   string
+	partial  bool // the question told coordsvc to ignore some brokers
+}
+
+// compareBlame checks each broker that an answer calls down or advises starting.
+func (r *round) compareBlame(b blame) {
+	text := fmt.Sprintf("%q %q", b.cause, b.action)
+	toStart := brokersIn(startAdvice, b.action)
+	named := map[string][]int32{"calls down": brokersIn(downClause, b.cause), "advises starting": toStart}
+	for verb, ids := range named {
+		ids = slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return r.looksDown(id, b.by) })
+		for _, id := range ids {
+			if truth := r.whyNotDown(id); truth != "" {
+				r.disagree(b.question+" "+verb, "%s, but broker %d %s", text, id, truth)
+			}
+		}
+		if len(ids) > 0 && !b.partial {
+			r.mu.Lock()
+			r.blamed[fmt.Sprint(ids)] = fmt.Sprintf("%s %s %v: %s", b.question, verb, ids, text)
+			r.mu.Unlock()
+		}
+	}
+	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] })
+	if startsFrozen && !strings.Contains(b.action, "hangs") {
+		r.disagree(b.question+" advises starting a frozen broker", "%s, without a word about a process that hangs", text)
+	}
+}
+
+// looksDown reports whether a command has no way to find a broker that is cut off. Before
+// Kafka 4, the other brokers don't report its address.
+func (r *round) looksDown(id int32, by caller) bool {
+	addressIsHidden := !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
+	return by == terminal && r.isCutOff(id) && addressIsHidden
+}
+
+// whyNotDown returns "" if a broker may be called down.
+func (r *round) whyNotDown(id int32) string {
+	switch {
+	case r.down[id]:
+		return ""
+	case r.isCutOff(id):
+		return "is running and cut off"
+	case !r.frozen[id]:
+		return "is running"
+	case r.isListed(id):
+		return "only hangs, and Kafka still lists it"
+	default:
+		return ""
+	}
+}
+
+// compareBlames checks that all answers that name brokers name the same ones.
+func (r *round) compareBlames() {
+	if len(r.blamed) > 1 {
+		r.disagree("the commands name different brokers", "%s", strings.Join(slices.Sorted(maps.Values(r.blamed)), "; "))
+	}
+}
+
+// requireAllDown checks that a text names every broker whose process has ended.
+func (r *round) requireAllDown(question, text string) {
+	named := brokersIn(downClause, text)
+	for id := range r.down {
+		if !slices.Contains(named, id) {
+			r.disagree(fmt.Sprintf("%s omits broker %d", question, id), "%q, but that broker is down", text)
+		}
+	}
+}
+
+func TestBrokersIn(t *testing.T) {
+	assert.Equal(t, []int32{3}, brokersIn(downClause, "Not safe to stop broker 1, because broker 3 is down."))
+	assert.Equal(t, []int32{1, 2, 3}, brokersIn(downClause, "Brokers 1, 2 and 3 are down."))
+	assert.Empty(t, brokersIn(downClause, "Broker 3 is cut off."))
+	assert.Equal(t, []int32{2, 3}, brokersIn(startAdvice, "Start brokers 2 and 3. Then stop broker 1."))
+}

@@ -1,0 +1,60 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+)
+
+type lookups struct {
+	Warning string
+	Results []struct {
+		Key         string
+		Coordinator *struct{ NodeID int32 }
+		Error       struct{ Reason, Message string }
+		AnsweredBy  string
+		Warning     string
+	}
+}
+
+func (r *round) lookup(question, keyType string) error {
+	request := map[string]any{"keyType": keyType, "keys": keys, "timeout": r.timeout(service)}
+	var answer lookups
+	if err := r.program.call("/v1/coordinators:find", request, &answer); err != nil {
+		return err
+	}
+	return r.compareLookups(question, service, internalTopics[keyType], answer)
+}
+
+// lookupAtTerminal names all brokers, because a lookup with one address cannot know that its broker is cut off.
+func (r *round) lookupAtTerminal(question string) error {
+	args := slices.Concat([]string{"lookup", "--timeout", r.timeout(terminal)}, keys[:], r.connectionFlags(terminal, r.bootstrap()...))
+	var answer lookups
+	if err := r.program.run(r.ctx, &answer, args...); err != nil {
+		return err
+	}
+	return r.compareLookups(question, terminal, offsetsTopic, answer)
+}
+
+func (r *round) compareLookups(question string, by caller, topic string, answer lookups) error {
+	if len(answer.Results) != len(keys) {
+		return fmt.Errorf("%d results for %d keys", len(answer.Results), len(keys))
+	}
+	// Without a quorum, nobody can tell which of two brokers has the newer Metadata.
+	undecidable := r.quorumIsLost() && len(r.cutOff()) > 0
+	for i, result := range answer.Results {
+		about := question + ", " + result.Key
+		p := place{topic, int32(i)}
+		warning := answer.Warning + result.Warning
+		switch {
+		case result.Coordinator == nil:
+			r.complain(about, result.Error)
+		case warning != "":
+			r.complain(about, warning)
+		case result.Coordinator.NodeID != r.found[p].leader && !undecidable:
+			r.disagree(about, "%s names broker %d without a warning, but a commit in %v %v", result.AnsweredBy, result.Coordinator.NodeID, p, r.found[p])
+		case by == service && r.down[result.Coordinator.NodeID]: // a command never contacts the coordinator
+			r.disagree(about, "broker %d without a warning, but that broker is down", result.Coordinator.NodeID)
+		}
+	}
+	return nil
+}

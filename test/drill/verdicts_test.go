@@ -1,0 +1,137 @@
+package drill
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// failingCommits matches the claim in a summary that commits fail now.
+var failingCommits = regexp.MustCompile(`ommits fail(\.|$| in | for )`)
+
+// A verdict is the answer of ok-to-stop or is-whole.
+type verdict struct {
+	Verdict string
+	Whole   bool
+	Message string
+	Summary struct {
+		Headline, Cause, Action string
+		Effects                 []string
+	}
+	Reasons []struct{ Name string }
+	Topics  struct {
+		Worst []struct {
+			Topic, Effect    string
+			ExamplePartition int32
+		}
+	}
+}
+
+func (v verdict) String() string {
+	return fmt.Sprintf("%s %v %q %q", v.Verdict, v.Reasons, v.Message, v.sentences())
+}
+
+func (v verdict) sentences() []string {
+	return slices.Concat([]string{v.Summary.Headline}, v.Summary.Effects, []string{v.Summary.Action})
+}
+
+func (v verdict) blame(question string, by caller) blame {
+	return blame{question: question, by: by, cause: v.Summary.Headline + " " + v.Summary.Cause, action: v.Summary.Action}
+}
+
+func (r *round) askOkToStop(b *kafkatest.Broker, parameters string) (answer verdict, err error) {
+	path := fmt.Sprintf("/v1/brokers:okToStop?nodeIds=%d&strict=true&timeout=%s%s", b.ID, r.timeout(service), parameters)
+	err = r.program.call(path, nil, &answer)
+	return answer, err
+}
+
+func (r *round) okToStop(question string, b *kafkatest.Broker) error {
+	answer, err := r.askOkToStop(b, "")
+	if err != nil {
+		return err
+	}
+	return r.noteVerdict(b, answer, answer.blame(question, service))
+}
+
+func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
+	var answer verdict
+	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(b.ID), "--strict"}, r.terminalFlags())
+	if err := r.program.run(r.ctx, &answer, args...); err != nil {
+		return err
+	}
+	return r.noteVerdict(b, answer, answer.blame(question, terminal))
+}
+
+// noteVerdict remembers a SAFE for the stop. It returns an error if a healthy cluster deserves another verdict.
+func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, blame blame) error {
+	r.compareBlame(blame)
+	r.compareEffects(blame.question, answer)
+	if answer.Verdict == "SAFE" {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.safe[b.ID] = fmt.Sprintf("%s: SAFE %q", blame.question, answer.Message)
+	}
+	want := "NOT_SAFE"
+	if r.survivesStop() {
+		want = "SAFE"
+	}
+	if answer.Verdict != want {
+		return fmt.Errorf("%v, and not %s", answer, want)
+	}
+	return nil
+}
+
+// compareEffects checks the claims that commits or writes fail already.
+func (r *round) compareEffects(question string, answer verdict) {
+	commitsWork := r.found.working(offsetsTopic)+r.found.working(transactionsTopic) == 2*partitions
+	if commitsWork && slices.ContainsFunc(answer.sentences(), failingCommits.MatchString) {
+		r.disagree(question+" on commits", "%v, but all commits work", answer)
+	}
+	alreadyFailing := slices.Contains(answer.Reasons, struct{ Name string }{"ALREADY_FAILING"})
+	if alreadyFailing && r.found.failure(nil) == nil {
+		r.disagree(question+" on writes", "%v, but all writes work", answer)
+	}
+	for _, t := range answer.Topics.Worst {
+		p := place{t.Topic, t.ExamplePartition}
+		found, surveyed := r.found[p]
+		works := surveyed && found.err == nil
+		if works && strings.HasSuffix(t.Effect, "ALREADY_FAILING") {
+			r.disagree(question+" on "+t.Topic, "%s, but a write to %v %v", t.Effect, p, found)
+		}
+	}
+}
+
+func (r *round) isWhole(question string) error {
+	var answer verdict
+	if err := r.program.call("/v1/cluster:isWhole?strict=true&timeout="+r.timeout(service), nil, &answer); err != nil {
+		return err
+	}
+	if answer.Whole {
+		r.whole = answer.Message
+		return nil
+	}
+	blame := answer.blame(question, service)
+	r.compareBlame(blame)
+	r.requireAllDown(question, blame.cause)
+	r.compareEffects(question, answer)
+	return fmt.Errorf("%v", answer)
+}
+
+// compareWhole checks the answer that the cluster is healthy.
+func (r *round) compareWhole() {
+	err := r.flaw(r.found)
+	if err == nil && r.faulty {
+		// Only now, because this request holds a thread of the controller if ZooKeeper is down.
+		name := fmt.Sprintf("drill-%d-new-%d", r.seed, len(r.created))
+		r.created = append(r.created, name)
+		err = r.create(kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: brokers})
+	}
+	if err != nil {
+		r.disagree("is-whole", "%q, but %v", r.whole, err)
+	}
+}
