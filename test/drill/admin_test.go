@@ -121,17 +121,21 @@ func setThrottle(b *kafkatest.Broker, rate int) error {
 	})
 }
 
-// reorder gives a partition its replicas in another order, and so another leader.
-func (c *cluster) reorder(p place, replicas []int32) error {
+// reassign starts to move a partition to other replicas.
+func (c *cluster) reassign(p place, replicas []int32) error {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic:      p.topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.partition, Replicas: replicas}},
 	}}
-	err := administer(c, request, func(r *kmsg.AlterPartitionAssignmentsResponse) error {
+	return administer(c, request, func(r *kmsg.AlterPartitionAssignmentsResponse) error {
 		return kerr.ErrorForCode(r.ErrorCode)
 	})
-	if err != nil {
+}
+
+// reorder gives a partition its replicas in another order, and so another leader.
+func (c *cluster) reorder(p place, replicas []int32) error {
+	if err := c.reassign(p, replicas); err != nil {
 		return err
 	}
 	return c.await(func(l layout) error {

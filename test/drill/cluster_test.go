@@ -43,6 +43,7 @@ type cluster struct {
 	*kafkatest.Cluster
 	ctx     context.Context
 	network *network
+	login   login
 	// outdated has the brokers that are down, frozen or cut off. The witness takes no Metadata from them.
 	outdated map[int32]bool
 }
@@ -54,13 +55,16 @@ func launch(t *testing.T, release, dir string) (*cluster, error) {
 		Version:        release,
 		Brokers:        brokers,
 		Partitions:     partitions,
-		Listeners:      []kafkatest.Listener{{Name: "INTERNAL", Protocol: "PLAINTEXT"}},
+		Listeners:      []kafkatest.Listener{{Name: "INTERNAL", Protocol: "PLAINTEXT"}, {Name: loginListener, Protocol: "SASL_PLAINTEXT"}},
 		SessionTimeout: 4 * time.Second,
 		Edit:           c.configure,
 		Dir:            dir,
 	})
 	if err != nil {
 		return nil, err
+	}
+	if err := c.createLogin(t); err != nil {
+		return nil, errors.Join(err, c.Close())
 	}
 	for _, name := range []string{offsetsTopic, transactionsTopic} {
 		if err := c.createTopic(topic{name, brokers, 1}, "compact"); err != nil {
@@ -78,13 +82,14 @@ func (c *cluster) configure(b *kafkatest.Broker, p map[string]string) {
 	p["auto.leader.rebalance.enable"] = "false"
 	p["replica.fetch.max.bytes"] = strconv.Itoa(fillerBytes)
 	p["inter.broker.listener.name"] = "INTERNAL"
+	configureLogin(p)
 	c.relayNodes(b, p)
 }
 
 // relayNodes leads all traffic between nodes through the network. Clients connect directly.
 func (c *cluster) relayNodes(b *kafkatest.Broker, p map[string]string) {
 	internal := c.network.via(route{traffic: toBroker, to: b.ID}, b.AddrOf("INTERNAL"))
-	p["advertised.listeners"] = "PLAINTEXT://" + b.Addr() + ",INTERNAL://" + internal
+	p["advertised.listeners"] = "PLAINTEXT://" + b.Addr() + ",INTERNAL://" + internal + "," + loginListener + "://" + b.AddrOf(loginListener)
 	if zooKeeper := p["zookeeper.connect"]; zooKeeper != "" {
 		p["zookeeper.connect"] = c.network.via(route{traffic: toZooKeeper, from: b.ID}, zooKeeper)
 		return

@@ -39,7 +39,7 @@ func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 func (r *run) compare() (found survey, safe map[int32]string, err error) {
 	safe = map[int32]string{}
 	for range r.rounds() {
-		round, err := r.askSteadily(found)
+		round, err := r.askSteadily(found, r.askInState)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -57,21 +57,38 @@ func (r *run) rounds() int {
 	if r.has(stopZooKeeper, freezeZooKeeper) {
 		return 3 // each request may hold one more thread
 	}
+	if r.has(busyDay) {
+		return 5 // few calls meet the end of a reassignment
+	}
+	if r.has(loseResponse, cutConnection) {
+		return 2 // the second round meets what the first has left behind
+	}
 	return 1
+}
+
+// steady waits for a steady state. If the drill has not touched Kafka, that state must be a healthy one.
+func (r *run) steady() (found survey, err error) {
+	err = eventually(changeTimeout, func() error {
+		if found, err = r.witness.steady(); err != nil || !r.kafkaIsHealthy() {
+			return err
+		}
+		return r.flaw(found)
+	})
+	r.steadySince = time.Now()
+	return found, err
 }
 
 // askSteadily asks until the witness finds the same before and after a round, and notes the
 // disagreements of that round. found is the last survey, or nil.
-func (r *run) askSteadily(found survey) (_ *round, err error) {
+func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err error) {
 	const attempts = 4
 	for range attempts {
 		if found == nil {
-			if found, err = r.witness.steady(); err != nil {
+			if found, err = r.steady(); err != nil {
 				return nil, err
 			}
-			r.steadySince = time.Now()
 		}
-		round := r.askInState(found)
+		round := ask(found)
 		if r.unchangedSince(found) {
 			for question, answer := range round.disagreements {
 				r.wrong = append(r.wrong, question+": "+answer)
@@ -84,7 +101,8 @@ func (r *run) askSteadily(found survey) (_ *round, err error) {
 	return nil, errors.New("the state keeps changing during the questions")
 }
 
-// askInState asks one round. If Kafka itself is healthy, every answer must be good.
+// askInState asks one round. If Kafka itself is healthy, every answer must be good or
+// name the real trouble of coordsvc.
 func (r *run) askInState(found survey) *round {
 	if r.has(forget) {
 		if r.forgotten {
@@ -94,9 +112,9 @@ func (r *run) askInState(found survey) *round {
 		r.forgotten = true
 	}
 	round := r.ask(found)
-	if r.kafkaIsHealthy() && found.failure(nil) == nil {
-		for question, answer := range round.complaints {
-			round.disagreements[question] = answer + ", but all writes work"
+	for question, answer := range round.complaints {
+		if r.kafkaIsHealthy() && !r.excuses(answer) {
+			round.disagreements[question] = answer + ", but Kafka is healthy"
 		}
 	}
 	return round

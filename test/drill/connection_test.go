@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"net"
 	"slices"
 	"strings"
 
@@ -23,18 +24,57 @@ func (r *run) bootstrap() (list []*kafkatest.Broker) {
 	return list
 }
 
-// connectionFlags tell coordsvc how to reach Kafka.
+// listenerOf returns the address at which a broker serves coordsvc.
+func (r *run) listenerOf(b *kafkatest.Broker) string {
+	if r.secure {
+		return b.AddrOf(loginListener)
+	}
+	return b.Addr()
+}
+
+// startProxies gives each caller its own proxy, so that each gets its share of the trouble. The caller calls closeProxies.
+func (r *run) startProxies() error {
+	r.proxies = map[caller]*proxy{}
+	if !r.onlyTroublesCoordsvc() && !r.has(forget) {
+		return nil // a proxy would accept connections for a dead broker
+	}
+	for _, by := range []caller{service, terminal} {
+		p := &proxy{listeners: map[string]net.Listener{}}
+		if r.secure {
+			p.tls = r.login.server
+		}
+		r.proxies[by] = p
+		for _, b := range r.Brokers() {
+			if err := p.listen(r.listenerOf(b)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *run) closeProxies() {
+	for _, p := range r.proxies {
+		p.close()
+	}
+}
+
+// connectionFlags tell coordsvc how to reach Kafka. The network comes before the proxy, so a slow link delays TLS too.
 func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
 	var addresses, relays []string
 	for _, b := range bootstrap {
-		addresses = append(addresses, b.Addr())
+		addresses = append(addresses, r.listenerOf(b))
 	}
 	flags := []string{"--kafka-brokers", strings.Join(addresses, ",")}
-	if by == terminal || !r.has(forget) { // a relay accepts connections for a dead broker
+	if r.secure {
+		flags = append(flags, r.login.flags...)
+	}
+	if r.proxies[by] == nil {
 		return flags
 	}
 	for _, b := range r.Brokers() {
-		relays = append(relays, b.Addr()+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, b.Addr()))
+		target := r.listenerOf(b)
+		relays = append(relays, target+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, r.proxies[by].via(target)))
 	}
 	return append(flags, "--kafka-address-map", strings.Join(relays, ","))
 }
@@ -54,8 +94,14 @@ func (r *run) terminalFlags() []string {
 
 // timeout is the timeout of a question.
 func (r *run) timeout(by caller) string {
-	if by == service && r.has(forget) {
+	switch {
+	case by == service && r.has(forget):
 		return "10s" // coordsvc must replace its connections first
+	case by == terminal && r.has(slowLink):
+		return "15s" // a command must connect and log in first
+	case r.kafkaIsHealthy():
+		return "5s" // the default
+	default:
+		return "4s"
 	}
-	return "4s"
 }

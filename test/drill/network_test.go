@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -45,10 +46,11 @@ type link struct {
 type network struct {
 	t *testing.T
 
-	mu     sync.Mutex
-	relays map[relay]net.Listener
-	links  map[*link]bool
-	blocks []func(route) bool
+	mu        sync.Mutex
+	relays    map[relay]net.Listener
+	links     map[*link]bool
+	blocks    []func(route) bool
+	roundTrip time.Duration // of the links of coordsvc
 }
 
 type relay struct {
@@ -135,6 +137,10 @@ func sender(requests *bufio.Reader) (clientID string, node int32) {
 }
 
 func (n *network) forward(l *link, to net.Conn, from *bufio.Reader) {
+	if l.traffic == fromCoordsvc {
+		n.forwardSlowly(l, to, from)
+		return
+	}
 	buffer := make([]byte, 16<<10)
 	for {
 		size, err := from.Read(buffer)
@@ -145,6 +151,42 @@ func (n *network) forward(l *link, to net.Conn, from *bufio.Reader) {
 			to.Write(buffer[:size]) // if this fails, the other direction ends the link
 		}
 	}
+}
+
+// forwardSlowly delays data by half a round trip. It keeps reading meanwhile, so the delays don't add up.
+func (n *network) forwardSlowly(l *link, to net.Conn, from *bufio.Reader) {
+	type packet struct {
+		data []byte
+		due  time.Time
+	}
+	packets := make(chan packet, 256)
+	go func() {
+		defer close(packets)
+		buffer := make([]byte, 16<<10)
+		for {
+			size, err := from.Read(buffer)
+			if err != nil {
+				return
+			}
+			n.mu.Lock()
+			due := time.Now().Add(n.roundTrip / 2)
+			n.mu.Unlock()
+			packets <- packet{slices.Clone(buffer[:size]), due}
+		}
+	}()
+	for p := range packets {
+		time.Sleep(time.Until(p.due))
+		if !n.isLost(l) {
+			to.Write(p.data)
+		}
+	}
+}
+
+// slowDown gives the open and new links of coordsvc a round trip time, until heal.
+func (n *network) slowDown(roundTrip time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.roundTrip = roundTrip
 }
 
 func (n *network) isLost(l *link) bool {
@@ -170,12 +212,13 @@ func (n *network) block(matches func(route) bool) {
 	n.forget(matches)
 }
 
-// heal ends all blocks, and closes the links between nodes that have lost data. coordsvc
+// heal ends all blocks and delays, and closes the links between nodes that have lost data. coordsvc
 // must replace its lost connections without help.
 func (n *network) heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.blocks = nil
+	n.roundTrip = 0
 	for l := range n.links {
 		if l.lost && l.traffic != fromCoordsvc {
 			l.client.Close()

@@ -34,12 +34,16 @@ func (r *round) complain(question string, answer any) {
 	r.complaints[question] = fmt.Sprint(answer)
 }
 
-// ask asks all questions concurrently.
-func (r *run) ask(found survey) *round {
-	round := &round{
+func (r *run) newRound(found survey) *round {
+	return &round{
 		run: r, found: found,
 		disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}, blamed: map[string]string{},
 	}
+}
+
+// ask asks all questions concurrently.
+func (r *run) ask(found survey) *round {
+	round := r.newRound(found)
 	var questions sync.WaitGroup
 	ask := func(question string, check func(question string) error) {
 		questions.Go(func() {
@@ -122,6 +126,9 @@ func (r *round) compareExplanations(question string, by caller, topic string, an
 		serving := e.Finding == "SERVING" && e.Description.Problem == ""
 		failing := !slices.Contains([]string{"", "SERVING", "NOT_CHECKED", "PARTITIONS_CHANGED"}, e.Finding)
 		r.compareBlame(blame{question: about, by: by, action: e.Advice})
+		if e.Finding == "UNREACHABLE" && r.onlyTroublesCoordsvc() {
+			failing = false // its text must name the trouble, like that of every other bad answer
+		}
 		worksThere := found.err == nil && found.leader == result.Coordinator.NodeID
 		tooGood := serving && !worksThere
 		tooBad := failing && found.err == nil

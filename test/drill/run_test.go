@@ -19,6 +19,7 @@ type run struct {
 	*result
 	program *program
 	witness *witness
+	proxies map[caller]*proxy // empty if coordsvc connects directly
 
 	faulty      bool // between the faults and their repair
 	forgotten   bool // connections were forgotten at least once
@@ -38,6 +39,10 @@ func play(s state, c *cluster, p *program, result *result) error {
 	if err := r.prepare(); err != nil {
 		return fmt.Errorf("prepare the cluster: %w", err)
 	}
+	defer r.closeProxies()
+	if err := r.startProxies(); err != nil {
+		return err
+	}
 	if err := r.serve(); err != nil {
 		return fmt.Errorf("start coordsvc: %w", err)
 	}
@@ -47,7 +52,20 @@ func play(s state, c *cluster, p *program, result *result) error {
 	}
 	r.lap("prepare")
 	r.faulty = true
-	for _, f := range s.faults {
+	playFaults := r.playOutage
+	if s.onlyTroublesCoordsvc() {
+		playFaults = r.playTrouble
+	}
+	if err := playFaults(); err != nil {
+		return err
+	}
+	r.complete = true
+	return r.deleteTopics()
+}
+
+// playOutage builds the faults of Kafka, compares the answers, tries a stop, and repairs the cluster.
+func (r *run) playOutage() error {
+	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {
 			return fmt.Errorf("%v: %w", f, err)
 		}
@@ -68,8 +86,7 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return err
 	}
 	r.lap("repair")
-	r.complete = true
-	return r.deleteTopics()
+	return nil
 }
 
 func (r *run) broker(of role) *kafkatest.Broker {

@@ -3,12 +3,10 @@ package drill
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"testing"
 
-	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const zooKeeperRelease = "2.8.2"
@@ -37,13 +35,19 @@ const (
 	cut
 	stopZooKeeper
 	freezeZooKeeper
-	forget
+	forget // this kind and the next ones leave Kafka healthy
+	slowLink
+	loseResponse
+	delayResponse
+	cutConnection
+	busyDay
 	kinds // their number
 )
 
 var kindNames = [kinds]string{
 	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "stop", "kill", "freeze",
 	"cut from the controllers", "cut from all nodes", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
+	"a slow link", "lose a response", "delay a response", "cut a connection", "a busy day",
 }
 
 func (k kind) String() string { return kindNames[k] }
@@ -52,15 +56,24 @@ func (k kind) hitsBroker() bool { return k <= cut }
 
 func (k kind) hitsZooKeeper() bool { return k == stopZooKeeper || k == freezeZooKeeper }
 
+func (k kind) hitsKafka() bool { return k < forget }
+
+func (k kind) hitsResponse() bool { return k >= loseResponse && k <= cutConnection }
+
 // removesBroker reports whether a working controller drops the broker from Metadata.
 func (k kind) removesBroker() bool { return k >= stop && k <= cut }
 
 type fault struct {
 	kind   kind
 	broker role
+	api    kmsg.Key // whose responses the fault hits
+	count  int      // of these responses
 }
 
 func (f fault) String() string {
+	if f.kind.hitsResponse() {
+		return fmt.Sprintf("%v (%d of %s)", f.kind, f.count, f.api.Name())
+	}
 	if !f.kind.hitsBroker() {
 		return f.kind.String()
 	}
@@ -89,35 +102,8 @@ type state struct {
 	topics      []topic // of users; the first has followers
 	internalMin int
 	faults      []fault
+	secure      bool   // coordsvc uses TLS and logs in
 	order       []role // of the bootstrap list, and of the candidates for a stop
-}
-
-func draw(seed uint64) state {
-	random := rand.New(rand.NewPCG(seed, 0))
-	oneOf := func(values ...int) int { return values[random.IntN(len(values))] }
-	s := state{seed: seed, release: releases[seed%uint64(len(releases))]}
-	// Most states leave room for a stop. Otherwise the drill would rarely see SAFE.
-	s.internalMin = oneOf(1, 1, 1, 1, 2, 2, 2, 2, 2, 3)
-	for i, replicas := range []int{oneOf(2, 3, 3, 3), oneOf(1, 2, 2, 3, 3, 3, 3, 3)} {
-		minimum := max(1, replicas-oneOf(0, 1, 1, 1, 1, 2, 2, 2, 2, 2))
-		s.topics = append(s.topics, topic{fmt.Sprintf("drill-%d-%d", seed, i), replicas, minimum})
-	}
-	for _, r := range random.Perm(brokers) {
-		s.order = append(s.order, role(r))
-	}
-	count := 1 + random.IntN(2)
-	if random.IntN(20) == 0 {
-		count = 0
-	}
-	for len(s.faults) < count {
-		f := fault{kind(random.IntN(int(kinds))), role(random.IntN(brokers))}
-		possible := s.usesZooKeeper() || !f.kind.hitsZooKeeper()
-		if possible && !slices.ContainsFunc(s.faults, f.excludes) {
-			s.faults = append(s.faults, f)
-		}
-	}
-	slices.SortStableFunc(s.faults, func(a, b fault) int { return cmp.Compare(a.kind, b.kind) })
-	return s
 }
 
 func (s state) usesZooKeeper() bool { return s.release == zooKeeperRelease }
@@ -128,8 +114,11 @@ func (s state) has(wanted ...kind) bool {
 
 // kafkaIsHealthy reports whether no fault touches Kafka itself.
 func (s state) kafkaIsHealthy() bool {
-	return !slices.ContainsFunc(s.faults, func(f fault) bool { return f.kind != forget })
+	return !slices.ContainsFunc(s.faults, func(f fault) bool { return f.kind.hitsKafka() })
 }
+
+// onlyTroublesCoordsvc reports whether the state has faults, but none in Kafka.
+func (s state) onlyTroublesCoordsvc() bool { return len(s.faults) > 0 && s.kafkaIsHealthy() }
 
 // survivesStop reports whether the healthy cluster can spare any one broker.
 func (s state) survivesStop() bool {
@@ -142,29 +131,12 @@ func (s state) String() string {
 	for _, f := range s.faults {
 		faults = append(faults, f.String())
 	}
+	if s.secure {
+		faults = append(faults, "TLS and SCRAM")
+	}
 	for _, t := range s.topics {
 		topics = append(topics, fmt.Sprintf("%d replicas min %d", t.replicas, t.min))
 	}
 	return fmt.Sprintf("Kafka %s, %s; topics with %s, internal min %d",
 		s.release, cmp.Or(strings.Join(faults, " + "), "no fault"), strings.Join(topics, " and "), s.internalMin)
-}
-
-func TestSeedDeterminesState(t *testing.T) {
-	for seed := range uint64(100) {
-		require.Equal(t, draw(seed), draw(seed))
-	}
-}
-
-func TestSeedsDrawAllFaults(t *testing.T) {
-	seenKinds := map[kind]bool{}
-	seenCounts := map[int]bool{}
-	for seed := range uint64(150) {
-		s := draw(seed)
-		seenCounts[len(s.faults)] = true
-		for _, f := range s.faults {
-			seenKinds[f.kind] = true
-		}
-	}
-	require.Len(t, seenKinds, int(kinds))
-	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
 }

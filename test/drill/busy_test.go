@@ -1,0 +1,61 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
+)
+
+// startBusyDay keeps creating topics and moving their replicas, until the caller calls end.
+// Each topic always has two replicas in sync and needs one, so it changes no verdict.
+func (r *run) startBusyDay() (end func() error) {
+	var ended atomic.Bool
+	var work errgroup.Group
+	var names []string
+	work.Go(func() error {
+		for !ended.Load() {
+			name := fmt.Sprintf("drill-%d-busy-%d", r.seed, len(names))
+			names = append(names, name)
+			if err := r.createAndMove(name); err != nil {
+				return fmt.Errorf("%v: %w", busyDay, err)
+			}
+		}
+		return nil
+	})
+	return func() error {
+		ended.Store(true)
+		err := work.Wait()
+		r.created = append(r.created, names...)
+		return err
+	}
+}
+
+// createAndMove creates a topic, and reassigns its partition once around the cluster.
+func (c *cluster) createAndMove(name string) error {
+	const replicas = 2
+	wanted := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
+	wanted.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicasOf(0, replicas)}}
+	if err := c.create(wanted); err != nil {
+		return err
+	}
+	p := place{name, 0}
+	for step := range int32(brokers) {
+		target := replicasOf(step+1, replicas)
+		if err := c.reassign(p, target); err != nil {
+			return err
+		}
+		err := c.await(func(l layout) error {
+			if !slices.Equal(l.partitions[p].Replicas, target) {
+				return fmt.Errorf("%v has not moved to brokers %v", p, target)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,97 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
+
+func draw(seed uint64) state {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s := state{seed: seed, release: releases[seed%uint64(len(releases))]}
+	// Most states leave room for a stop. Otherwise the drill would rarely see SAFE.
+	s.internalMin = oneOf(random, 1, 1, 1, 1, 2, 2, 2, 2, 2, 3)
+	for i, replicas := range []int{oneOf(random, 2, 3, 3, 3), oneOf(random, 1, 2, 2, 3, 3, 3, 3, 3)} {
+		minimum := max(1, replicas-oneOf(random, 0, 1, 1, 1, 1, 2, 2, 2, 2, 2))
+		s.topics = append(s.topics, topic{fmt.Sprintf("drill-%d-%d", seed, i), replicas, minimum})
+	}
+	for _, r := range random.Perm(brokers) {
+		s.order = append(s.order, role(r))
+	}
+	// Any ten seeds in a row have the same mix, so that a short run misses no family of states.
+	switch seed % 10 {
+	case 0, 3, 6:
+		s.drawTrouble(random)
+	default:
+		s.drawOutage(random)
+	}
+	slices.SortStableFunc(s.faults, func(a, b fault) int { return cmp.Compare(a.kind, b.kind) })
+	return s
+}
+
+// drawOutage draws up to two faults of Kafka. One of them may be that coordsvc's connections are forgotten.
+func (s *state) drawOutage(random *rand.Rand) {
+	count := oneOf(random, 1, 2, 2)
+	if random.IntN(20) == 0 {
+		count = 0
+	}
+	for len(s.faults) < count {
+		f := fault{kind: kind(random.IntN(int(forget) + 1)), broker: role(random.IntN(brokers))}
+		possible := s.usesZooKeeper() || !f.kind.hitsZooKeeper()
+		if possible && !slices.ContainsFunc(s.faults, f.excludes) {
+			s.faults = append(s.faults, f)
+		}
+	}
+}
+
+// drawTrouble draws trouble between coordsvc and a healthy Kafka.
+func (s *state) drawTrouble(random *rand.Rand) {
+	// None of these requests can hold a broker's thread, so coordsvc has no reason to pause after losing one.
+	apis := []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.ListGroups}
+	if !s.usesZooKeeper() {
+		apis = append(apis, kmsg.DescribeQuorum, kmsg.DescribeQuorum, kmsg.DescribeConfigs)
+	}
+	f := fault{kind: oneOf(random, forget, slowLink, slowLink, loseResponse, loseResponse, delayResponse, cutConnection, busyDay)}
+	if f.kind.hitsResponse() {
+		f.api = oneOf(random, apis...)
+		f.count = oneOf(random, 1, 3)
+	}
+	s.faults = []fault{f}
+	if f.kind.hitsResponse() && random.IntN(4) == 0 {
+		s.faults = append(s.faults, fault{kind: slowLink})
+	}
+	s.secure = random.IntN(3) > 0
+	// NOT_SAFE outranks UNKNOWN, so a cluster that cannot spare a broker would hide the trouble.
+	s.internalMin = min(s.internalMin, brokers-1)
+	for i, t := range s.topics {
+		s.topics[i].replicas = max(t.replicas, 2)
+		s.topics[i].min = min(t.min, s.topics[i].replicas-1)
+	}
+}
+
+func TestSeedDeterminesState(t *testing.T) {
+	for seed := range uint64(100) {
+		require.Equal(t, draw(seed), draw(seed))
+	}
+}
+
+func TestSeedsDrawAllFaults(t *testing.T) {
+	seenKinds := map[kind]bool{}
+	seenCounts := map[int]bool{}
+	for seed := range uint64(150) {
+		s := draw(seed)
+		seenCounts[len(s.faults)] = true
+		for _, f := range s.faults {
+			seenKinds[f.kind] = true
+		}
+	}
+	require.Len(t, seenKinds, int(kinds))
+	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
+}

@@ -1,0 +1,149 @@
+package drill
+
+import (
+	"crypto/tls"
+	"encoding/binary"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// lateness is how long the proxy holds a late response. It is longer than the timeout of a call.
+	lateness = 6 * time.Second
+	// cutAfter is how long a request waits before the proxy cuts its connection, as a load balancer with a timeout does.
+	cutAfter = 500 * time.Millisecond
+)
+
+// A proxy stands between one caller and the brokers. It ends TLS, and spoils some responses of one API.
+type proxy struct {
+	tls *tls.Config // nil for plaintext
+
+	mu        sync.Mutex
+	listeners map[string]net.Listener // by target
+	how       kind
+	api       kmsg.Key
+	left      int // responses still to spoil
+	spoiled   int
+}
+
+// via returns the address at which the proxy forwards to target.
+func (p *proxy) via(target string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.listeners[target].Addr().String()
+}
+
+// listen opens an address for a target. The caller calls close.
+func (p *proxy) listen(target string) error {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	if p.tls != nil {
+		listener = tls.NewListener(listener, p.tls)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.listeners[target] = listener
+	go func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go p.serve(client, target)
+		}
+	}()
+	return nil
+}
+
+func (p *proxy) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, listener := range p.listeners {
+		listener.Close()
+	}
+}
+
+// spoil loses, delays or cuts off the next responses of an API.
+func (p *proxy) spoil(how kind, api kmsg.Key, count int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.how = how
+	p.api = api
+	p.left = count
+}
+
+// heal lets all further responses pass, and returns how many were spoiled.
+func (p *proxy) heal() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.left = 0
+	return p.spoiled
+}
+
+// fate returns what happens to the next response of an API.
+func (p *proxy) fate(api kmsg.Key) (how kind, spoiled bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.left == 0 || api != p.api {
+		return 0, false
+	}
+	p.left--
+	p.spoiled++
+	return p.how, true
+}
+
+func (p *proxy) serve(client net.Conn, target string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", target)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	var apis sync.Map // by correlation id
+	go func() {
+		defer server.Close()
+		for {
+			request, err := readFrame(client)
+			if err != nil {
+				return
+			}
+			apis.Store(string(request[8:12]), kmsg.Key(binary.BigEndian.Uint16(request[4:])))
+			server.Write(request) // if this fails, reading the response fails too
+		}
+	}()
+	for {
+		response, err := readFrame(server)
+		if err != nil {
+			return
+		}
+		api, _ := apis.LoadAndDelete(string(response[4:8]))
+		switch how, spoiled := p.fate(api.(kmsg.Key)); {
+		case !spoiled:
+		case how == loseResponse:
+			continue
+		case how == cutConnection:
+			time.Sleep(cutAfter)
+			return
+		case how == delayResponse:
+			time.Sleep(lateness)
+		}
+		client.Write(response)
+	}
+}
+
+// readFrame returns a request or a response, with its size in the first four bytes.
+func readFrame(from io.Reader) ([]byte, error) {
+	size := make([]byte, 4)
+	if _, err := io.ReadFull(from, size); err != nil {
+		return nil, err
+	}
+	body := make([]byte, binary.BigEndian.Uint32(size))
+	_, err := io.ReadFull(from, body)
+	return append(size, body...), err
+}
