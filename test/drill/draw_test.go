@@ -29,6 +29,8 @@ func draw(seed uint64) state {
 	switch seed % 10 {
 	case 0, 3, 6:
 		s.drawTrouble(random)
+	case 1, 4, 7:
+		s.drawSpareBroker(random)
 	default:
 		s.drawOutage(random)
 	}
@@ -48,6 +50,27 @@ func (s *state) drawOutage(random *rand.Rand) {
 		if possible && !slices.ContainsFunc(s.faults, f.excludes) {
 			s.faults = append(s.faults, f)
 		}
+	}
+}
+
+// drawSpareBroker draws a fault after which the cluster can usually spare a broker, because that is
+// where a false SAFE would hide. Some of these states have one minimum that forbids the stop.
+func (s *state) drawSpareBroker(random *rand.Rand) {
+	possible := []kind{throttle, failDisk}
+	if s.usesZooKeeper() { // with KRaft, the quorum cannot lose a second node
+		possible = append(possible, stop, stop, kill, kill, freeze)
+	}
+	s.faults = []fault{{kind: oneOf(random, possible...), broker: role(random.IntN(brokers))}}
+	s.internalMin = 1
+	for i := range s.topics {
+		s.topics[i].replicas = brokers
+		s.topics[i].min = 1
+	}
+	switch random.IntN(10) {
+	case 0:
+		s.internalMin = 2
+	case 1:
+		s.topics[0].min = 2
 	}
 }
 

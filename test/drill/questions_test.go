@@ -63,6 +63,9 @@ func (r *run) ask(found survey) *round {
 	}
 	for _, b := range r.Brokers() {
 		ask(fmt.Sprint("ok-to-stop ", b.ID), func(q string) error { return round.okToStop(q, b) })
+		if hit := r.hitBrokers(); len(hit) > 0 && !slices.Contains(hit, b.ID) {
+			ask(fmt.Sprintf("ok-to-stop %d ignoring %v", b.ID, hit), func(q string) error { return round.okToStopIgnoring(q, b, hit) })
+		}
 	}
 	ask("lookup at the terminal", round.lookupAtTerminal)
 	// If a broker lacks ZooKeeper, each run of a command holds one of its threads.

@@ -63,6 +63,9 @@ func (r *report) add(s state, result *result) {
 	if result.stopped != 0 {
 		facts = append(facts, fmt.Sprint("stopped the SAFE broker ", result.stopped))
 		r.counts["stops after SAFE"]++
+		if !s.kafkaIsHealthy() {
+			r.counts["stops after SAFE in a state with a fault"]++
+		}
 	}
 	fmt.Fprintf(os.Stdout, "seed %d: %s: %v [%s] %.0f s (%s)\n", s.seed, result.outcome(), s,
 		strings.Join(facts, ", "), time.Since(result.start).Seconds(), strings.Join(result.laps, ", "))

@@ -31,6 +31,16 @@ func (r *run) diskHasFailed(id int32) bool {
 	return r.faulty && slices.ContainsFunc(r.faults, failed)
 }
 
+// hitBrokers returns the brokers that have a fault now.
+func (r *run) hitBrokers() (ids []int32) {
+	for _, f := range r.faults {
+		if r.faulty && f.kind.hitsBroker() {
+			ids = append(ids, r.broker(f.broker).ID)
+		}
+	}
+	return slices.Compact(ids)
+}
+
 // isListed reports whether the Metadata of an informed broker has a broker.
 func (r *run) isListed(id int32) bool {
 	l, err := layoutAt(r.informed())

@@ -58,6 +58,21 @@ func (r *round) okToStop(question string, b *kafkatest.Broker) error {
 	return r.noteVerdict(b, answer, answer.blame(question, service))
 }
 
+// okToStopIgnoring asks as an operator who has given up waiting for some brokers. The stop must still break nothing.
+func (r *round) okToStopIgnoring(question string, b *kafkatest.Broker, ignored []int32) error {
+	var parameters strings.Builder
+	for _, id := range ignored {
+		fmt.Fprintf(&parameters, "&ignoreBrokers=%d", id)
+	}
+	answer, err := r.askOkToStop(b, parameters.String())
+	if err != nil {
+		return err
+	}
+	blame := answer.blame(question, service)
+	blame.partial = true
+	return r.noteVerdict(b, answer, blame)
+}
+
 func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 	var answer verdict
 	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(b.ID), "--strict"}, r.terminalFlags())
