@@ -42,9 +42,9 @@ test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VE
 	if [ -s $$skipped ]; then echo "skipped:"; cat $$skipped; else echo "nothing was skipped"; fi; exit $$status
 
 .PHONY: drill
-drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), MINUTES (60), CLUSTERS (1), DRILL_PROGRAM
+drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), SEEDS, MINUTES (60), CLUSTERS (1), DRILL_PROGRAM
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 go test -count=1 -v -timeout 0 -run '^TestKafkaDrill$$' ./test/drill \
-	  -seed $(or $(SEED),$$RANDOM$$RANDOM) -states $(or $(STATES),30) -minutes $(or $(MINUTES),60) -clusters $(or $(CLUSTERS),1)
+	  -seed $(or $(SEED),$$RANDOM$$RANDOM) -states $(or $(STATES),30) -minutes $(or $(MINUTES),60) -clusters $(or $(CLUSTERS),1) -seeds '$(SEEDS)'
 
 .PHONY: test-kafka-table
 test-kafka-table: ## Ask all releases of Kafka, and write what came of it into docs/protocol.md

@@ -4,6 +4,8 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -17,6 +19,7 @@ import (
 var (
 	firstSeed = flag.Uint64("seed", 0, "first seed")
 	states    = flag.Uint64("states", 0, "number of seeds; 0 plays the fixed seeds")
+	seedList  = flag.String("seeds", "", "seeds to play, separated by commas, in place of -seed and -states")
 	minutes   = flag.Float64("minutes", 60, "time after which no state starts; each release gets an equal part")
 	clusters  = flag.Int("clusters", 1, "number of clusters that run side by side")
 )
@@ -33,14 +36,7 @@ var fixedSeeds = []uint64{
 
 func TestKafkaDrill(t *testing.T) {
 	kafkatest.RequireReal(t)
-	seeds := fixedSeeds
-	if *states > 0 {
-		fmt.Fprintf(os.Stdout, "The first seed is %d. Repeat a state with: make drill SEED=n STATES=1\n", *firstSeed)
-		seeds = nil
-		for i := range *states {
-			seeds = append(seeds, *firstSeed+i)
-		}
-	}
+	seeds := chooseSeeds(t)
 	dir, err := os.MkdirTemp("", "coordsvc-drill-") //nolint:usetesting // the logs of a failed drill stay
 	require.NoError(t, err)
 	d := &drill{path: buildProgram(t), dir: dir, report: report{counts: map[string]int{}}}
@@ -73,6 +69,25 @@ func TestKafkaDrill(t *testing.T) {
 		t.Fatalf("%d states did not pass; the logs are in %s", len(d.report.failed), dir)
 	}
 	require.NoError(t, os.RemoveAll(dir))
+}
+
+func chooseSeeds(t *testing.T) (seeds []uint64) {
+	switch {
+	case *seedList != "":
+		for text := range strings.SplitSeq(*seedList, ",") {
+			seed, err := strconv.ParseUint(text, 10, 64)
+			require.NoError(t, err)
+			seeds = append(seeds, seed)
+		}
+	case *states > 0:
+		fmt.Fprintf(os.Stdout, "The first seed is %d. Repeat a state with: make drill SEEDS=n\n", *firstSeed)
+		for i := range *states {
+			seeds = append(seeds, *firstSeed+i)
+		}
+	default:
+		seeds = fixedSeeds
+	}
+	return seeds
 }
 
 type drill struct {
