@@ -51,6 +51,9 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return err
 	}
 	r.lap("prepare")
+	if len(r.wrong) > 0 { // the faults would only repeat these disagreements
+		return r.deleteTopics()
+	}
 	r.faulty = true
 	playFaults := r.playOutage
 	if s.onlyTroublesCoordsvc() {
