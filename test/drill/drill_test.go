@@ -26,11 +26,11 @@ var (
 
 // fixedSeeds are the states that CI plays.
 var fixedSeeds = []uint64{
-	21,  // 4.4.0: a damaged partition
-	57,  // 4.4.0: a lost quorum
-	19,  // 3.9.2: a broker without the controllers
-	142, // 3.9.2: a failed disk and a stopped broker
-	40,  // 3.9.2: forgotten connections
+	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
+	48,  // 4.4.0: a damaged partition, and a broker that is cut off
+	40,  // 3.9.2: a slow link with TLS and SCRAM
+	49,  // 3.9.2: a lost quorum, with one broker stopped and one cut off
+	31,  // 3.9.2: a stop after SAFE, although a disk has failed
 	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
 }
 
