@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -35,56 +34,75 @@ func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	return nil
 }
 
-// compare asks in the steady state, and notes the disagreements that occur in two rounds. A
-// round counts only if the witness finds the same before and after it. compare returns the
-// last survey, and the SAFE answers in this state.
+// compare asks in the steady state, and notes every disagreement. It returns the last survey, and
+// the SAFE answers in this state.
 func (r *run) compare() (found survey, safe map[int32]string, err error) {
-	const maxRounds, maxChanges = 3, 4
-	seen := map[string][]string{} // answers by question
-	once := func(answers []string) bool { return len(answers) == 1 }
-	for rounds, changes := 0, 0; rounds < maxRounds; {
-		if found == nil {
-			if found, err = r.witness.steady(); err != nil {
-				return nil, nil, err
-			}
-			r.steadySince = time.Now()
-			safe = map[int32]string{}
+	safe = map[int32]string{}
+	for range r.rounds() {
+		round, err := r.askSteadily(found, r.askInState)
+		if err != nil {
+			return nil, nil, err
 		}
-		round := r.askInState(found)
-		if !r.unchangedSince(found) {
-			changes++
-			if changes == maxChanges {
-				return nil, nil, errors.New("the state keeps changing during the questions")
-			}
-			found = nil
-			continue
+		if !round.found.equal(found) {
+			clear(safe)
 		}
-		rounds++
+		found = round.found
 		maps.Copy(safe, round.safe)
-		for question, answer := range round.disagreements {
-			seen[question] = append(seen[question], answer)
-		}
-		undecided := slices.ContainsFunc(slices.Collect(maps.Values(seen)), once)
-		harmAddsUp := r.has(stopZooKeeper, freezeZooKeeper) // each request may hold one more thread
-		if !undecided && !harmAddsUp {
-			break
-		}
 	}
-	// A failed call makes coordsvc replace its connections, so this failure need not repeat.
-	onlyForgets := r.has(forget) && r.kafkaIsHealthy()
-	for question, answers := range seen {
-		mustRepeat := !onlyForgets || strings.HasPrefix(question, "metric")
-		if mustRepeat && once(answers) {
-			r.notes = append(r.notes, question+": "+answers[0])
-		} else {
-			r.wrong = append(r.wrong, question+": "+answers[0])
-		}
-	}
-	r.working = found.String()
 	return found, safe, nil
 }
 
-// askInState asks one round. If Kafka itself is healthy, every answer must be good.
+// rounds returns how often the drill asks all questions.
+func (r *run) rounds() int {
+	if r.has(stopZooKeeper, freezeZooKeeper) {
+		return 3 // each request may hold one more thread
+	}
+	if r.has(busyDay) {
+		return 5 // few calls meet the end of a reassignment
+	}
+	if r.has(loseResponse, cutConnection) {
+		return 2 // the second round meets what the first has left behind
+	}
+	return 1
+}
+
+// steady waits for a steady state. If the drill has not touched Kafka, that state must be a healthy one.
+func (r *run) steady() (found survey, err error) {
+	err = eventually(changeTimeout, func() error {
+		if found, err = r.witness.steady(); err != nil || !r.kafkaIsHealthy() {
+			return err
+		}
+		return r.flaw(found)
+	})
+	r.steadySince = time.Now()
+	return found, err
+}
+
+// askSteadily asks until the witness finds the same before and after a round, and notes the
+// disagreements of that round. found is the last survey, or nil.
+func (r *run) askSteadily(found survey, ask func(survey) *round) (_ *round, err error) {
+	const attempts = 4
+	for range attempts {
+		if found == nil {
+			if found, err = r.steady(); err != nil {
+				return nil, err
+			}
+		}
+		round := ask(found)
+		if r.unchangedSince(found) {
+			for question, answer := range round.disagreements {
+				r.wrong = append(r.wrong, question+": "+answer)
+			}
+			r.working = found.String()
+			return round, nil
+		}
+		found = nil
+	}
+	return nil, errors.New("the state keeps changing during the questions")
+}
+
+// askInState asks one round. If Kafka itself is healthy, every answer must be good or
+// name the real trouble of coordsvc.
 func (r *run) askInState(found survey) *round {
 	if r.has(forget) {
 		if r.forgotten {
@@ -94,9 +112,9 @@ func (r *run) askInState(found survey) *round {
 		r.forgotten = true
 	}
 	round := r.ask(found)
-	if r.kafkaIsHealthy() && found.failure(nil) == nil {
-		for question, answer := range round.complaints {
-			round.disagreements[question] = answer + ", but all writes work"
+	for question, answer := range round.complaints {
+		if r.kafkaIsHealthy() && !r.excuses(answer) {
+			round.disagreements[question] = answer + ", but Kafka is healthy"
 		}
 	}
 	return round

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -20,6 +19,7 @@ type run struct {
 	*result
 	program *program
 	witness *witness
+	proxies map[caller]*proxy // empty if coordsvc connects directly
 
 	faulty      bool // between the faults and their repair
 	forgotten   bool // connections were forgotten at least once
@@ -39,6 +39,10 @@ func play(s state, c *cluster, p *program, result *result) error {
 	if err := r.prepare(); err != nil {
 		return fmt.Errorf("prepare the cluster: %w", err)
 	}
+	defer r.closeProxies()
+	if err := r.startProxies(); err != nil {
+		return err
+	}
 	if err := r.serve(); err != nil {
 		return fmt.Errorf("start coordsvc: %w", err)
 	}
@@ -47,8 +51,24 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return err
 	}
 	r.lap("prepare")
+	if len(r.wrong) > 0 { // the faults would only repeat these disagreements
+		return r.deleteTopics()
+	}
 	r.faulty = true
-	for _, f := range s.faults {
+	playFaults := r.playOutage
+	if s.onlyTroublesCoordsvc() {
+		playFaults = r.playTrouble
+	}
+	if err := playFaults(); err != nil {
+		return err
+	}
+	r.complete = true
+	return r.deleteTopics()
+}
+
+// playOutage builds the faults of Kafka, compares the answers, tries a stop, and repairs the cluster.
+func (r *run) playOutage() error {
+	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {
 			return fmt.Errorf("%v: %w", f, err)
 		}
@@ -69,8 +89,7 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return err
 	}
 	r.lap("repair")
-	r.complete = true
-	return r.deleteTopics()
+	return nil
 }
 
 func (r *run) broker(of role) *kafkatest.Broker {
@@ -114,15 +133,6 @@ func (r *run) deleteTopics() error {
 
 // serve starts a new service, so that earlier states have no effect on its answers.
 func (r *run) serve() error {
-	var bootstrap, relays []string
-	for _, role := range r.order {
-		b := r.broker(role)
-		bootstrap = append(bootstrap, b.Addr())
-		relays = append(relays, b.Addr()+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, b.Addr()))
-	}
-	flags := []string{"--kafka-brokers", strings.Join(bootstrap, ",")}
-	if r.has(forget) { // only then, because a relay accepts connections for a dead broker
-		flags = append(flags, "--kafka-address-map", strings.Join(relays, ","))
-	}
+	flags := r.connectionFlags(service, r.bootstrap()...)
 	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("coordsvc-%d.log", r.seed)), flags...)
 }

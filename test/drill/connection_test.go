@@ -1,0 +1,107 @@
+package drill
+
+import (
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// A caller is one of the two ways to run coordsvc.
+type caller int
+
+const (
+	service caller = iota
+	terminal
+)
+
+// bootstrap returns all brokers in the order of the state.
+func (r *run) bootstrap() (list []*kafkatest.Broker) {
+	for _, role := range r.order {
+		list = append(list, r.broker(role))
+	}
+	return list
+}
+
+// listenerOf returns the address at which a broker serves coordsvc.
+func (r *run) listenerOf(b *kafkatest.Broker) string {
+	if r.secure {
+		return b.AddrOf(loginListener)
+	}
+	return b.Addr()
+}
+
+// startProxies gives each caller its own proxy, so that each gets its share of the trouble. The caller calls closeProxies.
+func (r *run) startProxies() error {
+	r.proxies = map[caller]*proxy{}
+	if !r.onlyTroublesCoordsvc() && !r.has(forget) {
+		return nil // a proxy would accept connections for a dead broker
+	}
+	for _, by := range []caller{service, terminal} {
+		p := &proxy{listeners: map[string]net.Listener{}}
+		if r.secure {
+			p.tls = r.login.server
+		}
+		r.proxies[by] = p
+		for _, b := range r.Brokers() {
+			if err := p.listen(r.listenerOf(b)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *run) closeProxies() {
+	for _, p := range r.proxies {
+		p.close()
+	}
+}
+
+// connectionFlags tell coordsvc how to reach Kafka. The network comes before the proxy, so a slow link delays TLS too.
+func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []string {
+	var addresses, relays []string
+	for _, b := range bootstrap {
+		addresses = append(addresses, r.listenerOf(b))
+	}
+	flags := []string{"--kafka-brokers", strings.Join(addresses, ",")}
+	if r.secure {
+		flags = append(flags, r.login.flags...)
+	}
+	if r.proxies[by] == nil {
+		return flags
+	}
+	for _, b := range r.Brokers() {
+		target := r.listenerOf(b)
+		relays = append(relays, target+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, r.proxies[by].via(target)))
+	}
+	return append(flags, "--kafka-address-map", strings.Join(relays, ","))
+}
+
+// terminalBootstrap returns a broker that is cut off, if there is one, because it misleads a command most.
+func (r *run) terminalBootstrap() *kafkatest.Broker {
+	if ids := r.cutOff(); len(ids) > 0 {
+		return r.Broker(ids[0])
+	}
+	return r.informed()
+}
+
+// terminalFlags name one bootstrap broker.
+func (r *run) terminalFlags() []string {
+	return slices.Concat(r.connectionFlags(terminal, r.terminalBootstrap()), []string{"--timeout", r.timeout(terminal)})
+}
+
+// timeout is the timeout of a question.
+func (r *run) timeout(by caller) string {
+	switch {
+	case by == service && r.has(forget):
+		return "10s" // coordsvc must replace its connections first
+	case by == terminal && r.has(slowLink):
+		return "15s" // a command must connect and log in first
+	case r.kafkaIsHealthy():
+		return "5s" // the default
+	default:
+		return "4s"
+	}
+}
