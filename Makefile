@@ -78,9 +78,8 @@ fuzz: ## Run every fuzz target for FUZZTIME (20s)
 	  done; done
 
 .PHONY: simulation
-SEEDS ?= 2000
 simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
-	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(SEEDS)) -count=1 -timeout 30m
+	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(or $(SEEDS),2000)) -count=1 -timeout 30m
 
 .PHONY: test-alerts
 test-alerts: ## Check and test the Prometheus alerts (promtool, of Debian's package prometheus)

@@ -160,8 +160,9 @@ func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
 // listedWhileDown is longer than Metadata lists a broker that has crashed: 9 seconds with KRaft, 18 with ZooKeeper.
 const listedWhileDown = time.Minute
 
-// advertisedUnreachable returns one problem or none. A broker that has just crashed is unreachable, too, so we need
-// a sign that it runs or that the network is the cause. c.mu is held.
+// advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached, as a single problem.
+// It leaves out a broker that may simply have crashed. So it needs evidence that the broker is running, or that the
+// network is at fault. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // the address map leads to another broker

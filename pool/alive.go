@@ -116,7 +116,8 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	return nil
 }
 
-// discarded is a response that ignores its content, because the old connection may still fill the caller's response.
+// discarded stands in for the caller's response on the new connection, and decodes nothing. The old connection may
+// be decoding into the real response at the same time.
 type discarded struct{ kafkawire.Response }
 
 func (discarded) Decode([]byte, kafkawire.Version) error { return nil }

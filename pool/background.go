@@ -124,7 +124,8 @@ func (c *Cluster) round() int64 {
 	return next
 }
 
-// reach begins a dial if no connection is open, and returns when the next may begin. c.mu is held.
+// reach dials one broker if the pool has no open connection at all. It returns the time at which to call it again. The
+// caller holds c.mu.
 func (c *Cluster) reach(now int64) int64 {
 	next := now + int64(pingInterval)
 	for _, b := range c.brokers {

@@ -103,6 +103,9 @@ func (c *Cluster) LastAddr(node int32) string {
 		return d.addr
 	}
 	for _, b := range c.brokers {
+		if b.discovered && b.node.Load() == node { // the pool has not yet noticed that it has left
+			return b.addr
+		}
 		if b.cutOff && b.listed.addrOf(node) != "" {
 			return b.listed.addrOf(node)
 		}

@@ -171,7 +171,7 @@ func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) 
 // of an outage. The caller holds ln.mu.
 func (ln *lane) isLate() bool { return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.allowance }
 
-// leave ends the open request. If it shows that the cause of earlier losses is gone, they no longer count.
+// leave ends the open request and admits the next one. recovered also ends the pause after lost connections.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -203,8 +203,9 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd notes how a request has ended whose caller had left. It reports whether the broker has recovered. The loss
-// of a request that was not slow yet causes no pause, because every restart of a broker loses some.
+// noteEnd records the outcome of a request that its caller had given up on, and reports whether the broker has
+// recovered. If the connection was lost, the lane pauses. It doesn't pause for a request that had only just been sent,
+// because every restart of a broker cuts off some of those.
 func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -221,7 +222,8 @@ func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 	return false
 }
 
-// forget is for a broker that has left the cluster. Its threads no longer matter, and ZooKeeper has just worked.
+// forget reopens the lane if it is blocked by a request to b, which has left the cluster. A thread of that broker no
+// longer matters to anyone. And Kafka can only drop a broker while ZooKeeper is up, so it is safe to ask again.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -235,8 +237,8 @@ func (ln *lane) forget(b *broker) {
 	}
 }
 
-// lose is for a broker whose connections a firewall has forgotten. The response to a slow request would never
-// arrive, so its connection counts as lost.
+// lose closes the connection of a slow request to b. Call it after a firewall has dropped the connections to b, because
+// the response can then never arrive.
 func (ln *lane) lose(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

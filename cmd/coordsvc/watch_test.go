@@ -23,7 +23,7 @@ func TestWatch(t *testing.T) {
 	}{
 		"stable from the start": {"1", "orders  a:1 (1)\n", 10 * time.Second},
 		"it moves twice":        {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
-		"a warning":             {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\norders  a:1 (1)\n", 10 * time.Second},
+		"a warning":             {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
 		"two failed calls":      {"11E1E1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\nBROKER_UNREACHABLE: no connection\n", 14 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -58,7 +58,7 @@ func (r *round) compareBlame(b blame) {
 			r.mu.Unlock()
 		}
 	}
-	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] })
+	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] && !r.addressIsHidden(id, b.by) })
 	if startsFrozen && !strings.Contains(b.action, "hangs") {
 		r.disagree(b.question+" advises starting a frozen broker", "%s, without a word about a process that hangs", text)
 	}
@@ -67,8 +67,12 @@ func (r *round) compareBlame(b blame) {
 // looksDown reports whether a command has no way to find a broker that is cut off. Before
 // Kafka 4, the other brokers don't report its address.
 func (r *round) looksDown(id int32, by caller) bool {
-	addressIsHidden := !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
-	return by == terminal && r.isCutOff(id) && addressIsHidden
+	return r.isCutOff(id) && r.addressIsHidden(id, by)
+}
+
+// addressIsHidden reports whether a caller cannot learn the address of a broker that Kafka has dropped.
+func (r *round) addressIsHidden(id int32, by caller) bool {
+	return by == terminal && !strings.HasPrefix(r.release, "4.") && id != r.terminalBootstrap().ID
 }
 
 // whyNotDown returns "" if a broker may be called down.

@@ -3,6 +3,7 @@ package drill
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 type lookups struct {
@@ -16,7 +17,14 @@ type lookups struct {
 	}
 }
 
+// noticeTime is how long a service may need to notice that the other brokers have dropped one. A lookup sends no
+// request for that, so the service learns it from its pings, which are 5 seconds apart.
+const noticeTime = 6 * time.Second
+
 func (r *round) lookup(question, keyType string) error {
+	if len(r.cutOff()) > 0 {
+		time.Sleep(time.Until(r.steadySince.Add(noticeTime)))
+	}
 	request := map[string]any{"keyType": keyType, "keys": keys, "timeout": r.timeout(service)}
 	var answer lookups
 	if err := r.program.call("/v1/coordinators:find", request, &answer); err != nil {

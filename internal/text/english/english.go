@@ -76,10 +76,10 @@ func Nodes(nodes, controllers []int32) string {
 	return And(parts)
 }
 
-// Capitalized returns text with an upper-case first letter.
+// Capitalized returns text with an upper-case first letter, unless it begins with the name of this program.
 func Capitalized(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
-	if !unicode.IsLower(first) {
+	if !unicode.IsLower(first) || strings.HasPrefix(text, "coordsvc") {
 		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]

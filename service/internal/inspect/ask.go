@@ -45,7 +45,7 @@ func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, as
 	return ask(ctx, lease)
 }
 
-// askShared is askNode for a large response, which concurrent calls share if they use the same id.
+// askShared is like askNode, but concurrent calls with the same id share one request. Use it for large responses.
 func askShared[ID comparable, T any](ctx context.Context, cluster *pool.Cluster, node int32, shared *reads.Shared[ID, T], id ID, began time.Time, ask request[T]) (T, error) {
 	value, err := shared.Get(ctx, id, began, func(ctx context.Context, _ *reads.Account) (T, error) { return askNode(ctx, cluster, node, ask) })
 	return value, cluster.NameQuota(err, pool.Want{Node: &node})
@@ -64,7 +64,8 @@ func each[E, R any](list []E, f func(E) R) []R {
 
 // askAny sends a request to one of the sources, which are usually [View.sources]. Without sources, it uses any broker.
 // If the request fails, it tries the next broker, because the first may be starting or stopping. If the request is
-// slow, a second broker gets it meanwhile, and the first success counts. An error comes with the last value of ask.
+// slow, a second broker gets it meanwhile, and the first success counts. If all attempts fail, askAny returns
+// both results of the last one, so a request can pass details along with its error.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	var hedge <-chan time.Time
 	if cluster.Known() > 1 && len(sources) != 1 {

@@ -276,7 +276,8 @@ func (r *Roster) Brokers() []pool.BrokerStatus {
 // goneAfter is how long a broker that left counts as down if ACLs hide whether it has replicas.
 const goneAfter = 24 * time.Hour
 
-// adopt gives the error of an address to the broker that had this address. It reports whether there is one.
+// adopt looks for a stopped broker whose last address equals a bootstrap address. If it finds one, it copies the
+// address's dial error to that broker and returns true, so that the list doesn't show the same broker twice.
 func adopt(down map[int32]pool.BrokerStatus, address *pool.BrokerStatus) bool {
 	for node, b := range down {
 		if strings.EqualFold(b.Host, address.Host) && b.Port == address.Port {

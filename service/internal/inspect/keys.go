@@ -59,9 +59,9 @@ func Listable(t kafkawire.KeyType) bool {
 	return t == kafkawire.KeyTypeGroup || t == kafkawire.KeyTypeTransaction
 }
 
-// Keys lists the keys of a topic of the view on each of the brokers, all at the same time.
-// It returns one element for each broker, in their order. While a broker loads its keys, it
-// waits as long as ctx allows. The lists are shared and must not be changed.
+// Keys asks the given brokers in parallel for the consumer groups or transactional ids that they coordinate. The topic
+// decides which of the two. The results are in the order of nodes. If a broker is still loading, Keys keeps asking it
+// for as long as ctx allows. Other calls share the lists, so the caller must not change them.
 func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []int32) []Keys {
 	all := each(nodes, func(node int32) Keys {
 		keys := i.keysOf(ctx, view, topic, node)

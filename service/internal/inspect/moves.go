@@ -70,9 +70,10 @@ func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	const (
 		tooMany   = 1000
-		spreading = 100 * time.Millisecond // the brokers learn of the end after the controller
-		witnesses = 3                      // a busy broker learns of it even later
+		witnesses = 3
 	)
+	// The brokers learn of the end after the controller, and busy brokers even later.
+	spreading := min(max(100*time.Millisecond, 3*f.pace().ask), 500*time.Millisecond)
 	open := laggingReplicas(f.snapshot.Topics, tooMany, func(r replica) bool {
 		mayBeNamed := f.version >= namesTopics || !IsInternal(r.topic)
 		return mayBeNamed && f.Brokers.Has(r.node) && !slices.Contains(moves.ByTopic[r.topic][r.partition].Adding, r.node)

@@ -20,8 +20,8 @@ import (
 type rollCall struct {
 	replies map[int32]rollReply
 	pace    pace
-	// sources are the brokers that may give facts, in random order with the first one last: they responded, and every
-	// other one lists them.
+	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
+	// random, except that the broker of the first response comes last, because it may still be busy.
 	sources []int32
 	// view is that of the first response, or nil unless it came from a source.
 	view *View
@@ -72,7 +72,7 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 func (i *Inspector) callRoll(ctx context.Context, first firstResponse) *rollCall {
 	nodes := first.nodes
 	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
-	wait := max(minSilence, slowFactor*first.took)
+	wait := max(minSilence, slowFactor*first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}

@@ -21,8 +21,11 @@ type Survey struct {
 	Gaps []Gap
 }
 
-// Survey counts the keys of the brokers that leaders returns, and checks whether the nodes respond and have loaded
-// their groups. It asks every leader whether it serves its partitions. It updates the states of the brokers in the view.
+// Survey asks the brokers about themselves, and updates their states in the view. It does three things in parallel:
+//
+//   - It checks that each of the nodes responds and has loaded its consumer groups.
+//   - It asks the leaders of each internal topic whether they serve their partitions.
+//   - It counts the keys of some brokers. The function leaders selects these brokers for each topic.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
 	var wait sync.WaitGroup

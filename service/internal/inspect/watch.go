@@ -45,7 +45,10 @@ func (w *Watch) Read(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	topics := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return !w.mayAsk(t.KeyType, GapServing) })
-	skipped := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Responds() })
+	skipped := view.Brokers.Where(func(node int32) bool {
+		b := view.Evidence.Broker(node)
+		return !b.Responds() && !b.OutOfTime // a broker that was only too slow for the roll call gets a second chance
+	})
 	for n, why := range each(topics, func(t *Topic) Cause { return w.inspector.askLeaders(ctx, view, t, skipped) }) {
 		if why.MissingACL != (ACL{}) || why == onlyForBrokers {
 			w.deny(topics[n].KeyType, GapServing)
