@@ -36,15 +36,28 @@ func (l *Lease) needsPing(kind requestKind) bool {
 	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
-// ping makes sure that the broker responds on the connection.
+// manyBrokers is the number of brokers from which their list is larger than a response to ApiVersions.
+const manyBrokers = 20
+
+// ping makes sure that the broker responds on the connection. It asks for the list of brokers, which also shows who is
+// cut off. But if every broker of a large cluster listed all the others, the bytes would grow with the square of the
+// cluster. There, the lists that discovery reads are enough, and the ping is ApiVersions.
 func (l *Lease) ping(ctx context.Context) error {
-	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 {
+	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
 		return err
 	}
-	// Some proxies don't offer Metadata.
 	_, err := l.exchangeOrReplace(ctx, oneRequest(l.cluster.connections.APIVersionsRequest(), new(kafkawire.APIVersionsResponse), l.conn.Versions().APIVersions))
 	return err
+}
+
+// mayPingWithoutList reports whether the cluster is large, and the broker has already shown that it belongs to it.
+func (l *Lease) mayPingWithoutList() bool {
+	l.cluster.mu.Lock()
+	defer l.cluster.mu.Unlock()
+	b := l.broker
+	hasVersions := !l.conn.Versions().Assumed
+	return hasVersions && b.discovered && len(b.listed) >= manyBrokers && !b.cutOff && l.conn.Accepted()
 }
 
 // listBrokers asks for Metadata without topics, which costs a broker least.

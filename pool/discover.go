@@ -143,8 +143,8 @@ func (c *Cluster) knows(node int32) bool {
 
 // knowsNode reports whether the pool has an address for the node. c.mu is held.
 func (c *Cluster) knowsNode(node int32) bool {
-	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
-		return b.node.Load() == node || slices.ContainsFunc(b.sharedBy, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node })
+	return c.byNode[node] != nil || slices.ContainsFunc(c.brokers, func(b *broker) bool {
+		return slices.ContainsFunc(b.sharedBy, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node })
 	})
 }
 
@@ -177,6 +177,7 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 			b.node.Store(kafkawire.NoNode)
 		}
 	}
+	c.indexNodes()
 }
 
 // apply makes the pool use the brokers of a Metadata response from the broker at by. It ignores an empty response,
@@ -300,6 +301,7 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 		c.drain(b)
 		return true
 	})
+	c.indexNodes()
 	c.publishCutOff()
 	c.serveQueue()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/waits"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -38,6 +39,16 @@ func hasConfigs(resp kafkawire.Response) bool {
 	return ok && slices.ContainsFunc(r.Resources, func(d kafkawire.DescribedConfigs) bool { return d.ErrorCode == kafkawire.ErrNone })
 }
 
+// expectedWork returns how long a healthy broker may need for a request because of its size. With ZooKeeper, a broker
+// reads the configs of one topic after the other, and that must not look like an outage.
+func expectedWork(req kafkawire.Request) time.Duration {
+	const perTopic = 2 * time.Millisecond
+	if r, ok := req.(*kafkawire.DescribeConfigsRequest); ok {
+		return time.Duration(len(r.Resources)-1) * perTopic
+	}
+	return 0
+}
+
 type oneHandlerKey struct{}
 
 // OneHandler returns a context for work in the background. Its requests obey [Config.OneHandler], until ZooKeeper has
@@ -58,7 +69,7 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
 	entered := l.beginWait(ctx, waits.Lane, x.api())
-	err := ln.enter(ctx, l, ln.zooKeeper && oneHandler)
+	err := ln.enter(ctx, l, expectedWork(x.reqs[0]), ln.zooKeeper && oneHandler)
 	entered()
 	if err != nil {
 		return 0, err

@@ -54,6 +54,7 @@ type lane struct {
 	conn      *kafkaconn.Conn // of the open request
 	sent      time.Time       // of the open request; zero if there is none
 	allowance time.Duration   // for the way of the open request and its response over a slow link
+	work      time.Duration   // that a healthy broker may need for the open request because it is large
 	overdue   chan struct{}   // closed while the open request is overdue
 	isOverdue bool            // overdue is closed
 	timer     *time.Timer     // closes overdue
@@ -72,7 +73,7 @@ func newLane(stuck string) *lane {
 
 // enter waits for the turn of a lease. If once is true, the lease obeys [Config.OneHandler]. Unless enter returns an
 // error, the caller must call leave or [Cluster.awaitResponse].
-func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
+func (ln *lane) enter(ctx context.Context, l *Lease, work time.Duration, once bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // or a quota would make the request overdue
 		return err
 	}
@@ -99,6 +100,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 	ln.broker = l.broker
 	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
+	ln.work = work
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
@@ -109,7 +111,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, once bool) error {
 // startTimer makes the open request overdue when it is old enough. The caller holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
-	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter+ln.allowance)), func() {
+	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter+ln.work+ln.allowance)), func() {
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
 		if ln.sent.Equal(sent) {
@@ -164,12 +166,14 @@ func (ln *lane) explain(err error) error {
 	return err
 }
 
-// isSlow reports whether a request has been open for slowAfter. The caller holds ln.mu.
-func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter }
+// isSlow reports whether a request has been open for slowAfter longer than its size explains. The caller holds ln.mu.
+func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
 // isLate is isSlow with an allowance for the link. A slow request may hold a thread, but only a late one is evidence
 // of an outage. The caller holds ln.mu.
-func (ln *lane) isLate() bool { return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.allowance }
+func (ln *lane) isLate() bool {
+	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
+}
 
 // leave ends the open request and admits the next one. recovered also ends the pause after lost connections.
 func (ln *lane) leave(recovered bool) {

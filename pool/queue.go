@@ -216,8 +216,9 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 	c.rotation++
 	var next *broker
 	best := rankNone
-	for i := range c.brokers {
-		b := c.brokers[(c.rotation+i)%len(c.brokers)]
+	brokers := c.candidates(want)
+	for i := range brokers {
+		b := brokers[(c.rotation+i)%len(brokers)]
 		if b.open() == 0 || !want.accepts(b) {
 			continue
 		}
@@ -319,7 +320,8 @@ func (c *Cluster) growForOneBroker(now int64) (others int) {
 // nextDial returns the broker to dial for a waiter, or nil. c.mu is held.
 func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	live := rankNone // the best rank that has a connection already
-	for _, b := range c.brokers {
+	brokers := c.candidates(want)
+	for _, b := range brokers {
 		if b.open() > 0 && want.accepts(b) {
 			live = min(live, c.rank(b, want, now))
 		}
@@ -327,8 +329,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	var next *broker
 	best := rankNone
 	c.rotation++
-	for i := range c.brokers {
-		b := c.brokers[(c.rotation+i)%len(c.brokers)]
+	for i := range brokers {
+		b := brokers[(c.rotation+i)%len(brokers)]
 		if !want.accepts(b) || !c.mayDial(b, now) {
 			continue
 		}
@@ -358,7 +360,7 @@ func (c *Cluster) turnAway() {
 }
 
 func (c *Cluster) hopeFor(want *Want, now int64) bool {
-	for _, b := range c.brokers {
+	for _, b := range c.candidates(want) {
 		if want.accepts(b) && (b.open() > 0 || b.dialing > 0 || c.mayDial(b, now)) {
 			return true
 		}

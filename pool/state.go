@@ -39,17 +39,18 @@ type Cluster struct {
 	mu           sync.Mutex
 	closed       bool
 	brokers      []*broker
-	byAddr       map[string]*broker // by endpointKey
-	discovered   int                // brokers that Metadata lists
-	rotation     int                // where the rotation of brokers stands
-	idle         int                // idle connections, of all brokers
-	dialing      int                // dials in progress
-	slow         int                // dials that take longer than hedgeAfter
-	resting      int                // connections that a quota throttles
-	renewing     int                // connections that re-authenticate
-	renewalAt    int64              // when the next session must be renewed, or 0
-	warmAt       int64              // paces the dials of the background, see backgroundDialEvery
-	prepareUntil int64              // see [Cluster.Prepare]
+	byAddr       map[string]*broker  // by endpointKey
+	byNode       map[int32][]*broker // see indexNodes
+	discovered   int                 // brokers that Metadata lists
+	rotation     int                 // where the rotation of brokers stands
+	idle         int                 // idle connections, of all brokers
+	dialing      int                 // dials in progress
+	slow         int                 // dials that take longer than hedgeAfter
+	resting      int                 // connections that a quota throttles
+	renewing     int                 // connections that re-authenticate
+	renewalAt    int64               // when the next session must be renewed, or 0
+	warmAt       int64               // paces the dials of the background, see backgroundDialEvery
+	prepareUntil int64               // see [Cluster.Prepare]
 	waiters      list.List
 	discovery    discovery
 	open         map[*conn]struct{}  // all connections, idle or in use

@@ -40,6 +40,24 @@ func (w *Want) names(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
+// candidates returns the brokers that the caller may accept. A verdict has waiters for every broker, and comparing each
+// waiter with each broker after every event would stall the lookups of a large cluster. The caller holds c.mu.
+func (c *Cluster) candidates(want *Want) []*broker {
+	if want.Node != nil && *want.Node != kafkawire.NoNode {
+		return c.byNode[*want.Node]
+	}
+	return c.brokers
+}
+
+// indexNodes updates c.byNode after node ids have changed. The caller holds c.mu.
+func (c *Cluster) indexNodes() {
+	c.byNode = make(map[int32][]*broker, len(c.brokers))
+	for _, b := range c.brokers {
+		node := b.node.Load()
+		c.byNode[node] = append(c.byNode[node], b)
+	}
+}
+
 // accepts reports whether b may serve the caller. The versions of a broker without an open
 // connection are unknown, because it may have been upgraded.
 func (w *Want) accepts(b *broker) bool {

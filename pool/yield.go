@@ -62,7 +62,7 @@ func (c *Cluster) lacksSpare(b *broker, now int64) bool {
 
 // waitsForShare reports whether lacksShare is true for a broker that the caller accepts. c.mu is held.
 func (c *Cluster) waitsForShare(want *Want) bool {
-	return slices.ContainsFunc(c.brokers, func(b *broker) bool { return want.accepts(b) && c.lacksShare(want, b) })
+	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.lacksShare(want, b) })
 }
 
 // endLoan notes that no caller has the connection. c.mu is held.

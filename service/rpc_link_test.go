@@ -31,6 +31,8 @@ type link struct {
 	killed   map[string]bool
 	lose     func(addr string, key kafkawire.APIKey) bool
 	requests int
+	pings    int // the requests for ApiVersions among them
+	received int // bytes
 }
 
 func brokerAddr(node int32) string { return fmt.Sprintf("broker-%d:9092", node) }
@@ -152,11 +154,22 @@ func (c *linkConn) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+func (c *linkConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.link.mu.Lock()
+	defer c.link.mu.Unlock()
+	c.link.received += n
+	return n, err
+}
+
 // loses counts a write, which begins with a request, and reports whether to drop it.
 func (l *link) loses(addr string, request []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.requests++
 	key := kafkawire.APIKey(request[4])<<8 | kafkawire.APIKey(request[5])
+	if key == kafkawire.APIKeyAPIVersions {
+		l.pings++
+	}
 	return l.lose != nil && l.lose(addr, key)
 }

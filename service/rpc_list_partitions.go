@@ -42,6 +42,7 @@ func (s *CoordinatorService) ListPartitions(ctx context.Context, req *coordsvcv1
 	if err != nil {
 		return nil, err
 	}
+	judge.IndexByBroker()
 	adviser := s.adviser()
 	resp := adviser.listPartitions(facts.View, facts.Survey)
 	for _, node := range facts.Brokers {

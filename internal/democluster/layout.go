@@ -147,3 +147,15 @@ func Names(n int) []string {
 	}
 	return names
 }
+
+// Large returns a healthy cluster whose topics are spread evenly over its brokers, with three replicas each.
+func Large(brokers int32, topics int, partitionsPerTopic int32, groups int) Layout {
+	l := Layout{Brokers: brokers, Groups: Names(groups)}
+	for n := range int32(topics) {
+		l.Topics = append(l.Topics, Topic{
+			Name: fmt.Sprintf("events-%06d", n), Partitions: partitionsPerTopic, MinInSync: minInSync,
+			Replicas: []int32{n%brokers + 1, (n+1+n/brokers%(brokers-2))%brokers + 1, (n+brokers-1)%brokers + 1},
+		})
+	}
+	return l
+}

@@ -14,6 +14,9 @@ func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID,
 		ClusterOperations: kafkawire.ACLOperationDescribe | kafkawire.ACLOperationClusterAction,
 	}
+	if !req.AllTopics && req.Topics == nil {
+		return resp
+	}
 	for _, topic := range c.topics {
 		switch named, hidden := slices.Contains(req.Topics, topic.Name), c.byName[topic.Name].Hidden; {
 		case topic.Internal && c.layout.Unused:

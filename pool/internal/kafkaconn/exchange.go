@@ -193,7 +193,8 @@ const (
 	batchFactor     = 128       // a short key may get a host name or an error message
 	maxOther        = 2 << 20   // 200 bytes for each of 10,000 keys, plus the keys
 	maxAllTopics    = 8 << 20   // Metadata of all topics: 150,000 partitions with three replicas
-	maxSlow         = 32 << 20  // the same for a verdict: 600,000 partitions
+	maxSlow         = 32 << 20  // a response that may be large: Metadata with 600,000 partitions
+	maxAdmitted     = 1 << 30   // the same if the caller's Admit decides whether it fits into memory
 )
 
 // ErrListTooLarge says that a response exceeds Config.MaxListBytes.
@@ -207,6 +208,9 @@ func isList(key kafkawire.APIKey) bool {
 func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request int) int {
 	if isList(key) {
 		return c.cfg.MaxListBytes
+	}
+	if c.Slow && AdmitOf(c.ctx) != nil {
+		return maxAdmitted
 	}
 	if c.Slow {
 		return maxSlow

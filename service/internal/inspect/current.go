@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A viewPlan has the steps in which the callers of currentView differ. Only types and complete must be set.
@@ -18,6 +19,9 @@ type viewPlan struct {
 	// complete adds to the view while the quorum's response is on its way.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
+	// askAll makes the roll call ask every broker. Otherwise it asks a few, and those that concerned returns.
+	askAll    bool
+	concerned func(*View) partitions.Nodes
 }
 
 // A quorumUse says how much a caller depends on the quorum.
@@ -32,7 +36,7 @@ const (
 // currentView gives every answer its view. It takes no facts from a broker that is cut off or lags the quorum:
 //
 //  1. Any broker names the brokers.
-//  2. A roll call shows which of them respond and list each other. These are the sources.
+//  2. A roll call shows which of them respond and list each other. These are the sources. witnesses.go says whom it asks.
 //  3. A source returns the view, while another returns the quorum.
 //  4. If the quorum shows that a source is behind, the view is read again without that source.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
@@ -44,7 +48,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	if plan.afterFirst != nil {
 		plan.afterFirst(first)
 	}
-	roll := i.callRoll(ctx, first)
+	roll := i.callRoll(ctx, first, i.witnesses(plan, first))
 	if plan.afterRoll != nil {
 		plan.afterRoll(roll)
 	}
@@ -57,7 +61,10 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 		return nil, err
 	}
 	quorum := <-quorums
-	if quorum != nil && roll.dropBehind(quorum) && len(roll.sources) > 0 {
+	trusted := partitions.NodesOf(roll.sources)
+	i.widenRoll(ctx, roll, laterWitnesses(plan, view, quorum))
+	roll.dropBehind(quorum)
+	if trusted.Without(roll.sources) != nil && len(roll.sources) > 0 {
 		roll.view = nil
 		if view, err = i.readPlanned(ctx, plan, roll, time.Now()); err != nil {
 			return nil, err
@@ -88,7 +95,11 @@ func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCa
 
 // View reads the internal topics of the given key types, their configs and the quorum.
 func (i *Inspector) View(ctx context.Context, types ...kafkawire.KeyType) (*View, error) {
-	view, err := i.currentView(ctx, viewPlan{types: types, complete: i.completeView})
+	return i.viewWithMoves(ctx, viewPlan{types: types, complete: i.completeView, askAll: true})
+}
+
+func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, error) {
+	view, err := i.currentView(ctx, plan)
 	if err == nil {
 		i.addMoves(ctx, view)
 	}

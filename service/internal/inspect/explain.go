@@ -120,8 +120,9 @@ const MaxDetailed = 20
 // It creates no internal topic. The error wraps [kafkawire.ErrKeyType] if the brokers do not
 // support the key type.
 func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, error) {
+	plan := viewPlan{types: []kafkawire.KeyType{q.KeyType}, complete: i.completeView, concerned: replicasOf(q.Keys)}
 	for attempt := 1; ; attempt++ {
-		view, err := i.View(ctx, q.KeyType)
+		view, err := i.viewWithMoves(ctx, plan)
 		if errors.Is(err, errStarting) {
 			return fill(make([]Explanation, len(q.Keys)), Explanation{Finding: BrokerStarting}), nil
 		}
@@ -173,6 +174,7 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 		all[n].addHealth(view)
 	}
 	if slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding != Serving }) {
+		i.askEverybody(ctx, view)
 		i.VisitMissing(ctx, view)
 	}
 	i.checkShareGroups(ctx, all)

@@ -50,7 +50,7 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	i.cluster.Prepare()
 	f := new(Facts)
 	view, err := i.currentView(ctx, viewPlan{
-		types: AllKeyTypes, quorum: quorumAlways, complete: i.completeView,
+		types: AllKeyTypes, quorum: quorumAlways, askAll: true, complete: i.completeView,
 		afterFirst: func(first firstResponse) { i.beginSnapshot(ctx, first, began) },
 		afterRoll:  func(roll *rollCall) { f.ownDefaults = i.beginOwnDefaults(ctx, roll) },
 		read: func(ctx context.Context, roll *rollCall, began time.Time) (view *View, err error) {

@@ -21,7 +21,7 @@ package inspect
 //
 //	ask.go, failure.go    how requests are sent, and what their errors mean
 //	current.go            the steps of every view; view.go and metadata.go read the internal topics
-//	rollcall.go           which brokers respond, and which of them are up to date
+//	rollcall.go           which brokers respond, and which of them are up to date; witnesses.go selects them
 //	states.go             whether a broker is up, cut off, down, silent or not checked
 //	quorum.go             the KRaft voters
 //	exists.go             whether an internal topic exists; creation.go guards lookups while it doesn't

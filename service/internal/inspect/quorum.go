@@ -80,11 +80,12 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 		defer cancel()
 	}
 	sources := rotate(roll.sources, 1) // so that it needs no second connection to a broker
+	enough := roll.pace.enoughForRequest()
 	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
 		// One broker may be cut off, or a proxy may lose one response, so a second request must have had time as well.
-		hedge := time.After(roll.pace.enoughForRequest() / 3)
+		hedge := time.After(enough / 3)
 		return askHedged(ctx, i.cluster, sources, hedge, i.quorumWait.timed(readQuorum))
 	})
 	if err == nil {
@@ -92,7 +93,7 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	}
 	err = i.cluster.NameQuota(err, pool.Want{})
 	hasNoLeader := errors.Is(err, errNoLeader) || errors.As(err, new(codeError))
-	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= roll.pace.enoughForRequest()
+	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= enough
 	if hadTime {
 		return &Quorum{NotSeen: Cause{Text: "it does not respond", Failed: true}, Silent: true}
 	}

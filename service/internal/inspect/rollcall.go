@@ -16,9 +16,10 @@ import (
 // A broker that is cut off from the controllers goes on answering from old Metadata, in which it still leads and is in
 // sync. Nothing in its own response shows this. But the other brokers stop listing it, and the quorum sees it lag.
 
-// A rollCall has what all brokers said when coordsvc asked them for the list of brokers.
+// A rollCall has what the brokers said when coordsvc asked them for the list of brokers.
 type rollCall struct {
-	replies map[int32]rollReply
+	first   firstResponse
+	replies map[int32]rollReply // of the brokers that were asked
 	pace    pace
 	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
 	// random, except that the broker of the first response comes last, because it may still be busy.
@@ -67,34 +68,71 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// callRoll asks every broker. It waits only briefly for silent ones. Before Kafka 0.10 it asks none, because each
-// response would have all topics.
-func (i *Inspector) callRoll(ctx context.Context, first firstResponse) *rollCall {
-	nodes := first.nodes
+// callRoll asks the witnesses. If one of them fails or disagrees with the first response, it asks all brokers.
+func (i *Inspector) callRoll(ctx context.Context, first firstResponse, witnesses partitions.Nodes) *rollCall {
+	r := &rollCall{first: first, replies: map[int32]rollReply{}}
+	i.widenRoll(ctx, r, witnesses)
+	return r
+}
+
+// widenRoll is like callRoll, but adds to a roll call. It asks no broker twice.
+func (i *Inspector) widenRoll(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
+	i.askForLists(ctx, r, witnesses)
+	if !r.isUnanimous() {
+		i.askForLists(ctx, r, r.first.nodes)
+	}
+}
+
+// askForLists waits only briefly for silent brokers. Before Kafka 0.10 it only connects to them, because each response
+// would have all topics.
+func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
+	nodes = nodes.Where(func(node int32) bool {
+		_, asked := r.replies[node]
+		return !asked && r.first.nodes.Has(node)
+	})
+	if nodes == nil && len(r.replies) > 0 {
+		return
+	}
 	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
-	wait := max(minSilence, slowFactor*first.took, slowFactor*i.cluster.DialTime())
+	wait := max(minSilence, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	replies := each(nodes, func(node int32) rollReply { return i.askForList(ctx, node) })
-	r := &rollCall{replies: map[int32]rollReply{}, pace: paceOf(replies, i.cluster.DialTime())}
-	for n, node := range nodes {
-		reply := replies[n]
-		r.replies[node] = reply
-		omits := func(other rollReply) bool { return !selects(other.listed, node) }
-		if reply.err != nil || slices.ContainsFunc(replies, omits) {
-			continue
-		}
-		r.sources = append(r.sources, node)
-		if reply.addr == first.addr && slices.Equal(reply.listed, nodes) {
-			r.view = first.view
+	for n, reply := range each(nodes, func(node int32) rollReply { return i.askForList(ctx, node) }) {
+		r.replies[nodes[n]] = reply
+	}
+	r.pace = paceOf(slices.Collect(maps.Values(r.replies)), i.cluster.DialTime())
+	r.chooseSources()
+}
+
+// isUnanimous reports whether all brokers that were asked have returned the list of the first response.
+func (r *rollCall) isUnanimous() bool {
+	for _, reply := range r.replies {
+		if reply.err != nil || !slices.Equal(reply.listed, r.first.nodes) {
+			return false
 		}
 	}
-	rand.Shuffle(len(r.sources), func(a, b int) { r.sources[a], r.sources[b] = r.sources[b], r.sources[a] })
-	r.sources = rotate(r.sources, slices.Index(r.sources, first.node)+1) // it may still be listing all topics
-	return r
+	return true
+}
+
+// chooseSources sets r.sources and r.view.
+func (r *rollCall) chooseSources() {
+	sources := r.responded()
+	for _, reply := range r.replies {
+		if !slices.Equal(reply.listed, r.first.nodes) {
+			sources = sources.Where(func(node int32) bool { return selects(reply.listed, node) })
+		}
+	}
+	r.view = nil
+	for _, node := range sources {
+		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
+			r.view = r.first.view
+		}
+	}
+	rand.Shuffle(len(sources), func(a, b int) { sources[a], sources[b] = sources[b], sources[a] })
+	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
 func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {
@@ -150,11 +188,11 @@ func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err err
 	return partitions.NodesOf(nodes), nil
 }
 
-// dropBehind takes no facts from brokers that lag the quorum. It reports whether a source does.
-func (r *rollCall) dropBehind(q *Quorum) bool {
-	before := r.sources
-	r.sources = slices.DeleteFunc(slices.Clone(before), func(node int32) bool { return q.behind.Has(node) })
-	return len(r.sources) < len(before)
+// dropBehind removes the brokers that lag the quorum from the sources. q may be nil.
+func (r *rollCall) dropBehind(q *Quorum) {
+	if q != nil {
+		r.sources = slices.DeleteFunc(slices.Clone(r.sources), q.behind.Has)
+	}
 }
 
 // isSource reports whether the broker at an address may give facts.

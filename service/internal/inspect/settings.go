@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -30,19 +31,24 @@ type Settings struct {
 	deleted   bool // the topic does not exist
 }
 
-// describeAtAny is describeSettings at one of the sources. It waits for ZooKeeper for half of the remaining time at most.
+// describeAtAny reads topic configs from one of the sources.
 func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics []string) (map[string]Settings, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	return askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
+	return askAny(ctx, i.cluster, sources, describeInTime(topics))
+}
+
+// describeInTime returns a request for topic configs that waits for ZooKeeper for half of the remaining time at most.
+func describeInTime(topics []string) request[map[string]Settings] {
+	return func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
 		if lease.UsesZooKeeper() {
 			var cancel context.CancelFunc
 			ctx, cancel = halfOf(ctx)
 			defer cancel()
 		}
 		return describeSettings(ctx, lease, topics)
-	})
+	}
 }
 
 // describeSettings returns an entry for each topic, unless the request fails.
@@ -106,12 +112,15 @@ func positive(settings []kafkawire.ConfigSetting, name string) int32 {
 }
 
 const (
-	// topicsPerRequest keeps a request for settings near a tenth of a second of a broker's time.
+	// topicsPerRequest keeps a request for topic configs near a tenth of a second of a KRaft broker's time.
 	topicsPerRequest = 1000
-	// topicsFromZooKeeper does the same if the broker reads each topic from ZooKeeper.
-	topicsFromZooKeeper = 100
-	// requestsInFlight is the maximum number of such requests of one snapshot.
-	requestsInFlight = 3
+	// requestsInFlight is the maximum number of such requests of one snapshot. Each goes to another broker, if possible.
+	requestsInFlight = 6
+
+	// With ZooKeeper, the first request has firstFromZooKeeper topics. The next ones are sized to hold the broker's
+	// thread for about zooKeeperHold.
+	firstFromZooKeeper = 100
+	zooKeeperHold      = 300 * time.Millisecond
 )
 
 // settings returns the settings of the topics, in their order. It requests only those that no other
@@ -130,7 +139,11 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 		}
 	}
 	var failure *Cause
-	if err := i.readSettings(ctx, f.sources(), s, unread); err != nil {
+	read := i.readFromKRaft
+	if s.zooKeeper {
+		read = i.readFromZooKeeper
+	}
+	if err := read(ctx, f, unread); err != nil {
 		failure = new(failed(err))
 	}
 	for n, topic := range topics {
@@ -142,27 +155,52 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 	return list
 }
 
-// readSettings adds the settings of topics to the snapshot, whose lock is held. It ends at the first error.
-func (i *Inspector) readSettings(ctx context.Context, sources []int32, s *snapshot, topics []string) error {
+// readFromKRaft adds topic configs to the snapshot, whose lock the caller holds. It ends at the first error.
+func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string) error {
+	const perBroker = 3 // the connections that the pool gives to inspections by default
+	sources := f.sources()
 	requests, ctx := errgroup.WithContext(ctx)
-	requests.SetLimit(requestsInFlight)
-	perRequest := topicsPerRequest
-	if s.zooKeeper {
-		requests.SetLimit(1) // the pool would let no other pass
-		perRequest = topicsFromZooKeeper
-	}
+	requests.SetLimit(min(requestsInFlight, perBroker*max(1, len(sources))))
 	var mu sync.Mutex
-	for some := range slices.Chunk(topics, perRequest) {
+	for some := range slices.Chunk(topics, topicsPerRequest) {
+		order := sources
+		sources = rotate(sources, 1)
 		requests.Go(func() error {
-			read, err := i.describeAtAny(ctx, sources, some)
-			i.confirmDeleted(ctx, s, read)
+			read, err := i.describeAtAny(ctx, order, some)
+			i.confirmDeleted(ctx, f.snapshot, read)
 			mu.Lock()
 			defer mu.Unlock()
-			maps.Copy(s.settings, read)
+			maps.Copy(f.snapshot.settings, read)
 			return err
 		})
 	}
 	return requests.Wait()
+}
+
+// readFromZooKeeper is like readFromKRaft, but sends one request at a time, because each holds a broker's thread until
+// ZooKeeper has responded. The requests grow while the responses are quick.
+func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []string) error {
+	size := firstFromZooKeeper
+	for len(topics) > 0 {
+		some := topics[:min(size, len(topics))]
+		topics = topics[len(some):]
+		began := time.Now()
+		read, err := askInTurn(ctx, i.cluster, &attempts{sources: f.sources()}, describeInTime(some))
+		size = nextSize(size, time.Since(began)-f.pace().request)
+		i.confirmDeleted(ctx, f.snapshot, read)
+		maps.Copy(f.snapshot.settings, read)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nextSize returns the number of topics for the next request, after the broker has worked that long on the last one.
+func nextSize(size int, worked time.Duration) int {
+	const maxGrowth = 4
+	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))
+	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
 // confirmDeleted asks the broker of the snapshot about the topics that another broker does not know. Only a broker that

@@ -129,6 +129,11 @@ func (t *UserTopic) All() iter.Seq[partitions.Partition] {
 	}
 }
 
+// At returns the partition at a position in the order of All.
+func (t *UserTopic) At(position int) partitions.Partition {
+	return t.reader.Read(&t.described.Partitions[position])
+}
+
 // IsOn reports whether one of the brokers has a replica of the topic.
 func (t *UserTopic) IsOn(brokers []int32) bool {
 	for i := range t.described.Partitions {

@@ -16,6 +16,14 @@ func (n Nodes) Has(node int32) bool {
 	return found
 }
 
+// With returns the set with one more node. Like append, it may reuse the memory of n.
+func (n Nodes) With(node int32) Nodes {
+	if at, found := slices.BinarySearch(n, node); !found {
+		return slices.Insert(n, at, node)
+	}
+	return n
+}
+
 // Where returns the nodes for which keep is true.
 func (n Nodes) Where(keep func(node int32) bool) (kept Nodes) {
 	for _, node := range n {

@@ -34,7 +34,8 @@ type Judge struct {
 	ignored map[string]bool // topics, by name
 	used    map[string]bool // patterns that match a topic
 
-	oddBrokers []string // warnings that are the same for every stop
+	oddBrokers []string             // warnings that are the same for every stop
+	byBroker   map[int32][]position // nil without IndexByBroker
 }
 
 // NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted

@@ -34,7 +34,8 @@ type Stop struct {
 	copying    bool // a reassignment adds a replica that is not in sync yet
 
 	// involved are the brokers that the verdict relies on, and unusable are those of them that have not responded.
-	involved, unusable []int32
+	involved partitions.Nodes
+	unusable []int32
 	// The verdict would change if these brokers recovered. withoutLeader have replicas of partitions that have no leader.
 	loading, lagging, withoutLeader, failedDisks []int32
 	// stalledOn are the brokers that a reassignment waits for, although they cannot copy anything.
@@ -78,7 +79,7 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	if whole {
 		s.involved = j.facts.Brokers
 	} else if s.stopsVoter() {
-		s.involved = union(s.involved, s.remaining(j.facts.Quorum.Voters))
+		s.involved = partitions.NodesOf(s.involved, s.remaining(j.facts.Quorum.Voters))
 	}
 	s.unusable = j.facts.Brokers.Where(func(node int32) bool { return !j.broker(node).Responds() && s.isInvolved(node) })
 	s.lagging = distinct(s.lagging)
@@ -122,8 +123,8 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 func (s *Stop) note(topic string, p *placement, effect Effect) {
 	for _, node := range p.InSync {
 		matters := !s.stops(node) || node == p.Leader
-		if matters && !s.isInvolved(node) {
-			s.involved = append(s.involved, node)
+		if matters {
+			s.involved = s.involved.With(node)
 		}
 	}
 	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
@@ -173,7 +174,7 @@ func (s *Stop) concerns(p *partitions.Partition) bool {
 func (s *Stop) readsTopics() bool { return s.whole || s.Brokers != nil }
 
 func (s *Stop) stops(node int32) bool      { return slices.Contains(s.Nodes, node) }
-func (s *Stop) isInvolved(node int32) bool { return slices.Contains(s.involved, node) }
+func (s *Stop) isInvolved(node int32) bool { return s.involved.Has(node) }
 
 // runs reports whether Metadata lists a broker.
 func (j *Judge) runs(node int32) bool { return j.facts.Brokers.Has(node) }

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -116,14 +117,11 @@ type AffectedTopic struct {
 }
 
 func (s *Stop) addUserTopics() {
-	for i := range s.facts.UserTopics {
-		topic := &s.facts.UserTopics[i]
-		switch {
-		case !s.whole && !topic.IsOn(s.Brokers):
-		case s.ignored[topic.Name]:
+	for topic, list := range s.concernedTopics() {
+		if s.ignored[topic.Name] {
 			s.Ignored.Topics.add(topic.Name, s.maySee(topic.Name))
-		default:
-			s.addUserTopic(topic)
+		} else {
+			s.addUserTopic(topic, list)
 		}
 	}
 }
@@ -140,12 +138,12 @@ func (t *UserTopics) rank(a AffectedTopic) {
 	t.Worst = t.Worst[:min(len(t.Worst), maxListed)]
 }
 
-func (s *Stop) addUserTopic(topic *inspect.UserTopic) {
+func (s *Stop) addUserTopic(topic *inspect.UserTopic, list iter.Seq[partitions.Partition]) {
 	s.Topics.Checked++
 	s.noteSettings(topic)
 	worst := AffectedTopic{Name: topic.Name, WaitingHelps: true}
 	moves := s.facts.Moves.ByTopic[topic.Name]
-	for partition := range topic.All() {
+	for partition := range list {
 		if !s.concerns(&partition) {
 			continue
 		}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+const slowestLookup figure = "slowest lookup" // ms
+
+// A clusterSize describes a simulated cluster whose topics have 20 partitions each.
+type clusterSize struct {
+	brokers            int32
+	partitions, groups int
+	heap               string // GOMEMLIMIT, or "off"
+}
+
+// large measures the calls for operators on clusters of two sizes.
+func (b *bench) large(context.Context) error {
+	return errors.Join(
+		b.callsOn(clusterSize{30, 40_000, 20_000, podHeap}),
+		b.callsOn(clusterSize{150, 200_000, 100_000, podHeap}))
+}
+
+// huge is not part of a normal run, because it needs a gigabyte of memory.
+func (b *bench) huge(context.Context) error {
+	return b.callsOn(clusterSize{500, 1_000_000, 100_000, "off"})
+}
+
+// An operatorCall is a REST call, and a check of its response.
+type operatorCall struct {
+	command, path string
+	isRight       func(answer) bool
+}
+
+// An answer has the fields of all responses that show success.
+type answer struct {
+	Verdict string
+	Whole   bool
+	Brokers []struct{ Verdict string }
+	Keys    []struct{}
+	Results []struct{ Explanation struct{ Finding string } }
+}
+
+const lookupPath = "/v1/coordinators?keys=billing-daily"
+
+var operatorCalls = []operatorCall{
+	{"ok-to-stop", "/v1/brokers:okToStop?nodeIds=2&timeout=30s", func(a answer) bool { return a.Verdict == "SAFE" }},
+	{"is-whole", "/v1/cluster:isWhole?timeout=30s", func(a answer) bool { return a.Whole }},
+	{"partitions", "/v1/partitions?timeout=30s", func(a answer) bool { return len(a.Brokers) > 0 && a.Brokers[0].Verdict == "SAFE" }},
+	{"keys", "/v1/keys?timeout=30s", func(a answer) bool { return len(a.Keys) > 0 }},
+	{"explain", lookupPath + "&explain=true", func(a answer) bool { return len(a.Results) == 1 && a.Results[0].Explanation.Finding == "SERVING" }},
+}
+
+// callsOn gives each round a new instance, so that its first verdict has to open the connections.
+func (b *bench) callsOn(size clusterSize) error {
+	const perTopic = 20
+	name := fmt.Sprintf("%d brokers", size.brokers)
+	if b.smoke {
+		size = clusterSize{size.brokers / 10, 100, 100, size.heap}
+	}
+	b.progress("large: %s", name)
+	c, err := democluster.Start(democluster.Large(size.brokers, size.partitions/perTopic, perTopic, size.groups))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	found := map[string]map[figure]series{}
+	add := func(what string, f figure, value float64) {
+		if found[what] == nil {
+			found[what] = map[figure]series{}
+		}
+		found[what][f] = append(found[what][f], value)
+	}
+	for range b.rounds {
+		s, err := startCoordsvc(b.program, c.Addrs()[:1], []string{"GOMEMLIMIT=" + size.heap}, logQuiet...)
+		if err != nil {
+			return err
+		}
+		time.Sleep(b.duration * time.Duration(2+size.brokers/100)) // the pool connects to 200 brokers per second
+		err = measureCalls(s, add)
+		s.stop()
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	for what, figures := range found {
+		b.progress("%s: %v", what, figures)
+		b.record(name, what, figures)
+	}
+	return nil
+}
+
+// measureCalls measures the first verdict with lookups beside it, and then each call alone.
+func measureCalls(s *server, add func(string, figure, float64)) error {
+	slowest, err := slowestLookupDuring(s, func() error { return operatorCalls[0].send(s) })
+	if err != nil {
+		return err
+	}
+	add("first verdict", slowestLookup, slowest)
+	for _, call := range operatorCalls {
+		before, err := cpuTime(s.cmd.Process.Pid)
+		if err != nil {
+			return err
+		}
+		began := time.Now()
+		if err := call.send(s); err != nil {
+			return err
+		}
+		add(call.command, callTime, milliseconds(time.Since(began)))
+		after, err := cpuTime(s.cmd.Process.Pid)
+		if err != nil {
+			return err
+		}
+		add(call.command, programCPU, milliseconds(after-before))
+	}
+	mib, err := memory(s.cmd.Process.Pid, residentPeak)
+	add(ourName, peakMemory, mib)
+	return err
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+
+func (c operatorCall) send(s *server) error {
+	resp, err := http.Get("http://" + s.rest + c.path)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	var a answer
+	if err := errors.Join(err, json.Unmarshal(body, &a)); err != nil || !c.isRight(a) {
+		return errors.Join(fmt.Errorf("%s returned %.2000s", c.command, body), err)
+	}
+	return nil
+}
+
+// slowestLookupDuring sends one lookup after the other while work runs, and returns the longest time in milliseconds.
+func slowestLookupDuring(s *server, work func() error) (slowest float64, err error) {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	for {
+		began := time.Now()
+		if err := getOK("http://" + s.rest + lookupPath); err != nil {
+			return 0, err
+		}
+		slowest = max(slowest, milliseconds(time.Since(began)))
+		select {
+		case err := <-done:
+			return slowest, err
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package inspect
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// If every broker lists all brokers, the bytes of a roll call grow with the square of the cluster. A verdict accepts
+// that, because it needs the state of each broker anyway. Other answers ask a few witnesses, and ask everybody only at
+// a sign of a fault.
+
+// fewWitnesses is the number of brokers that a small roll call asks, in addition to those that concern the answer.
+const fewWitnesses = 5
+
+// witnesses returns the brokers for the first round of a roll call.
+func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nodes {
+	poolSeesFault := i.cluster.CutOff() != nil || i.cluster.Lost() != nil
+	if plan.askAll || poolSeesFault || first.view != nil && first.view.showsFault() {
+		return first.nodes
+	}
+	chosen := partitions.NodesOf(plan.concernedIn(first.view), []int32{first.node}).Where(first.nodes.Has)
+	wanted := len(plan.concernedIn(first.view)) + fewWitnesses
+	others := first.nodes.Without(chosen)
+	rand.Shuffle(len(others), func(a, b int) { others[a], others[b] = others[b], others[a] })
+	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
+}
+
+// laterWitnesses returns the brokers that a roll call needs, now that the view and the quorum are known.
+func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
+	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
+	if quorumShowsFault || view.showsFault() {
+		return view.Brokers
+	}
+	return plan.concernedIn(view)
+}
+
+// concernedIn returns nil if the view is nil, or if no broker matters more than the others.
+func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
+	if view == nil || plan.concerned == nil {
+		return nil
+	}
+	return plan.concerned(view)
+}
+
+// showsFault reports whether ZooKeeper has failed, or a partition of the view has no leader or is under-replicated.
+func (view *View) showsFault() bool {
+	isSick := func(p partitions.Partition) bool { return p.Leader < 0 || len(p.InSync) < len(p.Replicas) }
+	return view.noConfigs.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isSick) })
+}
+
+// askEverybody gives a state to the brokers that a small roll call has left out. Call it when an answer has found a
+// fault, so that it can name every broker that is down.
+func (i *Inspector) askEverybody(ctx context.Context, view *View) {
+	r := view.roll
+	left := r.first.nodes.Where(func(node int32) bool {
+		_, asked := r.replies[node]
+		return !asked
+	})
+	rest := &rollCall{first: r.first, replies: map[int32]rollReply{}} // other requests still use the sources of r
+	i.askForLists(ctx, rest, left)
+	for node, reply := range rest.replies {
+		i.note(view, node, reply.err)
+	}
+}
+
+// replicasOf returns a function for viewPlan.concerned that selects the replicas of the keys' partitions.
+func replicasOf(keys []string) func(*View) partitions.Nodes {
+	return func(view *View) (replicas partitions.Nodes) {
+		for _, key := range keys {
+			if p := view.Topics[0].Of(key); p != nil {
+				replicas = insertAll(replicas, p.Replicas)
+			}
+		}
+		return replicas
+	}
+}

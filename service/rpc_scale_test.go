@@ -1,0 +1,222 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// These tests count what a call costs on simulated clusters. They use simulated time, so a round trip is a count, too.
+
+// A cost is what coordsvc has exchanged with the brokers. Pings count only as bytes, because the pool sends them to idle
+// brokers whether a call runs or not.
+type cost struct{ requests, bytes, roundTrips float64 }
+
+// costOf measures work.
+func (l *link) costOf(work func()) cost {
+	l.mu.Lock()
+	requests := l.requests - l.pings
+	received := l.received
+	l.mu.Unlock()
+	began := time.Now()
+	work()
+	took := time.Since(began)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return cost{float64(l.requests - l.pings - requests), float64(l.received - received), float64(took) / float64(l.roundTrip)}
+}
+
+// largeService returns a service that has connected to all brokers of a healthy cluster.
+func largeService(t *testing.T, layout democluster.Layout, changes ...func(kafkawire.Response)) (*link, *CoordinatorService) {
+	layout.Alter = func(_ int32, resp kafkawire.Response) {
+		withDefaults(resp)
+		for _, change := range changes {
+			change(resp)
+		}
+	}
+	l := newLink(t, layout, farAway)
+	s := l.service(t, func(cfg *pool.Config) { cfg.Bootstrap = l.addrs[:1] })
+	time.Sleep(10 * time.Second)
+	return l, s
+}
+
+func requireSafe(t *testing.T, s *CoordinatorService) {
+	resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+	require.NoError(t, err)
+	require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetMessage())
+}
+
+func requireWhole(t *testing.T, s *CoordinatorService) {
+	resp, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
+	require.NoError(t, err)
+	require.True(t, resp.GetWhole(), resp.GetMessage())
+}
+
+func explainOne(t *testing.T, s *CoordinatorService, key string) *coordsvcv1.Explanation {
+	resp, err := Call(t.Context(), s, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{key}, Explain: true}, (*CoordinatorService).FindCoordinators)
+	require.NoError(t, err)
+	return resp.GetResults()[0].GetExplanation()
+}
+
+// callsOfCommands has a successful call for each command.
+var callsOfCommands = map[string]func(*testing.T, *CoordinatorService){
+	"lookup": func(t *testing.T, s *CoordinatorService) {
+		_, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(1)})
+		require.NoError(t, err)
+	},
+	"explain": func(t *testing.T, s *CoordinatorService) {
+		require.Equal(t, "SERVING", explainOne(t, s, democluster.Names(1)[0]).GetFinding())
+	},
+	"keys": func(t *testing.T, s *CoordinatorService) {
+		resp, err := Call(t.Context(), s, new(coordsvcv1.ListKeysRequest), (*CoordinatorService).ListKeys)
+		require.NoError(t, err)
+		require.False(t, resp.GetIncomplete())
+	},
+	"brokers": func(t *testing.T, s *CoordinatorService) {
+		_, err := Call(t.Context(), s, new(coordsvcv1.ListBrokersRequest), (*CoordinatorService).ListBrokers)
+		require.NoError(t, err)
+	},
+	"partitions": func(t *testing.T, s *CoordinatorService) {
+		resp, err := Call(t.Context(), s, new(coordsvcv1.ListPartitionsRequest), (*CoordinatorService).ListPartitions)
+		require.NoError(t, err)
+		for _, b := range resp.GetBrokers() {
+			require.Equal(t, "SAFE", b.GetVerdict().String())
+		}
+	},
+	"ok-to-stop": requireSafe,
+	"is-whole":   requireWhole,
+}
+
+// leastCost repeats a call, and returns the lowest of each count, which leaves out the pool's own requests.
+func leastCost(l *link, call func()) cost {
+	least := l.costOf(call)
+	for range 5 {
+		c := l.costOf(call)
+		least = cost{min(least.requests, c.requests), min(least.bytes, c.bytes), min(least.roundTrips, c.roundTrips)}
+	}
+	return least
+}
+
+// The second cluster has five times the brokers and topics of the first.
+func TestGrowthWithTheCluster(t *testing.T) {
+	costs := map[string][]cost{}
+	for _, brokers := range []int32{30, 150} {
+		synctest.Test(t, func(t *testing.T) {
+			l, s := largeService(t, democluster.Large(brokers, 10*int(brokers), 10, 500))
+			requireWhole(t, s) // which opens the connections, and asks each for the id of its broker
+			for command, call := range callsOfCommands {
+				costs[command] = append(costs[command], leastCost(l, func() { call(t, s) }))
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			go s.WatchKeyPartitions(ctx, 30*time.Second)
+			time.Sleep(time.Minute)
+			costs["idle"] = append(costs["idle"], l.costOf(func() { time.Sleep(time.Minute) }))
+		})
+	}
+	// Each Metadata response lists all brokers, so even a constant number of requests has more bytes. A verdict asks
+	// every broker for that list. The coordinator partitions have 30 leaders in the first cluster, and 50 in the second.
+	for command, limit := range map[string]cost{
+		"lookup":     {requests: 1, bytes: 1.1},
+		"explain":    {requests: 1, bytes: 5},
+		"keys":       {requests: 2, bytes: 5},
+		"brokers":    {requests: 1, bytes: 5},
+		"idle":       {requests: 5, bytes: 5},
+		"partitions": {requests: 5, bytes: 9},
+		"ok-to-stop": {requests: 5, bytes: 9},
+		"is-whole":   {requests: 5, bytes: 9},
+	} {
+		small, large := costs[command][0], costs[command][1]
+		t.Logf("%s: %v, %v", command, small, large)
+		assert.LessOrEqual(t, large.requests, limit.requests*small.requests, "requests of %s", command)
+		assert.LessOrEqual(t, large.bytes, limit.bytes*small.bytes, "bytes of %s", command)
+		assert.LessOrEqual(t, large.roundTrips, small.roundTrips+2, "round trips of %s", command)
+	}
+}
+
+func TestRoundTripsWithManyTopics(t *testing.T) {
+	for name, c := range map[string]struct {
+		topics  int
+		changes []func(kafkawire.Response)
+		call    func(*testing.T, *CoordinatorService)
+		limit   float64
+	}{
+		"is-whole with KRaft":       {20_000, nil, requireWhole, 15},
+		"ok-to-stop with ZooKeeper": {5000, []func(kafkawire.Response){withZooKeeper(12)}, requireSafe, 20},
+		"before Kafka 2.8":          {5000, []func(kafkawire.Response){withZooKeeper(9)}, requireSafe, 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l, s := largeService(t, democluster.Large(3, c.topics, 1, 10), c.changes...)
+				first := l.costOf(func() { c.call(t, s) })
+				t.Log(first)
+				require.LessOrEqual(t, first.roundTrips, c.limit)
+			})
+		})
+	}
+}
+
+// A broker reads the configs of one topic after the other from ZooKeeper.
+func TestRequestsGrowOnlyWhileZooKeeperIsQuick(t *testing.T) {
+	for name, c := range map[string]struct {
+		took    func(topics int) time.Duration
+		largest int
+	}{
+		"quick": {func(topics int) time.Duration { return time.Duration(topics) * 100 * time.Microsecond }, 1000},
+		"slow":  {func(topics int) time.Duration { return time.Duration(topics) * 750 * time.Microsecond }, 400},
+		"a large request takes longer than a second": {func(topics int) time.Duration {
+			return time.Duration(topics/1000) * 1400 * time.Millisecond
+		}, 1000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var mu sync.Mutex
+				var sizes []int
+				total := 0
+				readTopics := func(resp kafkawire.Response) {
+					if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok && strings.HasPrefix(configs.Resources[0].Name, "events") {
+						mu.Lock()
+						sizes = append(sizes, len(configs.Resources))
+						total += len(configs.Resources)
+						mu.Unlock()
+						time.Sleep(c.took(len(configs.Resources)))
+					}
+				}
+				_, s := largeService(t, democluster.Large(3, 2000, 1, 10), withZooKeeper(12), readTopics)
+				requireSafe(t, s)
+				mu.Lock()
+				defer mu.Unlock()
+				require.Equal(t, 100, sizes[0])
+				require.Equal(t, c.largest, slices.Max(sizes))
+				require.InDelta(t, 2000, total, 3, "each topic is read once, and so are the internal ones")
+			})
+		})
+	}
+}
+
+func TestExplainNamesAllBrokersThatAreDownInALargeCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, s := largeService(t, democluster.Large(60, 1, 1, 10))
+		key := democluster.Names(1)[0]
+		coordinator := explainOne(t, s, key).GetPartition().GetLeader()
+		stopped := []int32{coordinator, 55, 60} // the last two have no coordinator partition
+		slices.Sort(stopped)
+		for _, node := range stopped {
+			l.kill(node)
+		}
+		require.Contains(t, explainOne(t, s, key).GetMessage(), fmt.Sprintf("Brokers %d, %d and %d are down.", stopped[0], stopped[1], stopped[2]))
+	})
+}
