@@ -54,10 +54,13 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 		return known
 	}
 	changed := b.identified != cn || cn.leadsTo != node
+	isExpected := node == b.node.Load() && node != kafkawire.NoNode && !c.misleads(b)
 	cn.identified, cn.leadsTo = true, node
 	if changed && (b.identified == cn || !c.misleads(b)) { // behind a load balancer, one wrong connection is enough
 		b.identified = cn
-		c.noteProblems()
+		if !isExpected { // noteProblems visits all brokers, and a verdict identifies several connections to each
+			c.noteProblems()
+		}
 	}
 	return node
 }

@@ -49,7 +49,10 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 		}
 	}
 	firstYielding, alike := c.yieldingWaiters()
-	if !want.yields {
+	if want.yields { // one verdict has several requests for each broker
+		const brokersPerQueue = 100
+		alike /= 1 + len(c.brokers)/brokersPerQueue
+	} else {
 		alike = c.waiters.Len() - alike
 	}
 	if !again && alike >= maxWaiters {

@@ -22,7 +22,7 @@ type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decode
 //
 //   - Such callers together get three quarters of MaxConnectionsPerBroker, and at least one. If they have these
 //     connections, the next one waits until its context ends.
-//   - They wait behind all other callers, and MaxWaiters counts them separately.
+//   - They wait behind all other callers, and MaxWaiters counts them separately. Each 100 brokers add that many places.
 //   - If another caller has waited for half a second, and a broker has no connection left for it, the pool takes a
 //     connection from a yielding caller. That caller gets an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {

@@ -220,3 +220,12 @@ func TestExplainNamesAllBrokersThatAreDownInALargeCluster(t *testing.T) {
 		require.Contains(t, explainOne(t, s, key).GetMessage(), fmt.Sprintf("Brokers %d, %d and %d are down.", stopped[0], stopped[1], stopped[2]))
 	})
 }
+
+
+// The first verdict has more requests waiting for a connection than the default of MaxWaiters.
+func TestFirstVerdictWith400Brokers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, s := largeService(t, democluster.Large(400, 10, 1, 10))
+		requireSafe(t, s)
+	})
+}
