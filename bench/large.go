@@ -143,11 +143,12 @@ func (c operatorCall) send(s *server) error {
 
 // slowestLookupDuring sends one lookup after the other while work runs, and returns the longest time in milliseconds.
 func slowestLookupDuring(s *server, work func() error) (slowest float64, err error) {
+	lookup := operatorCall{"lookup", lookupPath, func(a answer) bool { return len(a.Results) == 1 }}
 	done := make(chan error, 1)
 	go func() { done <- work() }()
 	for {
 		began := time.Now()
-		if err := getOK("http://" + s.rest + lookupPath); err != nil {
+		if err := lookup.send(s); err != nil {
 			return 0, err
 		}
 		slowest = max(slowest, milliseconds(time.Since(began)))

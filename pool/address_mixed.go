@@ -39,7 +39,7 @@ type comparison struct {
 type brokerList map[string]int32
 
 func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {
-	list := brokerList{}
+	list := make(brokerList, min(len(resp.Brokers), maxBrokers))
 	for i := range resp.Brokers[:min(len(resp.Brokers), maxBrokers)] {
 		if m := &resp.Brokers[i]; dialable(m) {
 			list[endpointKey(m.Host, m.Port)] = m.NodeID

@@ -42,7 +42,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			slow = true
 			b.slow++
 			c.slow++
-			c.serveQueue()
+			c.serveQueueAt(b.node.Load())
 		}
 	})
 	cn, err := c.connect(b.base, b)
@@ -76,7 +76,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			c.discovery.startOver = "a broker says so: " + err.Error()
 		}
 	}
-	c.serveQueue()
+	c.serveQueueAt(b.node.Load())
 	c.wake()
 }
 
@@ -155,7 +155,7 @@ func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 		res.ReleaseUnused()
 	}
 	if c.waiters.Len() > 0 {
-		c.handOut()
+		c.handOut(b.node.Load())
 	}
 }
 

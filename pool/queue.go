@@ -21,9 +21,15 @@ import (
 // waiter is a caller in the queue. granted has room for its one grant.
 type waiter struct {
 	want    Want
+	node    int32 // the only broker that it accepts, or NoNode
 	granted chan grant
 	place   *list.Element
 	served  bool // it has got a connection; under Cluster.mu
+}
+
+// waitsForOther reports whether the waiter accepts only a broker other than node. It is false for NoNode.
+func (w *waiter) waitsForOther(node int32) bool {
+	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
 
 // grant is a connection for one caller, or an error.
@@ -59,7 +65,10 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 		c.count.exhausted.Add(1)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
 	}
-	w := &waiter{want: want, granted: make(chan grant, 1)}
+	w := &waiter{want: want, node: kafkawire.NoNode, granted: make(chan grant, 1)}
+	if want.Node != nil {
+		w.node = *want.Node
+	}
 	switch {
 	case again && !want.yields:
 		w.place = c.waiters.PushFront(w)
@@ -69,7 +78,7 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 		w.place = c.waiters.PushBack(w)
 	}
 	c.count.waited.Add(1)
-	c.serveQueue()
+	c.serveQueueAt(w.node)
 	return grant{}, w
 }
 
@@ -97,7 +106,7 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.serveQueue()
+		c.serveQueueAt(w.node)
 		c.recallFor(w)
 	})
 	defer reconsider.Stop()
@@ -262,34 +271,41 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 
 // serveQueue must be called after each change: it hands out idle connections, begins the dials that waiters need,
 // and returns errors to waiters without hope. c.mu is held.
-func (c *Cluster) serveQueue() {
+func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
+
+// serveQueueAt is serveQueue after a change that concerns only one broker. It skips the waiters for other brokers, of
+// which a verdict has thousands in a large cluster. NoNode skips none.
+func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
 	}
-	c.handOut()
-	c.grow()
-	c.turnAway()
+	c.handOut(node)
+	c.grow(node)
+	c.turnAway(node)
 }
 
 // handOut gives each idle connection to the first waiter that it suits.
-func (c *Cluster) handOut() {
+func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
 		w, next := e.Value.(*waiter), e.Next()
+		e = next
+		if w.waitsForOther(node) {
+			continue
+		}
 		if b := c.nextIdle(&w.want, now); b != nil {
-			c.waiters.Remove(e)
+			c.waiters.Remove(w.place)
 			w.served = true
 			w.granted <- c.takeFrom(b, &w.want, now)
 		}
-		e = next
 	}
 }
 
 // grow begins a dial for each waiter that has none in progress. Slow dials do not count, because another
 // broker may be quicker. A connection that re-authenticates comes back, so it counts like a dial.
-func (c *Cluster) grow() {
+func (c *Cluster) grow(node int32) {
 	now := c.clock.now()
-	missing := c.growForOneBroker(now) - (c.dialing - c.slow) - c.renewing
+	missing := c.growForOneBroker(node, now) - (c.dialing - c.slow) - c.renewing
 	noneFrom := kafkawire.Version(math.MaxInt16) // no broker to dial supports this version
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want
@@ -308,9 +324,13 @@ func (c *Cluster) grow() {
 
 // growForOneBroker begins the dials for waiters that accept only one broker: dials to other brokers
 // do not help them. It returns the number of all other waiters.
-func (c *Cluster) growForOneBroker(now int64) (others int) {
+func (c *Cluster) growForOneBroker(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
-		want := &e.Value.(*waiter).want
+		w := e.Value.(*waiter)
+		if w.waitsForOther(node) {
+			continue
+		}
+		want := &w.want
 		if !want.oneBroker() {
 			others++
 		} else if b := c.nextDial(want, now); b != nil && b.dialing == b.slow && !c.lacksShare(want, b) {
@@ -350,11 +370,11 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 
 // turnAway returns an error to the waiters for which no broker has a connection or a dial in progress, or
 // may be dialed now.
-func (c *Cluster) turnAway() {
+func (c *Cluster) turnAway(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
 		w, next := e.Value.(*waiter), e.Next()
-		if !c.hopeFor(&w.want, now) {
+		if !w.waitsForOther(node) && !c.hopeFor(&w.want, now) {
 			c.waiters.Remove(e)
 			w.granted <- grant{err: c.noneServes(&w.want)}
 		}
