@@ -33,6 +33,7 @@ func main() {
 	b.warm = b.duration / 2
 	if b.smoke {
 		b.rounds, b.duration, b.warm = 1, 50*time.Millisecond, time.Millisecond
+		*measure += ",huge" // the pages need its figures
 	} else {
 		exitOn(b.results.load())
 	}

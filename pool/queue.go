@@ -141,7 +141,8 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 		c.recallFor(w)
 	}
 	c.waiters.Remove(w.place)
-	if err == nil || forShare && errors.Is(err, context.DeadlineExceeded) {
+	isOverloaded := forShare && c.dialing == 0 // while connections are being made, the link is slow, not the pool full
+	if err == nil || isOverloaded && errors.Is(err, context.DeadlineExceeded) {
 		return grant{err: c.waitTimedOut(&w.want)}, true
 	}
 	return grant{err: canceledWait(err)}, true

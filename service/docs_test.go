@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/genproto/googleapis/rpc/code"
 
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -56,8 +57,7 @@ func errorDocs(t *testing.T) string {
 const tableOfReasons = "<!-- reasons -->\n"
 
 func sentence(s string) string {
-	s = docFill(s)
-	return strings.ToUpper(s[:1]) + s[1:]
+	return english.Capitalized(docFill(s))
 }
 
 func docFill(s string) string {
