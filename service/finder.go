@@ -193,7 +193,7 @@ func (p *pending) whyLate(found, keys int) string {
 	}
 	text := fmt.Sprintf("%d of the %d keys were answered by then", found, keys)
 	if p.single {
-		text += "; the broker takes one a request, because it does not offer FindCoordinator v4"
+		text += "; the broker accepts only one key per request, because it does not offer FindCoordinator v4"
 	}
 	return text
 }

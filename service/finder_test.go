@@ -583,7 +583,7 @@ func TestCallerWhoLeavesItsOwnBatch(t *testing.T) {
 				gate.Open()
 				r.settle()
 				r.found(r.find(time.Second, "next"))
-				require.Equal(r.t, 1, r.stubs[0].Accepted(), "the connection is whole")
+				require.Equal(r.t, 1, r.stubs[0].Accepted(), "the connection is healthy")
 			})
 		})
 	}

@@ -126,7 +126,7 @@ func (b *batch) judge() {
 		}
 		if l := lost[0]; len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since) {
 			blamed := *e
-			blamed.Detail += "; brokers do so when they are asked for this key, and answer for others"
+			blamed.Detail += "; this happens only for this key, and other keys work"
 			b.results[b.answered].Err = &blamed
 		}
 	}

@@ -37,7 +37,7 @@ func TestKeyThatBrokersCannotStand(t *testing.T) {
 					callers.Go(func() {
 						result := r.find(5*time.Second, "poison")[0]
 						require.Equal(t, bad.reason, result.Err.Reason)
-						require.Contains(t, result.Err.Detail, "when they are asked for this key")
+						require.Contains(t, result.Err.Detail, "only for this key")
 					})
 					for i := range 64 {
 						callers.Go(func() {

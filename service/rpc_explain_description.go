@@ -106,8 +106,8 @@ func descriptionToProto(t kafkawire.KeyType, d *inspect.Description) *coordsvcv1
 var classicGroups = map[string]string{
 	"":         "classic group that only stores offsets",
 	"consumer": "classic consumer group",
-	"connect":  "classic group of Kafka Connect",
-	"sr":       "classic group of Schema Registry",
+	"connect":  "Kafka Connect group (classic protocol)",
+	"sr":       "Schema Registry group (classic protocol)",
 }
 
 func summary(t kafkawire.KeyType, d *inspect.Description) string {

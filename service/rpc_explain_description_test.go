@@ -48,8 +48,8 @@ func TestExplainDescribesGroups(t *testing.T) {
 		"orders":  {`^Broker \d coordinates group "orders" and serves it\.$`, "Stable, 2 members, consumer group"},
 		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? Broker \d would coordinate it\.$`, "does not exist"},
 		"unheard": {`^Group "unheard" does not exist\. Broker \d would coordinate it\.$`, "does not exist"},
-		"billing": {`^Group "billing" is rebalancing, and waits for its members`, "PreparingRebalance, 2 members, classic consumer group"},
-		"connect": {`serves it`, "Stable, 2 members, classic group of Kafka Connect"},
+		"billing": {`^Group "billing" is rebalancing and waiting for its members`, "PreparingRebalance, 2 members, classic consumer group"},
+		"connect": {`serves it`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
 		"offsets": {`serves it`, "Empty, 0 members, classic group that only stores offsets"},
 		"jobs":    {`^Broker \d coordinates group "jobs" and serves it\.$`, "Stable, 2 members, share group"},
 	} {
@@ -102,7 +102,7 @@ func TestVendorWithoutAnInternalTopic(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Scene("vendor"))
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0]
 	require.Equal(t, "SERVING", e.GetFinding())
-	require.Contains(t, e.GetMessage(), "coordsvc did not check whether it can store offsets")
+	require.Contains(t, e.GetMessage(), "coordsvc could not check whether it can store offsets")
 	require.Nil(t, e.GetGaps()[0].GetMissingAcl())
 
 	_, err := serviceOfLayout(t, democluster.Scene("vendor")).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", ReadOnly: true})

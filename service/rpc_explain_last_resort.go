@@ -38,11 +38,11 @@ func (x *explanations) addUncleanElection(m *coordsvcv1.LastResort, p *partition
 	case kafkawire.KeyTypeShare:
 		loss = "acknowledgments, so consumers may get records again"
 	}
-	m.Advice += " As a last resort, an unclean election makes a replica the leader that is out of sync (Kafka 2.4 and later). This can lose " + loss + "."
+	m.Advice += " As a last resort, an unclean election makes an out-of-sync replica the leader (Kafka 2.4 and later). This can lose " + loss + "."
 	words := []string{"kafka-leader-election.sh", "--bootstrap-server", cmp.Or(x.server, "BROKER:9092")}
 	if x.Secured {
 		words = append(words, "--admin.config", adminFile)
-		m.Advice += " In the command, " + adminFile + " has the client settings of an administrator."
+		m.Advice += " In the command, " + adminFile + " is a client config with admin permissions."
 	}
 	m.Command = shell.Line(append(words, "--election-type", "unclean", "--topic", internalTopic(x.keyType), "--partition", strconv.Itoa(int(p.Index)))...)
 }

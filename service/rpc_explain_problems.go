@@ -43,8 +43,8 @@ func transactionProblems(d *inspect.Description) []keyProblem {
 	case d.Blocked:
 		return []keyProblem{{
 			text: fmt.Sprintf("is stuck in %s, so consumers with read_committed wait in %s", d.State, topics),
-			advice: "Bring back the leaders and in-sync replicas of these topics. coordsvc is-whole shows what they lack. " +
-				"Kafka then ends the transaction, and a restart of the producer does not help.",
+			advice: "Bring back the leaders and in-sync replicas of these topics. coordsvc is-whole shows which are missing. " +
+				"Kafka then completes the transaction. Restarting the producer will not help.",
 		}}
 	case d.State == "Ongoing" && d.Timeout > 0 && !d.OpenSince.IsZero() && time.Since(d.OpenSince) > d.Timeout:
 		return []keyProblem{{
@@ -58,8 +58,8 @@ func transactionProblems(d *inspect.Description) []keyProblem {
 }
 
 var heldOffsets = keyProblem{
-	text: "has offsets that an open transaction holds (error 88, UNSTABLE_OFFSET_COMMIT), so consumers cannot start to read",
-	advice: "If this lasts, restart the producer of that transaction, or wait for its timeout. " +
+	text: "has pending offsets in an open transaction (error 88, UNSTABLE_OFFSET_COMMIT), so its consumers can't start reading",
+	advice: "If this persists, restart the producer of that transaction, or wait for its timeout. " +
 		"To find it, look for an old transaction that writes to __consumer_offsets.",
 	command: "coordsvc keys -t transaction --state Ongoing -o name | coordsvc explain -t transaction -",
 }
@@ -68,11 +68,11 @@ var heldOffsets = keyProblem{
 func stateProblem(d *inspect.Description) keyProblem {
 	switch d.State {
 	case "PreparingRebalance":
-		return keyProblem{text: "is rebalancing, and waits for its members to join again", advice: rejoinAdvice(d.Protocol)}
+		return keyProblem{text: "is rebalancing and waiting for its members to rejoin", advice: rejoinAdvice(d.Protocol)}
 	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka up to 1.0
 		return keyProblem{
-			text:   "is rebalancing, and waits for the member that assigns the " + workOf(d) + "s",
-			advice: "If this lasts, check the logs of the members for a failed assignment. Kafka does not tell which member assigns.",
+			text:   "is rebalancing and waiting for its leader to assign the " + workOf(d) + "s",
+			advice: "If this persists, check the logs of the members for a failed assignment. Kafka doesn't report which member is the group leader.",
 		}
 	case "Assigning", "Reconciling":
 		return reconcilingProblem(d)
@@ -83,7 +83,7 @@ func stateProblem(d *inspect.Description) keyProblem {
 		}
 		return keyProblem{
 			text: "is not ready, so its members have no tasks",
-			advice: "Check that its source topics exist." + sources + " If they exist, their numbers of partitions may differ, although a join needs equal numbers." +
+			advice: "Check that its source topics exist." + sources + " If they exist, check that joined topics have the same number of partitions." +
 				" The logs of the members name the cause.",
 		}
 	default:
@@ -93,17 +93,17 @@ func stateProblem(d *inspect.Description) keyProblem {
 
 // rejoinAdvice is for a classic group.
 func rejoinAdvice(protocol string) string {
-	const unknown = "Kafka does not tell which member a classic group waits for."
+	const unknown = "Kafka doesn't report which member a classic group is waiting for."
 	member, otherwise := "member", ""
 	switch protocol {
 	case "consumer":
 		otherwise = " Or wait for its max.poll.interval.ms."
 	case "connect":
-		member = "worker of Kafka Connect"
+		member = "Kafka Connect worker"
 	case "sr":
-		member = "instance of Schema Registry"
+		member = "Schema Registry instance"
 	}
-	return "If this lasts, restart the " + member + " whose log does not show that it joins the group." + otherwise + " " + unknown
+	return "If this persists, restart the " + member + " whose log doesn't show it joining the group." + otherwise + " " + unknown
 }
 
 func reconcilingProblem(d *inspect.Description) keyProblem {
@@ -115,8 +115,8 @@ func reconcilingProblem(d *inspect.Description) keyProblem {
 			step = "give up " + workOf(d) + "s"
 		}
 		return keyProblem{
-			text: "is rebalancing, and waits for " + membersText(d.Awaited, "member") + " to " + step,
-			advice: english.Form(n, "If this lasts, restart that client.", "If this lasts, restart those clients.") +
+			text: "is rebalancing and waiting for " + membersText(d.Awaited, "member") + " to " + step,
+			advice: english.Form(n, "If this persists, restart that client.", "If this persists, restart those clients.") +
 				" Otherwise Kafka removes a member after its max.poll.interval.ms, or after its session timeout if it is dead.",
 		}
 	case d.Left.Count > 0:
@@ -124,7 +124,7 @@ func reconcilingProblem(d *inspect.Description) keyProblem {
 	default:
 		return keyProblem{
 			text:   "is rebalancing, so some " + workOf(d) + "s may have no member",
-			advice: "Ask again in some seconds, after the next heartbeats. If this lasts, check that the members run.",
+			advice: "Ask again in a few seconds, after the next heartbeats. If this persists, check that the members are running.",
 		}
 	}
 }
@@ -157,7 +157,7 @@ func unassignedProblem(d *inspect.Description) keyProblem {
 	}
 	return keyProblem{
 		text:   text + ", although its members subscribe to " + strings.Join(subscribed, ", and to "),
-		advice: "Check that such topics exist, and that the members may read them. A new group or topic can need some seconds.",
+		advice: "Check that such topics exist, and that the members may read them. A new group or topic can take a few seconds.",
 	}
 }
 
@@ -169,7 +169,7 @@ func shareProblem(e *inspect.Explanation) keyProblem {
 	case inspect.NoLeader:
 		p.text = fmt.Sprintf("may get no records, because partition %d of %s has no leader", e.Partition.Index, topic)
 	case inspect.CommitsFail:
-		p.text = fmt.Sprintf("may get no records, because partition %d of %s cannot store anything", e.Partition.Index, topic)
+		p.text = fmt.Sprintf("may get no records, because partition %d of %s rejects writes", e.Partition.Index, topic)
 	default:
 		p.text = "gets no records: " + strings.TrimSuffix(message, ".")
 	}
@@ -208,7 +208,7 @@ func topicsText(d *inspect.Description) string {
 	}
 	switch {
 	case names == nil && d.MoreTopics:
-		return "topics that the policy of coordsvc hides"
+		return "topics that coordsvc's policy hides from you"
 	case names == nil:
 		return ""
 	case d.MoreTopics:

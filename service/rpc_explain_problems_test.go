@@ -83,10 +83,10 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		assignment      kafkawire.GroupAssignment
 		problem, advice string
 	}{
-		"a member keeps partitions":        {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), "waits for member " + app1 + " to give up partitions", "restart that client"},
-		"Kafka hides what it must give up": {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 2, 2)), "waits for member " + app1 + " to give up", "restart that client"},
-		"another is only late":             {"consumer", "Reconciling", assigned(member(4, 0, 2), member(3, 4, 2)), "waits for member " + app1 + " to give up", "restart that client"},
-		"it loses one and gains two":       {"consumer", "Reconciling", assigned(member(5, 0, 1), member(4, 1, 2)), "waits for member " + app1 + " to give up", "restart that client"},
+		"a member keeps partitions":        {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), "waiting for member " + app1 + " to give up partitions", "restart that client"},
+		"Kafka hides what it must give up": {"consumer", "Reconciling", assigned(member(5, 0, 2), member(4, 2, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
+		"another is only late":             {"consumer", "Reconciling", assigned(member(4, 0, 2), member(3, 4, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
+		"it loses one and gains two":       {"consumer", "Reconciling", assigned(member(5, 0, 1), member(4, 1, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
 		"nobody waits for partitions":      {"consumer", "Reconciling", assigned(member(5, 2, 2), member(4, 2, 2)), app1 + " to accept the new assignment", "restart that client"},
 		"no member is outdated":            {"consumer", "Reconciling", assigned(member(5, 0, 2)), "some partitions may have no member", "Ask again"},
 		"a member keeps tasks":             {"streams", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), app1 + " to give up tasks", "restart that client"},
@@ -96,11 +96,11 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		"no partition, share":              {"share", "Stable", assigned(idle), `subscribe to topics "refunds" and "sales"`, "exist"},
 		"a pattern without a match":        {"consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}, Pattern: "sale.*"}, `subscribe to the pattern "sale.*"`, "exist"},
 		"no subscription":                  {"classic/consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}}, "subscribe to no topic", "pattern"},
-		"streams not ready":                {"streams", "NotReady", assigned(idle), "is not ready", `"refunds" and "sales". If they exist, their numbers of partitions may differ`},
-		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. Kafka does not tell which member"},
-		"Connect":                          {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "worker of Kafka Connect"},
-		"Schema Registry":                  {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "instance of Schema Registry"},
-		"Connect assigns":                  {"classic/connect", "CompletingRebalance", assigned(), "assigns the tasks", "failed assignment"},
+		"streams not ready":                {"streams", "NotReady", assigned(idle), "is not ready", `"refunds" and "sales". If they exist, check that joined topics`},
+		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. Kafka doesn't report which member"},
+		"Connect":                          {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "Kafka Connect worker"},
+		"Schema Registry":                  {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "Schema Registry instance"},
+		"Connect assigns":                  {"classic/connect", "CompletingRebalance", assigned(), "assign the tasks", "failed assignment"},
 
 		"more members than partitions": {"consumer", "Stable", assigned(idle, member(5, 1, 1), idle), "", ""},
 		"Connect has no partitions":    {"classic/connect", "Stable", assigned(idle), "", ""},
@@ -310,12 +310,12 @@ func TestLastResort(t *testing.T) {
 	s.SetLogin(Login{Secured: true})
 	all := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily", "orders")
 	last := all[0].GetLastResort()
-	require.Equal(t, "If broker 2 is gone for good", last.GetCondition())
+	require.Equal(t, "If broker 2 is permanently lost", last.GetCondition())
 	require.Regexp(t, `^Rescue its disk first.* can lose committed offsets`, last.GetAdvice())
 	require.Regexp(t, `^kafka-leader-election.sh --bootstrap-server 127\S+ --admin.config admin.properties --election-type unclean --topic __consumer_offsets --partition 43$`, last.GetCommand())
 	require.Nil(t, all[1].GetLastResort())
 
 	allDown := explainInLayout(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")
-	require.Equal(t, "If brokers 2, 3 and 4 are gone for good", allDown.GetLastResort().GetCondition())
+	require.Equal(t, "If brokers 2, 3 and 4 are permanently lost", allDown.GetLastResort().GetCondition())
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica runs that Kafka could elect")
 }

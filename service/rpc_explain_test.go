@@ -99,7 +99,7 @@ func TestCommitsFailAdvice(t *testing.T) {
 	require.Equal(t, "Broker 3 is cut off from the controllers. Check the network between broker 3 and the controllers.",
 		tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerCutOff}), p))
 	require.Equal(t, "Wait until brokers 1 and 3 are back in sync.", tooFewAdvice(topicWith(nil), p))
-	require.Equal(t, "Give __consumer_offsets more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits.",
+	require.Equal(t, "Give __consumer_offsets more replicas. Lowering min.insync.replicas also works, but commits can then be lost when a broker fails.",
 		tooFewAdvice(topicWith(nil), &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 
@@ -137,7 +137,7 @@ func TestReleasesBefore011(t *testing.T) {
 
 	verdict, err = of(2, democluster.Layout{Brokers: 3}).OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
 	require.NoError(t, err)
-	require.Contains(t, verdict.GetNotSeen(), "the next leaders: a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess")
+	require.Contains(t, verdict.GetNotSeen(), "which replicas would become leaders: a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess")
 
 	for metadata, lacksGroups := range map[kafkawire.Version]bool{1: true, 2: false} {
 		keys, err := of(metadata, democluster.Layout{Brokers: 1, Groups: []string{"orders"}}).ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))

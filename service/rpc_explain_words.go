@@ -20,7 +20,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	switch e.Finding {
 	case inspect.BrokerStarting:
 		return "the brokers have just started and do not know the cluster yet.",
-			"Try again in some seconds. If this persists, check that the cluster has a controller."
+			"Try again in a few seconds. If this persists, check that the cluster has a controller."
 	case inspect.NotAllowed:
 		return fmt.Sprintf("Kafka does not allow coordsvc to see %s.", name), ""
 	case inspect.TopicCannotBeCreated:
@@ -36,9 +36,9 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
 			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
-				"Start a client that uses the key. If one runs already, let coordsvc describe the topic."
+				"Start a client that uses the key. If one is already running, let coordsvc describe the topic."
 		}
-		return fmt.Sprintf("%s does not exist. Kafka creates it when a client uses the first key of this type.", topic),
+		return fmt.Sprintf("%s does not exist. Kafka creates it when the first client needs it.", topic),
 			"Start a client that uses the key. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the response of %s has no usable coordinator for %s.", e.Found.Addr, name),
@@ -70,7 +70,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
 	case inspect.Serving:
 		if e.OnlyPinged {
-			return fmt.Sprintf("%s coordinates %s and responds. Kafka does not show whether it has loaded the key.", broker, name), ""
+			return fmt.Sprintf("%s coordinates %s and responds. This Kafka version doesn't report whether it has finished loading.", broker, name), ""
 		}
 		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
 	}
@@ -111,7 +111,7 @@ func downSentence(e *inspect.Explanation) string {
 }
 
 func refusedAdvice(e *inspect.Explanation) string {
-	advice := "Try again in some seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+	advice := "Try again in a few seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
 	if e.Partition != nil {
 		advice += " The partition is " + e.Topic.Names([]int32{e.Partition.Index}) + "."
 	}
@@ -131,7 +131,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	}
 	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{"Restart no broker yet.", partitions.ResizeDoubt, partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
+	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeDoubt, partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.
@@ -140,7 +140,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.Serving:
 		return ""
 	case inspect.NotAllowed:
-		return "The principal of coordsvc lacks a permission in Kafka."
+		return "coordsvc's principal lacks a permission in Kafka."
 	case inspect.NoLeader:
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.NoLeader)
 		return problem
@@ -158,7 +158,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 // codeAdvice returns the advice for an error code that the partition does not explain.
 func codeAdvice(t kafkawire.KeyType, code kafkawire.ErrorCode) string {
 	if code.Retriable() {
-		return "Try again in some seconds. If this persists, check the partitions of " + internalTopic(t) + "."
+		return "Try again in a few seconds. If this persists, check the partitions of " + internalTopic(t) + "."
 	}
 	if code == kafkawire.ErrInvalidRequest && t != kafkawire.KeyTypeShare { // the rest of its advice is for share partitions
 		return "Correct the key."

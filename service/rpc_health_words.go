@@ -28,7 +28,7 @@ func replicaWarning(t *inspect.Topic, p *partitions.Partition) string {
 	if !t.LacksReplicas(p) || p.Leader == kafkawire.NoNode {
 		return ""
 	}
-	return "The partition has only one replica, so its keys have no coordinator while that broker is down. " + partitions.OneReplicaAdvice
+	return "The partition has only one replica, so it has no coordinator while that broker is down. " + partitions.OneReplicaAdvice
 }
 
 // stateWords leaves failed disks to healthWords.
@@ -111,7 +111,7 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 	silent := p.SilentFollowers(e)
 	switch {
 	case e.Frozen:
-		return english.Capitalized(e.FrozenClause()) + ", so commits fail as soon as one in-sync replica does.", outageAction(e)
+		return english.Capitalized(e.FrozenClause()) + ", so commits will fail as soon as one in-sync replica goes down.", outageAction(e)
 	case silent != nil:
 		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc, so commits may stall until Kafka drops it.",
 			cmp.Or(bringBack(silent, e), partitions.SilentAdvice(silent))
@@ -123,7 +123,7 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 func tooFewAdvice(t *inspect.Topic, p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give " + t.Name + " more replicas. A lower min.insync.replicas helps too, but a failed broker may then lose commits."
+		return "Give " + t.Name + " more replicas. Lowering min.insync.replicas also works, but commits can then be lost when a broker fails."
 	}
 	lagging = without(lagging, p.OnFailedDisk)
 	if len(lagging) == 0 {
@@ -156,6 +156,6 @@ func whyNoLeader(start []int32, p *partitions.Partition, e *partitions.Evidence)
 	case len(p.InSync) > 0:
 		return who + english.Form(len(start), " has the only in-sync replica", " have the only in-sync replicas") + " and " + state + "."
 	default:
-		return who + " " + state + ", and no other replica is complete."
+		return who + " " + state + ", and no other replica is in sync."
 	}
 }

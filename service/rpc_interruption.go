@@ -20,7 +20,7 @@ func interruption(ctx context.Context, timeout time.Duration) func() error {
 			return cancelled(ctx.Err())
 		case time.Now().After(end):
 			late := failure(ReasonDeadlineExceeded, "")
-			late.Happened = "coordsvc did not finish the verdict before the timeout"
+			late.Happened = "coordsvc did not finish the check before the timeout"
 			late.Do = "retry with a longer timeout, or give coordsvc more CPU"
 			return errorStatus(late, wholeMessage(late), nil)
 		default:

@@ -49,7 +49,7 @@ func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
 func TestAVerdictEndsAfterTheOvertime(t *testing.T) {
 	err := interruption(t.Context(), -time.Minute)()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
-	require.ErrorContains(t, err, "did not finish the verdict before the timeout")
+	require.ErrorContains(t, err, "did not finish the check before the timeout")
 
 	require.Equal(t, time.Second, overtime(2*time.Second))
 	require.Equal(t, 6*time.Second, overtime(30*time.Second))

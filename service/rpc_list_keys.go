@@ -139,6 +139,6 @@ func (p *pager) addGaps(resp *coordsvcv1.ListKeysResponse, token *pageToken, a *
 		add(string(inspect.GapKeys), inspect.Plural(p.query.keyType)+" of earlier pages", "the list was incomplete then; start again")
 	}
 	if token.Hidden > 0 {
-		add("POLICY", english.Count(int(token.Hidden), "key"), "the policy of coordsvc does not allow this caller to look them up")
+		add("POLICY", english.Count(int(token.Hidden), "key"), "coordsvc's policy does not allow this caller to look them up")
 	}
 }

@@ -225,7 +225,7 @@ func TestKeyFilters(t *testing.T) {
 	b.set([]string{"of-an-old-broker"})
 	_, pages := walk(t.Context(), t, &coordsvcv1.ListKeysRequest{States: []string{"Empty"}}, b.always)
 	require.True(t, pages[0].GetIncomplete())
-	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: the list of the broker has no states, which need ListGroups v4; leave out the filter by state")
+	require.Contains(t, pages[0].GetNotSeen(), "groups of broker 1: this broker doesn't report states, which need ListGroups v4; remove the state filter")
 }
 
 // Clusters that differ only in their hidden names give the same responses, tokens included.
@@ -243,7 +243,7 @@ func TestPagesRevealNothingAboutHiddenNames(t *testing.T) {
 				gap.Command = "" // it has the port of the broker
 			}
 			require.True(t, proto.Equal(page, otherPages[i]), "%v\n%v", page, otherPages[i])
-			require.Contains(t, page.GetNotSeen(), "2 keys: the policy of coordsvc does not allow this caller to look them up")
+			require.Contains(t, page.GetNotSeen(), "2 keys: coordsvc's policy does not allow this caller to look them up")
 			require.False(t, page.GetIncomplete())
 		}
 	}

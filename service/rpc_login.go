@@ -64,7 +64,7 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 	}
 	switch {
 	case a.IAM:
-		return "Allow the IAM identity of coordsvc " + shown.Permission(true) + ".", ""
+		return "Allow coordsvc's IAM identity " + shown.Permission(true) + ".", ""
 	case a.principal != "":
 		advice = "Grant " + a.principal + " " + shown.Permission(false) + "."
 	default:
@@ -83,7 +83,7 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 		return advice + " kafka-acls.sh would read this name as another one, so grant a prefix of it, or rename the key.", ""
 	}
 	if command != "" && a.Secured {
-		advice += " In the command, " + adminFile + " has the client settings of an administrator."
+		advice += " In the command, " + adminFile + " is a client config with admin permissions."
 	}
 	return advice, command
 }
@@ -130,7 +130,7 @@ func (s *CoordinatorService) adviseIAM(t kafkawire.KeyType, results []Result) {
 	if !s.login.IAM || !inspect.Listable(t) {
 		return
 	}
-	do := "allow the IAM identity of coordsvc " + inspect.KeyACL(t, "%[2]s").Permission(true)
+	do := "allow coordsvc's IAM identity " + inspect.KeyACL(t, "%[2]s").Permission(true)
 	for i := range results {
 		if e := results[i].Err; e != nil && e.GRPC == codes.PermissionDenied {
 			advised := *e // other calls share e

@@ -12,7 +12,7 @@ import (
 func TestGrant(t *testing.T) {
 	team := adviser{Login: Login{Secured: true}, server: "kafka-1:9093", principal: "User:team"}
 	advice, command := team.grant(inspect.KeyACL(kafkawire.KeyTypeTransaction, "pay"))
-	require.Equal(t, `Grant User:team DESCRIBE on TRANSACTIONAL_ID "pay". In the command, admin.properties has the client settings of an administrator.`, advice)
+	require.Equal(t, `Grant User:team DESCRIBE on TRANSACTIONAL_ID "pay". In the command, admin.properties is a client config with admin permissions.`, advice)
 	require.Equal(t, "kafka-acls.sh --bootstrap-server kafka-1:9093 --command-config admin.properties --add --allow-principal User:team --operation Describe --transactional-id pay", command)
 
 	for _, name := range []string{"*", "orders ", "\torders", "", "a\x00b"} {
@@ -33,7 +33,7 @@ func TestAdviceWithIAM(t *testing.T) {
 	s := &CoordinatorService{login: Login{IAM: true}}
 	msk := adviser{Login: s.login, server: "b-1:9098"}
 	advice, command := msk.grant(inspect.KeyACL(kafkawire.KeyTypeGroup, "orders"))
-	require.Equal(t, `Allow the IAM identity of coordsvc kafka-cluster:DescribeGroup on GROUP "orders".`, advice)
+	require.Equal(t, `Allow coordsvc's IAM identity kafka-cluster:DescribeGroup on GROUP "orders".`, advice)
 	require.Empty(t, command)
 
 	gaps, notSeen := msk.gapsToProto([]inspect.Gap{{Fact: "topics", Cause: inspect.DescribeTopics}})

@@ -27,7 +27,7 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 		}
 		require.Contains(t, a.explanation().GetMessage(), "Brokers 1 and 3 are down")
 
-		const action = "Start brokers 1 and 3. If the quorum doesn't return then, check the other controllers."
+		const action = "Start brokers 1 and 3. If that doesn't bring the quorum back, check the other controllers."
 		for _, advice := range []string{stop.GetSummary().GetAction(), a.whole.GetSummary().GetAction(), a.explanation().GetAdvice()} {
 			require.Equal(t, action, advice)
 		}
@@ -99,6 +99,6 @@ func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
 		require.Equal(t, "SAFE", stop.GetVerdict().String(), "partition 1 is on brokers 2, 3 and 4")
-		require.Contains(t, stop.GetWarnings(), "The keys in __consumer_offsets-1 already have a coordinator that does not serve them. This stop does not change that.")
+		require.Contains(t, stop.GetWarnings(), "The clients of __consumer_offsets-1 already have a coordinator that does not serve them. This stop does not change that.")
 	})
 }

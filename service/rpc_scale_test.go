@@ -116,7 +116,10 @@ func TestGrowthWithTheCluster(t *testing.T) {
 	for _, brokers := range []int32{30, 150} {
 		synctest.Test(t, func(t *testing.T) {
 			l, s := largeService(t, democluster.Large(brokers, 10*int(brokers), 10, 500))
-			requireWhole(t, s) // which opens the connections, and asks each for the id of its broker
+			for range 2 { // the first verdict opens more connections, and the second asks each for the id of its broker
+				requireWhole(t, s)
+				time.Sleep(10 * time.Second)
+			}
 			for command, call := range callsOfCommands {
 				costs[command] = append(costs[command], leastCost(l, func() { call(t, s) }))
 			}
@@ -220,7 +223,6 @@ func TestExplainNamesAllBrokersThatAreDownInALargeCluster(t *testing.T) {
 		require.Contains(t, explainOne(t, s, key).GetMessage(), fmt.Sprintf("Brokers %d, %d and %d are down.", stopped[0], stopped[1], stopped[2]))
 	})
 }
-
 
 // The first verdict has more requests waiting for a connection than the default of MaxWaiters.
 func TestFirstVerdictWith400Brokers(t *testing.T) {

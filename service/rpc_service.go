@@ -64,7 +64,7 @@ func (s *CoordinatorService) SetName(name string) { s.name = name }
 func (v *violations) checkKeyType(t coordsvcv1.KeyType) (kafkawire.KeyType, bool) {
 	keyType, ok := keyTypes[t]
 	if !ok {
-		v.add("key_type", fmt.Sprintf("%d is no key type; want GROUP, TRANSACTION or SHARE", t))
+		v.add("key_type", fmt.Sprintf("%d is not a key type; want GROUP, TRANSACTION or SHARE", t))
 	}
 	return keyType, ok
 }
@@ -74,7 +74,7 @@ func (v *violations) checkTimeout(timeout *durationpb.Duration) {
 		return
 	}
 	if err := timeout.CheckValid(); err != nil {
-		v.add("timeout", "is no valid duration: "+err.Error())
+		v.add("timeout", "is not a valid duration: "+err.Error())
 	} else if timeout.AsDuration() <= 0 {
 		v.add("timeout", fmt.Sprintf("is %v; it must be greater than zero", timeout.AsDuration()))
 	}

@@ -136,7 +136,7 @@ func cancelled(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return statusOf(failure(ReasonDeadlineExceeded, ""))
 	}
-	return newStatus(codes.Canceled, "the caller left before the answer", &errdetails.ErrorInfo{Reason: "CANCELLED", Domain: Domain})
+	return newStatus(codes.Canceled, "the caller canceled the call", &errdetails.ErrorInfo{Reason: "CANCELLED", Domain: Domain})
 }
 
 func newStatus(code codes.Code, message string, details ...protoadapt.MessageV1) error {

@@ -105,7 +105,7 @@ func TestVerdictWithoutZooKeeper(t *testing.T) {
 			require.NoError(t, err)
 			require.Less(t, time.Since(began), 3*time.Second)
 			require.Equal(t, "ZOOKEEPER_SILENT", resp.GetReasons()[0].GetName())
-			require.Equal(t, "Check ZooKeeper, and stop no broker until it is back.", resp.GetAdvice())
+			require.Equal(t, "Check ZooKeeper, and don't stop any broker until it is back.", resp.GetAdvice())
 			require.True(t, resp.GetWaitingHelps())
 		}
 		require.EqualValues(t, 1, o.held.Load())

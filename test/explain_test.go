@@ -65,7 +65,7 @@ func keysOfEveryType(t *testing.T, o operator) {
 
 	all := o.explainAll("connect-cluster", "new-protocol", "jobs")
 	require.Contains(t, all[0].GetExplanation().GetMessage(), `Group "connect-cluster" is rebalancing`)
-	for n, kind := range []string{"classic group of Kafka Connect", "consumer group", "share group"} {
+	for n, kind := range []string{"Kafka Connect group (classic protocol)", "consumer group", "share group"} {
 		d := all[n].GetExplanation().GetDescription()
 		require.Contains(t, d.GetSummary(), ", 1 member, "+kind)
 		require.Equal(t, []string{"worker-1", "127.0.0.1"}, []string{d.GetMembers()[0].GetClientId(), d.GetMembers()[0].GetHost()})

@@ -86,7 +86,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 
 	admin.allow(kmsg.ACLResourceTypeTopic, "*", kmsg.ACLOperationDescribeConfigs)
 	user.await(func() bool { resp = user.okToStop(2); return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE })
-	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can see: coordsvc did not check topics that ACLs may hide `+
+	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can tell: coordsvc could not check topics that ACLs may hide `+
 		`\(grant coordsvc DESCRIBE on TOPIC \*\), whether the number of partitions of __consumer_offsets has changed \(grant coordsvc DESCRIBE on GROUP \*\), `+
 		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
 	require.Len(t, resp.GetNotChecked(), 4)

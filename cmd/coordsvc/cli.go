@@ -38,15 +38,15 @@ type cli struct {
 
 	Serve       serveCmd       `cmd:"" help:"Run the service: gRPC, REST and health checks."`
 	Demo        demoCmd        `cmd:"" help:"Run the service with a built-in Kafka cluster, and print commands to try."`
-	Lookup      lookupCmd      `cmd:"" help:"Look up the coordinators of keys."`
-	Explain     explainCmd     `cmd:"" help:"Say why a key has no coordinator, and what to do."`
-	Watch       watchCmd       `cmd:"" help:"Look keys up once a second, and print each change of their coordinators."`
+	Lookup      lookupCmd      `cmd:"" help:"Look up the coordinators of groups, transactional ids or share partitions."`
+	Explain     explainCmd     `cmd:"" help:"Explain why a group or transaction has no working coordinator, and what to do."`
+	Watch       watchCmd       `cmd:"" help:"Watch the coordinators of keys, and print every change."`
 	Brokers     brokersCmd     `cmd:"" help:"List the brokers of a cluster with their state, versions and last error."`
 	Clusters    clustersCmd    `cmd:"" help:"List the Kafka clusters, and whether they can be reached."`
-	Partitions  partitionsCmd  `cmd:"" help:"List the partitions behind keys, their leaders, and who takes over."`
+	Partitions  partitionsCmd  `cmd:"" help:"List the coordinator partitions, their leaders, and who would take over."`
 	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators. Alias: groups."`
-	OkToStop    okToStopCmd    `cmd:"" help:"Say whether brokers may stop, and what happens to topics, keys and the quorum."`
-	IsWhole     isWholeCmd     `cmd:"" help:"Say whether every broker is back and in sync, as after a rolling restart."`
+	OkToStop    okToStopCmd    `cmd:"" help:"Check whether it is safe to stop brokers, and show what would be affected."`
+	IsWhole     isWholeCmd     `cmd:"" help:"Check that all brokers are up and all replicas are in sync."`
 	Healthcheck healthcheckCmd `cmd:"" help:"Check whether a running service is live or ready."`
 	Config      configCmd      `cmd:"" help:"Check the settings, and print each one with its origin."`
 	Version     versionCmd     `cmd:"" help:"Print the version and the supported versions of the Kafka protocol."`
@@ -64,7 +64,7 @@ const generalHelp = `Examples:
     coordsvc serve --kafka-brokers kafka-1.example:9092,kafka-2.example:9092
     coordsvc help settings
 
-Exit codes: 0 success; 1 the answer is bad or incomplete; 2 wrong usage or settings; 3 no broker or no service can be reached; 130 Ctrl-C.`
+Exit codes: 0 success; 1 a check failed or the result is incomplete; 2 wrong usage or settings; 3 no broker or no service can be reached; 130 Ctrl-C.`
 
 // Help returns the text that kong shows under the description.
 func (cli) Help() string { return generalHelp }
@@ -178,7 +178,7 @@ func usageError(err error, words []string) error {
 	}
 	for i := 1; i < len(words); i++ {
 		if emptyFlag.MatchString(words[i-1]) && strings.HasPrefix(message, "unexpected argument "+words[i]) {
-			message = words[i-1] + " has a blank before its value; remove the blank" // the value may be a secret
+			message = words[i-1] + " has a space before its value; remove the space" // the value may be a secret
 		}
 	}
 	if m := noValue.FindStringSubmatch(message); m != nil {

@@ -127,7 +127,7 @@ func TestLookupWithoutACluster(t *testing.T) {
 	got = coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "-o", "json", "orders", "payments")
 	require.Equal(t, exitUnreachable, got.code)
 	var response coordsvcv1.FindCoordinatorsResponse
-	require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "what programs read is whole in any case")
+	require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "what programs read is healthy in any case")
 	require.Len(t, response.GetResults(), 2)
 	require.EqualValues(t, 2, response.GetFailed())
 	require.Equal(t, "BROKER_UNREACHABLE", response.GetResults()[1].GetError().GetReason())

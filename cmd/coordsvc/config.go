@@ -19,13 +19,13 @@ type configCmd struct {
 	settingsFlags
 	targetFlags
 
-	Terminal bool   `help:"Show what lookup and the other questions use, instead of serve: the personal settings file, the service and the current cluster."`
+	Terminal bool   `help:"Show the settings of lookup and the other commands instead of those of serve: the personal settings file, the service and the current cluster."`
 	Output   string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. The YAML is a settings file. Default: table."`
 }
 
 // Help returns the text that kong shows under the usage.
 func (configCmd) Help() string {
-	return `The command reads the same flags, environment and file as coordsvc serve. It never prints secrets. If serve cannot start with the settings, it prints the reason and exits with 2. If this machine lacks an address, it prints a warning. It does not connect to Kafka.
+	return `The command reads the same flags, environment and file as coordsvc serve. It never prints secrets. If serve cannot start with the settings, it prints the reason and exits with 2. It warns if this machine doesn't have one of the listen addresses. It does not connect to Kafka.
 
 Examples:
 
@@ -49,7 +49,7 @@ func (c *configCmd) Run(inv *invocation) error {
 	}
 	if mistakes != nil {
 		if terminal, _ := loaded.Terminal(nil); terminal.Server.Value != "" {
-			fmt.Fprintln(inv.err, "hint: these are the settings of serve; coordsvc config --terminal shows those of the questions")
+			fmt.Fprintln(inv.err, "hint: these are the settings of serve; coordsvc config --terminal shows those of the other commands")
 		}
 		return mistakes
 	}
@@ -93,7 +93,7 @@ func (c *configCmd) showTerminal(inv *invocation) error {
 		}
 		api.Close()
 	}
-	fmt.Fprintf(inv.err, "The questions go to %s.\n", displayText(t.String()))
+	fmt.Fprintf(inv.err, "Commands connect to %s.\n", displayText(t.String()))
 	return nil
 }
 

@@ -104,7 +104,7 @@ func (t target) choose() (target, error) {
 	}
 	for _, path := range []string{"kafka.brokers", "kafka.properties-file"} {
 		if origin := t.Origin(path); chosen.Cluster != "" && origin.Source == config.SourceFlag {
-			return t, failf(exitUsage, "%s is not for the cluster %s of the settings file; give --kafka-brokers without --cluster", origin.Name, chosen.Cluster)
+			return t, failf(exitUsage, "%s can't be combined with the cluster %s from the settings file; give --kafka-brokers without --cluster", origin.Name, chosen.Cluster)
 		}
 	}
 	return target{chosen, t.terminal}, wrongSettings(err)
@@ -174,7 +174,7 @@ type directClient struct {
 // Close warns if the command leaves a request behind, because the next run cannot know of it.
 func (c directClient) Close() {
 	if c.WaitsForZooKeeper() {
-		printWarning(c.warnings, "do not repeat this command while ZooKeeper is down: each run holds one of the few threads of a broker until it is back; "+
+		printWarning(c.warnings, "don't repeat this command while ZooKeeper is down, because each run blocks one of a broker's few request threads until ZooKeeper is back; "+
 			"check ZooKeeper with its own tools, or add --wait to one run of is-whole or ok-to-stop")
 	}
 	c.Direct.Close()

@@ -22,14 +22,14 @@ import (
 )
 
 type demoCmd struct {
-	Outages bool `help:"Let broker 2 fail and return about once a minute, so that watch, explain and ok-to-stop have something to say."`
+	Outages bool `help:"Crash and restart broker 2 about once a minute, to see watch, explain and ok-to-stop in an outage."`
 
 	settingsFlags
 }
 
 // Help returns the text that kong shows under the usage.
 func (demoCmd) Help() string {
-	return `The cluster is part of this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log begins at the level warn.
+	return `The cluster is part of this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
 
 The demo also takes --config and the flags of "coordsvc serve --help", except those for Kafka, TLS, authentication and tracing.
 
@@ -143,7 +143,7 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 		return lookupFailure(err)
 	}
 	out := inv.out
-	fmt.Fprintf(out, "A cluster of three brokers runs at %s.\ncoordsvc serves gRPC at %s, REST at %s, health at %s.\n",
+	fmt.Fprintf(out, "A simulated Kafka cluster with three brokers is running at %s.\ncoordsvc serves gRPC at %s, REST at %s, health at %s.\n",
 		strings.Join(loaded.Kafka.Brokers, ", "), open.GRPCAddr(), open.HTTPAddr(), open.AdminAddr())
 	for _, line := range moved {
 		fmt.Fprintln(out, line+".")
@@ -153,7 +153,7 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 	table.results(answer.GetResults())
 	table.end(int(answer.GetFailed()))
 
-	fmt.Fprintf(out, "\nAfter this line, the commands of the README work in another terminal:\n\n  %s\n\n", exportLine(dialable(open.HTTPAddr())))
+	fmt.Fprintf(out, "\nTo use the commands in another terminal, first paste this line there:\n\n  %s\n\n", exportLine(dialable(open.HTTPAddr())))
 	fmt.Fprint(out, "  coordsvc explain billing-daily\n  coordsvc watch orders\n  coordsvc ok-to-stop 2\n")
 	fmt.Fprint(out, "\nTry, in another terminal:\n\n")
 	for _, line := range demoLines(ownCommand(inv.program), grpcurlCommand(), open, loaded) {
@@ -165,7 +165,7 @@ func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Load
 	if loaded.HTTP.Docs {
 		fmt.Fprintf(out, "\nRead and try the API in a browser: http://%s/docs\n", dialable(open.HTTPAddr()))
 	}
-	fmt.Fprint(out, "\nCtrl-C ends it.\n")
+	fmt.Fprint(out, "\nPress Ctrl-C to stop the demo.\n")
 	return nil
 }
 

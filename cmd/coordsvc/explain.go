@@ -18,7 +18,7 @@ import (
 type explainCmd struct {
 	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
-	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, or if Kafka does not show its state."`
+	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, or if Kafka doesn't report its state."`
 
 	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
 
@@ -34,7 +34,7 @@ func (explainCmd) Help() string {
     coordsvc explain --strict orders && echo healthy
     coordsvc keys -b 2 -o name | coordsvc explain -
 
-The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It says why a client is stuck, as far as Kafka shows it. It never creates an internal topic.
+The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It says why a client is stuck, as far as Kafka reports it. It never creates an internal topic.
 
 Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist or has a problem; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -96,7 +96,7 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 	}
 	printCommand(w, e.GetCommand())
 	if last := e.GetLastResort(); last != nil {
-		printf(w, "%s: %s\n", last.GetCondition(), last.GetAdvice())
+		printf(w, "%s\n", lastResortText(last))
 		printCommand(w, last.GetCommand())
 	}
 	if warning := e.GetPartition().GetWarning(); warning != "" {

@@ -16,12 +16,12 @@ import (
 
 // gateFlags are the flags of ok-to-stop and is-whole.
 type gateFlags struct {
-	Strict       bool           `help:"Fail if coordsvc cannot see all topics or the quorum. By default, the answer rests on what coordsvc can see, and says so."`
-	Wait         time.Duration  `placeholder:"TIME" help:"Repeat the question until the answer has been good for --stable-for, at most for this time."`
-	StableFor    *time.Duration `placeholder:"TIME" help:"How long the answer must stay good before --wait ends. Default: 30s."`
+	Strict       bool           `help:"Fail if coordsvc can't check all topics or the controller quorum. By default, it checks what its permissions allow, and says what it left out."`
+	Wait         time.Duration  `placeholder:"TIME" help:"Keep checking for up to this long, until the check has passed for --stable-for."`
+	StableFor    *time.Duration `placeholder:"TIME" help:"How long the check must keep passing before --wait succeeds. Default: 30s."`
 	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Accept that these topics fail. * stands for any text. For an internal topic, begin with __."`
 	IgnoreBroker []int32        `placeholder:"ID" help:"Do not wait for the replicas of a broker that will not return."`
-	IgnoreQuorum bool           `help:"Do not check the KRaft quorum."`
+	IgnoreQuorum bool           `help:"Don't check the controller quorum."`
 
 	IgnorePartitionCount bool `help:"Accept that a restart loses offsets if partitions were added to an internal topic. Save the offsets first."`
 }
@@ -106,7 +106,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 		case err != nil:
 			state, goodSince = lookupFailure(err).Error(), time.Time{}
 		case hopeless && (!mayBeMomentary(answer) || asked.Sub(lastHope) >= confirmFor):
-			fmt.Fprintln(g.progress, "Waiting cannot help, so --wait ends now.")
+			fmt.Fprintln(g.progress, "Waiting will not help, so --wait ends now.")
 			return answer, nil
 		case !isGood(answer):
 			goodSince = time.Time{}
@@ -126,7 +126,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 		}
 		if !asked.Before(end) {
 			if !goodSince.IsZero() {
-				err = failf(exitFailed, "the answer had been good for %s, not for %s, when --wait ended", asked.Sub(goodSince).Round(time.Second), g.stableFor)
+				err = failf(exitFailed, "--wait ended when the check had been passing for only %s instead of %s", asked.Sub(goodSince).Round(time.Second), g.stableFor)
 			}
 			return answer, err
 		}
@@ -172,7 +172,7 @@ func splitNodes(args []string) (ids []int32, hosts []string, err error) {
 	for _, arg := range args {
 		words := strings.Fields(strings.ReplaceAll(arg, ",", " "))
 		if len(words) == 0 {
-			return nil, nil, failf(exitUsage, "the argument %q names no broker; was a variable not set?", arg)
+			return nil, nil, failf(exitUsage, "the argument %q names no broker; is a shell variable unset?", arg)
 		}
 		for _, word := range words {
 			id, err := strconv.ParseInt(word, 10, 32)

@@ -33,7 +33,7 @@ func sentencesOf(a gateAnswer) string {
 	}
 	var notes []string
 	if last := s.GetLastResort(); last != nil {
-		notes = append(notes, last.GetCondition()+": "+last.GetAdvice())
+		notes = append(notes, lastResortText(last))
 	}
 	if ignored := a.GetIgnored().GetSummary(); ignored != "" && !isGood(a) { // a good summary names them
 		notes = append(notes, "Ignored: "+ignored+".")
@@ -48,4 +48,11 @@ func sentencesOf(a gateAnswer) string {
 		printf(&text, "%s\n", note)
 	}
 	return text.String()
+}
+
+// lastResortText joins the condition and the advice, which begins with an ordinary English word.
+func lastResortText(last *coordsvcv1.LastResort) string {
+	advice := last.GetAdvice()
+	first := min(1, len(advice))
+	return last.GetCondition() + ", " + strings.ToLower(advice[:first]) + advice[first:]
 }

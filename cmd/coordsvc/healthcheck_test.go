@@ -54,7 +54,7 @@ func TestHealthcheckOfNothing(t *testing.T) {
 	require.Equal(t, exitFailed, got.code)
 	require.Contains(t, got.err, "coordsvc: the service does not respond: ")
 	require.Contains(t, got.err, "127.0.0.1:1")
-	require.Contains(t, got.err, "check that it runs, and that it has the same admin.address (--admin-address)")
+	require.Contains(t, got.err, "check that it is running, and that it has the same admin.address (--admin-address)")
 }
 
 func TestHealthcheckDoesNotWaitForEver(t *testing.T) {

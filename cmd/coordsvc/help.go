@@ -21,7 +21,7 @@ const waysToConnect = `Connect in one of four ways (more in "coordsvc help setti
   --cluster=NAME           Ask a cluster of your settings file or the service.
 `
 
-const settingsHelp = `These flags work with every question. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the settings in force.`
+const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the settings in force.`
 
 // printHelp is kong's help printer.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
@@ -69,7 +69,7 @@ func isShared(flag *kong.Flag) bool { return flag.Group != nil || flag.Tag.Has("
 // printSettingsHelp prints coordsvc help settings.
 func printSettingsHelp(w io.Writer, app *kong.Application) {
 	fmt.Fprintln(w, wrap(settingsHelp, helpWidth))
-	titles, rows := []string{"Whom to ask:"}, map[string][][2]string{}
+	titles, rows := []string{"Connection:"}, map[string][][2]string{}
 	for _, flag := range app.Children[slices.IndexFunc(app.Children, isQuestion)].Flags {
 		if flag.Hidden || !isShared(flag) {
 			continue

@@ -46,7 +46,7 @@ func (inv *invocation) inputKeys(t keyType, args []string) ([]askedKey, error) {
 // input.
 func collectKeys(ctx context.Context, args []string, stdin io.Reader) ([]askedKey, error) {
 	if len(args) == 0 {
-		return nil, failf(exitUsage, "no key is given; name keys, or - to read them from standard input")
+		return nil, failf(exitUsage, "no keys were given; pass them as arguments, or pass - to read them from standard input")
 	}
 	var keys []askedKey
 	read := false
@@ -66,7 +66,7 @@ func collectKeys(ctx context.Context, args []string, stdin io.Reader) ([]askedKe
 		keys = append(keys, lines...)
 	}
 	if len(keys) == 0 {
-		return nil, failf(exitUsage, "standard input has no key; give one key a line")
+		return nil, failf(exitUsage, "standard input has no key; give one key per line")
 	}
 	return keys, nil
 }
@@ -110,7 +110,7 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return nil, failf(exitUsage, "line %d of standard input is longer than any key; give one key a line", line+1)
+		return nil, failf(exitUsage, "line %d of standard input is longer than any key; give one key per line", line+1)
 	case err != nil:
 		return nil, failf(exitFailed, "reading standard input: %s", err)
 	}

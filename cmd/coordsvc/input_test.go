@@ -35,7 +35,7 @@ func TestScanKeys(t *testing.T) {
 		})
 	}
 	_, err := scanKeys(strings.NewReader("a\n" + strings.Repeat("x", maxLine+1)))
-	require.EqualError(t, err, "line 2 of standard input is longer than any key; give one key a line")
+	require.EqualError(t, err, "line 2 of standard input is longer than any key; give one key per line")
 	_, err = scanKeys(iotest.ErrReader(errors.New("the disk is gone")))
 	require.EqualError(t, err, "reading standard input: the disk is gone")
 }

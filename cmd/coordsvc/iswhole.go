@@ -11,7 +11,7 @@ import (
 type isWholeCmd struct {
 	Output string `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
-	Nodes []string `arg:"" optional:"" name:"broker" help:"Node ids or hosts that must run, even if they have no replica."`
+	Nodes []string `arg:"" optional:"" name:"broker" help:"Node ids or hosts that must be up, even if they have no replicas."`
 
 	gateFlags
 	lookupSettings
@@ -24,12 +24,12 @@ func (isWholeCmd) Help() string {
     coordsvc is-whole
     coordsvc is-whole 1 2 3 --strict --wait 10m
 
-A cluster is whole if every broker with a replica runs, every replica is in sync, and every KRaft voter has caught up. With --wait, the command ends a rolling restart: it checks that the last broker has returned.
+A cluster is healthy if every broker that has replicas is up, all replicas are in sync, and all KRaft voters have caught up. Run it with --wait at the end of a rolling restart, to make sure that the last broker is back.
 
-Exit codes: 0 whole; 1 not whole, or coordsvc cannot tell; 2 wrong usage; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 healthy; 1 not healthy, or coordsvc cannot tell; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
 
-// Run asks once, or until the cluster is whole.
+// Run asks once, or until the cluster is healthy.
 func (c *isWholeCmd) Run(inv *invocation) error {
 	g, err := c.gate(inv.err)
 	if err != nil {

@@ -37,7 +37,7 @@ func (keysCmd) Help() string {
     coordsvc keys -t transaction -o json
     coordsvc keys -b 2 -o name | coordsvc explain -
 
-Exit codes: 0 listed; 1 the list is incomplete, or the cluster has no key of this type yet; 2 wrong usage, such as a broker that does not run; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 listed; 1 the list is incomplete, or the cluster has no key of this type yet; 2 wrong usage, such as a broker that is down; 3 the cluster or the service cannot be reached.`
 }
 
 // Run lists all keys.
@@ -73,7 +73,7 @@ func (c *keysCmd) Run(inv *invocation) error {
 	case all.GetIncomplete():
 		return failf(exitFailed, "the list is incomplete")
 	case c.Output == "name" && left > 0:
-		return failf(exitFailed, "the list lacks %s that a line cannot hold; use -o json", english.Count(left, "key"))
+		return failf(exitFailed, "the list omits %s that can't be printed on one line; use -o json", english.Count(left, "key"))
 	default:
 		return nil
 	}

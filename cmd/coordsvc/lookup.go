@@ -31,7 +31,7 @@ func (lookupCmd) Help() string {
     coordsvc lookup -o json - < groups.txt
     coordsvc lookup -- -odd-group
 
-Consumer, share and streams groups have the type group. A key of the type share is a share partition: groupId:topicId:partition. On standard input, each line that is not empty is one key, with its blanks.
+Consumer, share and streams groups have the type group. A key of the type share is a share partition: groupId:topicId:partition. On standard input, each line that is not empty is one key, including its spaces.
 
 The command retries temporary errors until --timeout. Without that flag, a call with 100 keys or more continues while brokers answer some of them.
 

@@ -33,7 +33,7 @@ func (okToStopCmd) Help() string {
     coordsvc ok-to-stop --rack eu-west-1a --ignore-topic 'scratch-*'
     coordsvc ok-to-stop 2 --strict --wait 10m && restart 2
 
-The verdict covers every partition and the KRaft quorum. Your restart command must not return before the broker has stopped.
+The check covers all partitions and the controller quorum. Your restart command must not return before the broker has stopped.
 
 Exit codes: 0 safe; 1 not safe, or not before the end of --wait; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }
@@ -75,7 +75,7 @@ var effectTexts = map[coordsvcv1.Effect]string{
 	coordsvcv1.Effect_EFFECT_OFFLINE:         "OFFLINE",
 	coordsvcv1.Effect_EFFECT_WRITES_FAIL:     "WRITES FAIL",
 	coordsvcv1.Effect_EFFECT_ALREADY_FAILING: "already fails",
-	coordsvcv1.Effect_EFFECT_LAGGING:         "a replica lags",
+	coordsvcv1.Effect_EFFECT_LAGGING:         "under-replicated",
 }
 
 func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {

@@ -122,10 +122,10 @@ func TestBrokersByHostAndRack(t *testing.T) {
 	for command, want := range map[string]string{
 		"ok-to-stop " + second:  "It is safe to stop broker 2 in cluster coordsvc-demo:",
 		"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
-		"ok-to-stop 1,2,":       "Not safe to stop brokers 1 and 2 together in",
-		"ok-to-stop --rack a,c": "Not safe to stop brokers 1 and 3 together in",
-		"is-whole " + second:    "The cluster coordsvc-demo is whole: 3 brokers run",
-		"is-whole 7 kafka-8":    "The cluster coordsvc-demo is not whole, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
+		"ok-to-stop 1,2,":       "It is not safe to stop brokers 1 and 2 together in",
+		"ok-to-stop --rack a,c": "It is not safe to stop brokers 1 and 3 together in",
+		"is-whole " + second:    "Cluster coordsvc-demo is healthy: 3 brokers run",
+		"is-whole 7 kafka-8":    "Cluster coordsvc-demo is not healthy, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
 	} {
 		require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
 	}

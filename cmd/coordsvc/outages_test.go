@@ -264,7 +264,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 		query.Del("keyType")
 	}
 	if s.cutOff { // the words depend on whether the call has asked that broker, but the decision does not
-		texts = map[string][]string{"ok-to-stop": texts[:1], "is-whole": {" is not whole, because broker 1 is "}}[words[0]]
+		texts = map[string][]string{"ok-to-stop": texts[:1], "is-whole": {" is not healthy, because broker 1 is "}}[words[0]]
 	}
 	page := s.page(t, q.screen+query.Encode())
 	require.NotEmpty(t, texts[0], "consoleWords lacks the decision")

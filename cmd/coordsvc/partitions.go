@@ -16,7 +16,7 @@ import (
 )
 
 type partitionsCmd struct {
-	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only partitions behind keys of this type: group, transaction or share. Default: all."`
+	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only the coordinator partitions for this key type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
 	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
@@ -32,7 +32,7 @@ func (partitionsCmd) Help() string {
     coordsvc partitions --problems
     coordsvc partitions -t group -b 2 -o json
 
-Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - is not known, and 15+ may be too low. The command never creates an internal topic.
+Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - means unknown, and 15+ means at least 15. The command never creates an internal topic.
 
 Exit codes: 0 every listed partition has a leader; 1 some have none, a leader does not serve one, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -55,7 +55,7 @@ func (c *partitionsCmd) Run(inv *invocation) error {
 	}
 	switch {
 	case resp.GetIncomplete():
-		return failf(exitFailed, "the numbers of keys are incomplete")
+		return failf(exitFailed, "the key counts are incomplete")
 	case slices.ContainsFunc(resp.GetPartitions(), isUnserved):
 		return &failure{code: exitFailed} // the output shows which
 	default:
@@ -90,7 +90,7 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
 		if len(resp.GetGaps()) == 0 {
-			empty += " Kafka creates one when a client looks up the first key of its type."
+			empty += " Kafka creates each of them when the first client needs it."
 		}
 	}
 	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })

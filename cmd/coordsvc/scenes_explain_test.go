@@ -37,7 +37,7 @@ func TestScenesOfExplain(t *testing.T) {
 	t.Parallel()
 	const (
 		repair  = `has only one replica, so its keys have no coordinator while that broker is down. See "Add replicas to an internal topic"`
-		awaited = `waits for member "stuck-2" on 192.0.2.2 to give up partitions`
+		awaited = `waiting for member "stuck-2" on 192.0.2.2 to give up partitions`
 	)
 	groups := []string{"billing-daily", "orders"}
 	for name, scene := range map[string]struct {
@@ -69,7 +69,7 @@ func TestScenesOfExplain(t *testing.T) {
 		"one replica, one down": {
 			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is gone for good: Rescue its disk", "its only replica"},
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost: Rescue its disk", "its only replica"},
 			},
 		},
 	} {
@@ -101,7 +101,7 @@ func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 	outage := serveLayout(t, democluster.Scene("outage"))
-	want := []string{"If broker 2 is gone for good", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+	want := []string{"If broker 2 is permanently lost", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
 	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
 	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
 }

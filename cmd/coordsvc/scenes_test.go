@@ -31,7 +31,7 @@ var scenes = map[string][]sceneRow{
 	"staging": {
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups in 51 partitions", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
-		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and ask before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
+		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and run this check before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
@@ -42,7 +42,7 @@ var scenes = map[string][]sceneRow{
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
-		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "Not safe to stop broker 2", "NOT SAFE to stop broker 2"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "It is not safe to stop broker 2", "NOT SAFE to stop broker 2"},
 		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "cannot store its offsets", "1 group cannot commit"},
 	},
 	"healing": {
@@ -65,7 +65,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Start controller 9 if it is down", "NOT SAFE to stop broker 1"},
 		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the quorum", "ignored the quorum"},
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the quorum of controllers 1, 8 and 9"},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop controller 8", "NOT SAFE to stop controller 8"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop controller 8", "NOT SAFE to stop controller 8"},
 		{"ok-to-stop 9", "SAFE", exitOK, "the quorum keeps its majority", "SAFE to stop controller 9"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
 	},
@@ -88,20 +88,20 @@ var scenes = map[string][]sceneRow{
 	},
 	"outage": {
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "1 partition of topic __consumer_offsets has no leader.", "gone for good"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "1 partition of topic __consumer_offsets has no leader.", "permanently lost"},
 		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "broker 2 is already down", "Broker 2 is already down"},
 		{"explain billing-daily", "NO_LEADER", exitFailed, "Start broker 2.", "billing-daily has no coordinator"},
 		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail", "--group audit-trail"},
 		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "GROUP_AUTHORIZATION_FAILED", "not allowed to see 1 group"},
 	},
 	"one-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `The cluster coordsvc-demo is not whole, because broker 1 is down.
-  - 162 partitions of 4 topics lack a replica on broker 1.
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `Cluster coordsvc-demo is not healthy, because broker 1 is down.
+  - 162 partitions of 4 topics are under-replicated on broker 1.
   - The quorum has 2 of its 3 voters.
-Start broker 1. If it will not return, add --ignore-broker 1.
+Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
 
-If broker 1 is gone for good: --ignore-broker restores no replica. See "Replace a broker that is gone for good"`, "is not whole"},
-		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `Not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
+If broker 1 is permanently lost: --ignore-broker restores no replica. See "Replace a broker that is permanently lost"`, "is not healthy"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
   - 20 groups in 150 partitions could not commit.
   - The controller quorum would have 1 of its 3 voters and needs 2.
@@ -109,12 +109,12 @@ Start broker 1.
 `, "NOT SAFE to stop broker 2"},
 	},
 	"one-replica": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so keys lose their coordinator when one broker stops. See "Add replicas`, "Add replicas to an internal topic"},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so stopping a single broker leaves clients without a coordinator. See "Add replicas`, "Add replicas to an internal topic"},
 		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "Add replicas to an internal topic"},
 		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is gone for good: Rescue its disk", "its only replica on broker 2"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost: Rescue its disk", "its only replica on broker 2"},
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "because broker 2 is down.", "Start broker 2."},
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
@@ -122,7 +122,7 @@ Start broker 1.
 		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "does not describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
 	},
 	"no-quorum-api": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, "is whole as far as coordsvc can see", ""},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy as far as coordsvc can tell", ""},
 		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers do not offer DescribeQuorum", ""},
 		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "add --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
 	},
@@ -141,7 +141,7 @@ Start broker 1.
 		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --strict --wait 10m"},
 	},
 	"loading": {
-		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has loaded its keys.", "WAIT before you stop broker 2"},
+		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has finished loading.", "WAIT before you stop broker 2"},
 	},
 	"hidden-minimum": {
 		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "Grant coordsvc DESCRIBE_CONFIGS", "--operation DescribeConfigs"},
@@ -152,7 +152,7 @@ Start broker 1.
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "is not whole"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "is not healthy"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -170,13 +170,13 @@ Start broker 1.
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
-		{"explain billing-daily", "SERVING", exitOK, "Broker 1 runs, but one of its log directories has failed", "log directories has failed"},
+		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
 		{"brokers", "DISK_FAILED", exitFailed, "Repair the disk", "Repair the disk"}, // not the first call: ListBrokers does not wait for a first connection
 		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
 		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nRepair the disk", "Repair the disk"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
 		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nRepair the disk", "Repair the disk"},
-		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 runs, but one of its log directories has failed", "Repair the disk"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Repair the disk"},
 	},
 	"frozen": {
 		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The controller quorum", "Start brokers 1 and 3"},
@@ -192,10 +192,10 @@ Start broker 1.
 	},
 	"migration-frozen": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not whole", "the controller quorum does not respond"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "the controller quorum does not respond"},
 	},
 	"no-listener": {
-		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "Not safe to stop broker 4", "NOT SAFE to stop broker 4"},
+		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
 		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the listener that coordsvc uses to broker 4", "Add the listener"},
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
@@ -205,14 +205,14 @@ Start broker 1.
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "name the controllers of the rack"},
 		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
-		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Not safe to stop", "NOT SAFE to stop"},
+		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop", "NOT SAFE to stop"},
 	},
 	"observer": {
-		{"is-whole 8", "whole=true waitingHelps=false", exitOK, "is whole", ""},
+		{"is-whole 8", "whole=true waitingHelps=false", exitOK, "is healthy", ""},
 	},
 	"new-disk": {
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "remove-controller", ""},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "add-controller. Waiting does not help.", "remove-controller"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "add-controller. Waiting will not help.", "remove-controller"},
 	},
 	"gone": {
 		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},

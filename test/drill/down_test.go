@@ -59,7 +59,7 @@ func (r *round) compareBlame(b blame) {
 		}
 	}
 	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] && !r.addressIsHidden(id, b.by) })
-	if startsFrozen && !strings.Contains(b.action, "hangs") {
+	if startsFrozen && !strings.Contains(b.action, "is hung") && !strings.Contains(b.action, "are hung") {
 		r.disagree(b.question+" advises starting a frozen broker", "%s, without a word about a process that hangs", text)
 	}
 }
@@ -109,7 +109,7 @@ func (r *round) requireAllDown(question, text string) {
 }
 
 func TestBrokersIn(t *testing.T) {
-	assert.Equal(t, []int32{3}, brokersIn(downClause, "Not safe to stop broker 1, because broker 3 is down."))
+	assert.Equal(t, []int32{3}, brokersIn(downClause, "It is not safe to stop broker 1, because broker 3 is down."))
 	assert.Equal(t, []int32{1, 2, 3}, brokersIn(downClause, "Brokers 1, 2 and 3 are down."))
 	assert.Empty(t, brokersIn(downClause, "Broker 3 is cut off."))
 	assert.Equal(t, []int32{2, 3}, brokersIn(startAdvice, "Start brokers 2 and 3. Then stop broker 1."))

@@ -100,7 +100,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 			gaps = append(gaps, Gap{
 				Kind: GapKeys, Topic: t, Brokers: []int32{of.Node},
 				Fact:  fmt.Sprintf("the partitions of %d %s of broker %d", elsewhere, Plural(t.KeyType), of.Node),
-				Cause: Cause{Text: "it does not lead the partitions that their names belong to; leaders are moving, or the number of partitions changed after the brokers started"},
+				Cause: Cause{Text: "the broker does not lead the partitions that these names hash to; leaders are moving, or the number of partitions changed after the brokers started"},
 			})
 		}
 	}

@@ -59,7 +59,7 @@ var (
 	tooOldForGroups = descriptionGap(Cause{Text: "the broker offers no version of DescribeGroups that coordsvc speaks"})
 	tooOldForIDs    = descriptionGap(Cause{Text: "the broker does not offer DescribeTransactions"})
 	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and a broker that does not offer Metadata v2 may not show whether it has offsets"})
-	unknownType     = descriptionGap(Cause{Text: "the broker has a type of groups that this release of coordsvc cannot read"})
+	unknownType     = descriptionGap(Cause{Text: "the broker has a group type that this version of coordsvc doesn't know"})
 	notDescribed    = descriptionGap(Cause{Text: "the coordinator's response lacks the key", Failed: true})
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
 )

@@ -48,7 +48,7 @@ type Explanation struct {
 	Finding Finding
 	// Topic is nil if no broker described it.
 	Topic *Topic
-	// Partition is the key's partition. It is nil if coordsvc could not see it.
+	// Partition is the key's partition. It is nil if coordsvc could not check it.
 	Partition *partitions.Partition
 	// Found is what Kafka returned for the key. It is nil if coordsvc did not send the key.
 	Found *Found
@@ -173,7 +173,7 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 	for n := range all {
 		all[n].addHealth(view)
 	}
-	if slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding != Serving }) {
+	if view.Evidence.Frozen || slices.ContainsFunc(all, func(e Explanation) bool { return e.Finding != Serving }) {
 		i.askEverybody(ctx, view)
 		i.VisitMissing(ctx, view)
 	}

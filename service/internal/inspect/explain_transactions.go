@@ -25,9 +25,9 @@ const (
 
 func lastingGap(t kafkawire.KeyType, why Cause) *Gap {
 	if t == kafkawire.KeyTypeTransaction {
-		return &Gap{Kind: GapDescription, Fact: "whether the transaction ends", Cause: why}
+		return &Gap{Kind: GapDescription, Fact: "whether the transaction can complete", Cause: why}
 	}
-	return &Gap{Kind: GapDescription, Fact: "whether a transaction holds the offsets", Cause: why}
+	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
 // A look asks a coordinator about keys, and returns those whose state lasts so far. With an error, it returns those

@@ -37,7 +37,7 @@ const (
 	GapMetadata       GapKind = "METADATA"
 )
 
-// A Cause says why coordsvc could not see a fact. The zero value means that it could.
+// A Cause says why coordsvc could not check a fact. The zero value means that it could.
 type Cause struct {
 	Text       string
 	MissingACL ACL // zero if no ACL helps

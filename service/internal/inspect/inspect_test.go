@@ -231,7 +231,7 @@ func TestNotSeen(t *testing.T) {
 			for _, stub := range s.stubs {
 				stub.SetClusterID("redpanda.1234")
 			}
-		}, []string{"the partitions behind keys: this cluster is Redpanda, which assigns keys to partitions by rules of its own"}},
+		}, []string{"the coordinator partitions: this cluster is Redpanda, which chooses coordinators differently from Kafka"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScript(t)

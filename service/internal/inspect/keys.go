@@ -37,7 +37,7 @@ func (k *Keys) cut() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
 
-var mayBeStarting = Cause{Text: "the list is empty, and the broker offers no request that shows whether it is still starting"}
+var mayBeStarting = Cause{Text: "the list is empty, and this Kafka version doesn't report whether the broker is still starting"}
 
 // A listID names the list of one type of keys on one broker.
 type listID struct {

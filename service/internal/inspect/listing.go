@@ -81,7 +81,7 @@ func (l *Listing) Stateless() []Gap {
 	if nodes == nil {
 		return nil
 	}
-	why := Cause{Text: "the list of the broker has no states, which need ListGroups v4; leave out the filter by state"}
+	why := Cause{Text: "this broker doesn't report states, which need ListGroups v4; remove the state filter"}
 	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
 }
 

@@ -91,7 +91,7 @@ func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
 }
 
 // onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
-var onlyForBrokers = Cause{Text: "Kafka shows it only to brokers"}
+var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
 // A sampleReply has the coordinators that one broker names for a sample, or says why it names none.
 type sampleReply struct {

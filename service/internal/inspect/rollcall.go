@@ -221,7 +221,7 @@ func (i *Inspector) addRollCall(view *View) {
 	i.addMissing(view, hosts)
 	if len(r.sources) == 0 && r.responded() != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapMetadata, Fact: "current Metadata", Cause: Cause{
-			Text: "every broker that responds is behind the controllers, or another broker does not list it", Failed: true,
+			Text: "all brokers that respond are lagging behind the controllers or are missing from another broker's Metadata", Failed: true,
 		}})
 	}
 }

@@ -123,7 +123,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may work, see shareTimeout
 		topic.Responses.set(indexes, partitions.CannotTell)
-		return Cause{Text: "broker " + decimal(node) + " did not tell, perhaps because its commits are waiting: " + reason(err)}, nil
+		return Cause{Text: "broker " + decimal(node) + " did not answer, perhaps because it is waiting for a commit: " + reason(err)}, nil
 	case err != nil:
 		return Cause{}, err
 	case codes[0] == kafkawire.ErrClusterAuthorizationFailed:
@@ -202,7 +202,7 @@ func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int
 	t.Responses.set(stillLed, partitions.NotAsked)
 }
 
-var cannotTell = Cause{Text: "the broker offers no request that shows it"}
+var cannotTell = Cause{Text: "this Kafka version doesn't report it"}
 
 func responseOf(code kafkawire.ErrorCode) partitions.Response {
 	switch code {

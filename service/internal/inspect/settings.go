@@ -77,7 +77,7 @@ func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (
 
 // Thousands of topics share each cause.
 var (
-	notReturned    = &Cause{Text: "the broker does not return it"}
+	notReturned    = &Cause{Text: "the broker doesn't report it"}
 	settingsDenied = new(missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", "*"}))
 )
 

@@ -40,14 +40,14 @@ func (p pace) enoughForBroker() time.Duration {
 func (p pace) enoughForRequest() time.Duration { return max(minSilence, 6*p.request) }
 
 // errUnanswered says that a broker had enough time for a request twice, on different connections.
-var errUnanswered = errors.New("its coordinator has left two requests without a response")
+var errUnanswered = errors.New("its coordinator did not answer two requests in a row")
 
 // stateAfter returns the state of a broker after a request that ended with err, which may be nil.
 func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Broker {
 	e := view.Evidence
 	switch listed := view.Brokers.Has(node); {
 	case err == nil && (!listed || e.Behind.Has(node)):
-		return partitions.Broker{State: partitions.BrokerCutOff, Cause: "it responds, but is out of touch with the controllers"}
+		return partitions.Broker{State: partitions.BrokerCutOff, Cause: "it responds, but is cut off from the controllers"}
 	case err == nil:
 		return partitions.Broker{State: partitions.BrokerUp}
 	case !listed:
@@ -124,6 +124,10 @@ func (i *Inspector) note(view *View, node int32, err error) partitions.Broker {
 	view.noted.mu.Lock()
 	defer view.noted.mu.Unlock()
 	failedBefore := slices.Contains(view.noted.failed, node)
+	isMissing := !view.Brokers.Has(node) && view.Evidence.Broker(node).State != partitions.BrokerUp
+	if isMissing && err != nil { // the pool refuses such a request without trying, so only a visit shows more
+		return b
+	}
 	saysMore := b.Fails() || err != nil && !view.Evidence.Broker(node).Fails()
 	if saysMore || err == nil && !failedBefore {
 		view.Evidence.Set(node, b)

@@ -102,7 +102,7 @@ func (t *Topic) Leaders() partitions.Nodes {
 	return partitions.NodesOf(nodes).Without([]int32{kafkawire.NoNode})
 }
 
-// TopicState says whether an internal topic exists, as far as coordsvc can see.
+// TopicState says whether an internal topic exists, as far as coordsvc can tell.
 type TopicState int
 
 const (
@@ -172,11 +172,11 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		ClusterID:     m.ClusterID, Brokers: partitions.NodesOf(m.running), addresses: m.Brokers, controller: m.ControllerID, version: v,
 	}
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
-		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "the next leaders", Cause: Cause{Text: "the cluster has no controller now, so no leader can move"}})
+		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "which replicas would become leaders", Cause: Cause{Text: "the cluster has no active controller, so Kafka can't elect leaders"}})
 	}
 	if view.Redpanda {
-		view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions behind keys",
-			Cause: Cause{Text: "this cluster is Redpanda, which assigns keys to partitions by rules of its own"}})
+		view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the coordinator partitions",
+			Cause: Cause{Text: "this cluster is Redpanda, which chooses coordinators differently from Kafka"}})
 	}
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}

@@ -110,10 +110,7 @@ func (e *Evidence) FrozenClause() string {
 func (e *Evidence) Action(down Nodes) string {
 	var steps []string
 	if down != nil {
-		steps = append(steps, "Start "+english.Brokers(down)+".")
-	}
-	if hanging := down.Where(func(node int32) bool { return e.Broker(node).MayHang }); hanging != nil {
-		steps = append(steps, "If "+english.Brokers(hanging)+english.Form(len(hanging), " is still running, its process hangs, so restart it.", " are still running, their processes hang, so restart them."))
+		steps = append(steps, e.StartAdvice(down))
 	}
 	silent := e.In(BrokerSilent)
 	if e.Frozen && silent != nil {
@@ -121,16 +118,25 @@ func (e *Evidence) Action(down Nodes) string {
 	}
 	switch {
 	case e.ZooKeeperDown:
-		steps = append(steps, "Check ZooKeeper, and stop no broker until it is back.")
+		steps = append(steps, "Check ZooKeeper, and don't stop any broker until it is back.")
 	case e.Frozen && steps != nil:
-		steps = append(steps, "If the quorum doesn't return then, check the other controllers.")
+		steps = append(steps, "If that doesn't bring the quorum back, check the other controllers.")
 	case e.Frozen:
 		steps = append(steps, "Check that a majority of the controllers is running.")
 	}
 	return strings.Join(steps, " ")
 }
 
+// StartAdvice returns the remedy for brokers that are down.
+func (e *Evidence) StartAdvice(down Nodes) string {
+	advice := "Start " + english.Brokers(down) + "."
+	if hanging := down.Where(func(node int32) bool { return e.Broker(node).MayHang }); hanging != nil {
+		advice += " If " + english.Brokers(hanging) + english.Form(len(hanging), " is still running, its process is hung, so restart it.", " are still running, their processes are hung, so restart them.")
+	}
+	return advice
+}
+
 // SilentAdvice returns the remedy for brokers that do not respond.
 func SilentAdvice(nodes []int32) string {
-	return "Check " + english.Brokers(nodes) + english.Form(len(nodes), ": start it if it has stopped, or restart it if its process hangs.", ": start them if they have stopped, or restart them if their processes hang.")
+	return "Check " + english.Brokers(nodes) + english.Form(len(nodes), ": start it if it has stopped, or restart it if it hangs.", ": start them if they have stopped, or restart them if they hang.")
 }

@@ -91,12 +91,12 @@ func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 
 // DiskProblem returns a clause about brokers with a failed log directory.
 func DiskProblem(nodes []int32) string {
-	return english.Brokers(nodes) + english.Form(len(nodes), " runs, but one of its log directories has", " run, but one log directory of each has") + " failed"
+	return english.Brokers(nodes) + english.Form(len(nodes), " is up, but one of its log directories has", " are up, but a log directory of each has") + " failed"
 }
 
 // DiskAdvice returns the remedy for DiskProblem.
 func DiskAdvice(nodes []int32) string {
-	return "Repair the disk that the log of " + english.Brokers(nodes) + " names, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
+	return "Find the failed disk in the log of " + english.Brokers(nodes) + ", repair it, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
 		". Do not erase the disk while a partition has no leader."
 }
 
@@ -107,5 +107,5 @@ func NotServedProblem(leaders []int32, names string) string {
 
 // NotServedAdvice returns the remedy for NotServedProblem.
 func NotServedAdvice(leaders []int32) string {
-	return "Search the log of " + english.Brokers(leaders) + " for the partition. If it could not be loaded, remove the cause, and restart the broker."
+	return "Search the log of " + english.Brokers(leaders) + " for the partition. If loading it failed, fix the cause and restart the broker."
 }

@@ -2,8 +2,15 @@ package partitions
 
 import "github.com/coordsvc/coordsvc/internal/text/english"
 
-// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
-const OneReplicaAdvice = `See "Add replicas to an internal topic" in docs/troubleshooting.md.`
+// Messages give the web address of the manual, because most users have no clone.
+const (
+	troubleshooting = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md"
+	replacePage     = troubleshooting + "#replace-a-permanently-lost-broker"
+	// ResizePage has the repair after partitions were added to an internal topic.
+	ResizePage = troubleshooting + "#partitions-were-added-to-an-internal-topic"
+	// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
+	OneReplicaAdvice = "To add replicas, see " + troubleshooting + "#add-replicas-to-an-internal-topic."
+)
 
 // SeveralBrokers reports whether a cluster has more than one broker. A stopped broker counts if it has a replica in the list.
 func SeveralBrokers(running []int32, list []Partition) bool {
@@ -16,15 +23,15 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 
 // GoneCondition returns the condition of GoneAdvice.
 func GoneCondition(nodes []int32) string {
-	return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " gone for good"
+	return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " permanently lost"
 }
 
-// GoneAdvice returns the remedy for brokers that are gone for good. If a partition has no leader, an empty broker with
+// GoneAdvice returns the remedy for brokers that are permanently lost. If a partition has no leader, an empty broker with
 // the same id could become its leader, and erase the other replicas.
 func GoneAdvice(nodes []int32, leaderless bool) string {
-	const manual = `See "Replace a broker that is gone for good" in docs/troubleshooting.md.`
+	replace := english.Form(len(nodes), "it", "them") + " as described at " + replacePage + "."
 	if leaderless {
-		return "Rescue " + english.Form(len(nodes), "its disk", "their disks") + " first, because a partition without a leader has no other complete copy. " + manual
+		return "Rescue " + english.Form(len(nodes), "its disk", "their disks") + " first, because no other broker has all records of the offline partitions. Then replace " + replace
 	}
-	return "--ignore-broker restores no replica. " + manual
+	return "Replace " + replace
 }

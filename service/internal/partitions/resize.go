@@ -32,6 +32,6 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
-	ResizeManual = `The section "Partitions were added to an internal topic" of docs/troubleshooting.md has the commands.`
+	ResizeManual = "The commands are at " + ResizePage + "."
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids looks the same to coordsvc, and needs no restart."
 )

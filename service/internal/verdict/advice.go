@@ -28,7 +28,7 @@ func (c choice) String() string {
 func (c choice) reason(message string) *Reason {
 	r := &Reason{Message: message, Advice: c.String(), choice: c, cause: c.cause}
 	if r.stopsTooMany() {
-		r.action = "Stop them one at a time, and ask before each stop."
+		r.action = "Stop them one at a time, and run this check before each stop."
 	}
 	return r
 }
@@ -160,7 +160,7 @@ func (*Stop) blameCutOff(r *Reason, nodes []int32) {
 // startAdvice returns "" if no broker is down. Otherwise it ends with a blank.
 func (s *Stop) startAdvice() string {
 	if s.down != nil {
-		return "Start " + english.Brokers(s.down) + ". "
+		return s.facts.Evidence.StartAdvice(s.down) + " "
 	}
 	return ""
 }

@@ -62,6 +62,6 @@ func (s *Stop) damageClauses() (list []string) {
 	if d.lagging.topics.Count >= maxNamed { // a broker that is down lags in all its topics, so names do not help
 		d.lagging.topics.Names = nil
 	}
-	add(&d.lagging, "lacks a replica"+where, "lack a replica"+where)
+	add(&d.lagging, "is under-replicated"+where, "are under-replicated"+where)
 	return list
 }

@@ -71,7 +71,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		return doubts
 	}
 	if s.facts.TopicsNotSeen != (inspect.Cause{}) {
-		add(inspect.GapTopics, "the topics of users", s.facts.TopicsNotSeen, true)
+		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
 	}
 	if hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] }); hidden != nil {
 		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" that ACLs hide", inspect.DescribeTopics, s.Strict)
@@ -115,9 +115,9 @@ func topicsNotSeen(s *Stop) *Reason {
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
-	r.Message, r.Advice = "it cannot see "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
-	r.cause = "it cannot see all facts about the topics"
-	r.effects = []string{"coordsvc cannot see " + english.And(slices.Compact(facts))}
+	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
+	r.cause = "it could not check all topics"
+	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r
 }
 
@@ -139,7 +139,7 @@ func notCheckedClause(gaps []inspect.Gap) string {
 	for _, gap := range gaps {
 		facts = append(facts, gap.Fact+" ("+gap.Cause.Text+")")
 	}
-	return "coordsvc did not check " + english.And(facts)
+	return "coordsvc could not check " + english.And(facts)
 }
 
 // gaps returns all facts that coordsvc could not see, whether they decide or not.
@@ -162,7 +162,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	}
 	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
 	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
-		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "the next leaders", Cause: inspect.Cause{Text: "a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess"}})
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "which replicas would become leaders", Cause: inspect.Cause{Text: "a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess"}})
 	}
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]

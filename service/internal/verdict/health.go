@@ -17,7 +17,7 @@ func metadataOutdated(s *Stop) *Reason {
 	}
 	return &Reason{
 		Message:      s.facts.Gaps[n].Cause.Text,
-		Advice:       "Ask again in some seconds. If this persists, check the network between the brokers and the controllers.",
+		Advice:       "Ask again in a few seconds. If this persists, check the network between the brokers and the controllers.",
 		WaitingHelps: true,
 		cause:        "no broker that responds is up to date",
 	}
@@ -58,7 +58,7 @@ func notServed(s *Stop) *Reason {
 	r := &Reason{
 		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders), Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
-		effects: []string{"the keys in " + some + " have no working coordinator"},
+		effects: []string{"the clients of " + some + " have no working coordinator"},
 		action:  partitions.NotServedAdvice(leaders),
 	}
 	if !s.whole {
@@ -79,7 +79,7 @@ func brokerCutOff(s *Stop) *Reason {
 		return nil
 	}
 	r := &Reason{
-		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " out of touch with the controllers",
+		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " cut off from the controllers",
 		Advice:  partitions.CutOffAdvice(nodes), Brokers: nodes, WaitingHelps: true,
 		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but does", " are still running, but do") + " not learn of new leaders"},
 	}

@@ -84,7 +84,7 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	return j, nil
 }
 
-// everyTopic is the pattern for all topics of users, even those that coordsvc cannot see.
+// everyTopic is the pattern for all user topics, even those that coordsvc cannot see.
 const everyTopic = "*"
 
 func (j *Judge) ignore(topic, pattern string) {
@@ -129,7 +129,7 @@ type Ignored struct {
 func (i Ignored) String() string {
 	var parts []string
 	if i.everyTopic {
-		parts = append(parts, "all topics of users")
+		parts = append(parts, "all user topics")
 	}
 	if i.Topics.Count > 0 && (!i.everyTopic || slices.ContainsFunc(i.Topics.Names, inspect.IsInternal)) {
 		parts = append(parts, i.Topics.String())

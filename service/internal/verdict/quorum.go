@@ -70,8 +70,8 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	}
 	names := english.Nodes(nodes, nodes)
 	r := &Reason{
-		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " runs and has", " run and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
-		cause:  names + english.Form(len(nodes), " is", " are") + " down or behind the quorum",
+		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " is up and has", " are up and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
+		cause:  names + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader",
 		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
 	}
 	s.blameCutOff(r, s.in(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has))
@@ -84,7 +84,7 @@ func votersLagging(s *Stop) *Reason {
 	if s.IgnoreQuorum || nodes == nil {
 		return nil
 	}
-	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or behind the quorum")
+	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader")
 	voters := len(s.facts.Quorum.Voters)
 	r.effects = []string{fmt.Sprintf("the quorum has %d of its %s", voters-len(s.LaggingVoters()), english.Count(voters, "voter"))}
 	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
@@ -124,7 +124,7 @@ func quorumSilent(s *Stop) *Reason {
 		return notChecked("the controller quorum", q.NotSeen.Text, q.NotSeen.Advice())
 	}
 	r := &Reason{
-		Message:      "the controller quorum does not respond, so perhaps no leader can move",
+		Message:      "the controller quorum does not respond, so Kafka may be unable to elect leaders",
 		Advice:       "Check that a majority of the controllers is running, and wait until they have elected a leader.",
 		WaitingHelps: true,
 		isFault:      true,
@@ -162,7 +162,7 @@ func (s *Stop) quorumDoubts() []doubt {
 		return []doubt{{gap, q.NotSeen.Failed || s.Strict}}
 	case q.ByOffsets && unproven != nil:
 		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " runs", " run")
-		gap.Cause.Text, gap.Brokers = "the brokers do not return when a voter last caught up", unproven
+		gap.Cause.Text, gap.Brokers = "this Kafka version doesn't report when a voter last caught up", unproven
 		return []doubt{{gap, false}}
 	default:
 		return nil

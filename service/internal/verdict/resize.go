@@ -33,10 +33,10 @@ func partitionsChanged(s *Stop) *Reason {
 	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "When you are ready to restart, or behind such a proxy, add --ignore-partition-count.")
 	return &Reason{
 		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
-		cause:   "an internal topic seems to have new partitions",
+		cause:   "partitions seem to have been added to an internal topic",
 		effects: []string{"the number of partitions of " + english.And(topics) + " has probably changed, so " + strings.Join(costs, "; ")},
-		action: `Restart no broker before you have followed "Partitions were added to an internal topic" in docs/troubleshooting.md. ` +
-			"After that, or behind a proxy that adds a prefix to keys, add --ignore-partition-count.",
+		action: "Don't restart any broker before you have followed " + partitions.ResizePage + ". " +
+			"After that, or if a proxy adds a prefix to group ids, add --ignore-partition-count.",
 	}
 }
 

@@ -123,10 +123,10 @@ func redpanda(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message: "this cluster is Redpanda, which assigns keys to partitions by rules of its own",
-		Advice:  "Check the cluster with the tools of Redpanda.",
+		Message: "this cluster is Redpanda, which chooses coordinators differently from Kafka",
+		Advice:  "Check the cluster with Redpanda's own tools.",
 		cause:   "this cluster is Redpanda",
-		effects: []string{"Redpanda assigns keys to partitions by rules of its own"},
+		effects: []string{"Redpanda chooses coordinators differently from Kafka"},
 	}
 }
 
@@ -135,12 +135,12 @@ func noController(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message:      "the cluster has no controller now, so no leader can move",
+		Message:      "the cluster has no active controller, so Kafka can't elect leaders",
 		Advice:       "Wait until the cluster has elected a controller.",
 		WaitingHelps: true,
 		isFault:      true,
 		cause:        "the cluster has no controller",
-		effects:      []string{"no leader can move"},
+		effects:      []string{"Kafka can't elect leaders"},
 		action:       "Wait until the cluster has elected a controller. If this takes a minute, check the controllers or ZooKeeper.",
 	}
 }
@@ -150,7 +150,7 @@ func zooKeeperSilent(s *Stop) *Reason {
 	if !cause.Failed {
 		return nil
 	}
-	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and stop no broker until it is back.", WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
+	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and don't stop any broker until it is back.", WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
 	if cause.Final {
 		r.Advice += " Then run this command again."
 	}
@@ -165,7 +165,7 @@ func partitionsNotSeen(s *Stop) *Reason {
 	return &Reason{
 		Message: "the partitions of " + english.And(topics) + " are not visible",
 		Advice:  advice,
-		cause:   "it cannot see the internal topics",
+		cause:   "it could not check the internal topics",
 	}
 }
 
@@ -180,7 +180,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 	return &Reason{
 		Message: "min.insync.replicas of " + english.And(topics) + " is not visible",
 		Advice:  advice,
-		cause:   "it cannot see min.insync.replicas",
+		cause:   "it could not check min.insync.replicas",
 	}
 }
 
@@ -206,14 +206,14 @@ func factNotSeen(s *Stop) *Reason {
 	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync, inspect.GapMetadata}
 	for _, gap := range s.facts.Gaps {
 		if !slices.Contains(withRule, gap.Kind) {
-			return &Reason{Message: "coordsvc could not see " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
+			return &Reason{Message: "coordsvc could not check " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
 		}
 	}
 	return nil
 }
 
 func mixedClusters(s *Stop) *Reason {
-	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice, cause: "its addresses lead to several clusters"}
+	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice, cause: "kafka.brokers has addresses of several clusters"}
 }
 
 // problemOf returns the problem with the address of a broker, or nil.
@@ -289,7 +289,7 @@ func brokerDown(s *Stop) *Reason {
 	if clauses == nil {
 		return nil
 	}
-	r := &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker runs.", Brokers: nodes, WaitingHelps: true}
+	r := &Reason{Message: strings.Join(clauses, ", and "), Advice: "Wait until every broker is up.", Brokers: nodes, WaitingHelps: true}
 	r.action = "Start the broker, or correct the host."
 	s.blameDown(r, nodes)
 	if nodes != nil {
@@ -330,9 +330,9 @@ func loading(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading keys",
-		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has loaded its keys.", " have loaded their keys."),
+		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading coordinator partitions",
+		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has finished loading.", " have finished loading."),
 		Brokers: nodes, WaitingHelps: true,
-		effects: []string{"the clients of the keys that " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading cannot commit yet"},
+		effects: []string{"some clients of " + english.Brokers(nodes) + " can't commit until their coordinator has finished loading"},
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // A Stop has the facts about nodes that stop together. The rules read them. For the question
-// whether a cluster is whole, no node stops and every partition counts.
+// whether a cluster is healthy, no node stops and every partition counts.
 type Stop struct {
 	*Judge
 

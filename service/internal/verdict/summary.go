@@ -104,14 +104,18 @@ func (r *Report) headline(separator, cause string) Summary {
 func (r *Report) answer(cluster string) string {
 	knowsFault := slices.ContainsFunc(r.Reasons, func(reason Reason) bool { return reason.isFault })
 	if r.whole {
-		subject := strings.TrimSpace("cluster " + cluster)
-		if knowsFault {
-			return "The " + subject + " is not whole"
+		subject := "the cluster"
+		if cluster != "" {
+			subject = "cluster " + cluster
 		}
-		return map[Verdict]string{
-			Safe:    "The " + subject + " is whole" + r.proviso(),
-			Unknown: "coordsvc cannot tell whether the " + subject + " is whole",
-		}[r.Verdict]
+		switch {
+		case knowsFault:
+			return english.Capitalized(subject) + " is not healthy"
+		case r.Verdict == Safe:
+			return english.Capitalized(subject) + " is healthy" + r.proviso()
+		default:
+			return "coordsvc cannot tell whether " + subject + " is healthy"
+		}
 	}
 	subject := english.Nodes(r.Nodes, r.Controllers)
 	if slices.ContainsFunc(r.Reasons, Reason.stopsTooMany) {
@@ -132,7 +136,7 @@ func (r *Report) answer(cluster string) string {
 	case r.Verdict == Unknown:
 		return "coordsvc cannot tell whether it is safe to stop " + subject
 	default:
-		return "Not safe to stop " + subject
+		return "It is not safe to stop " + subject
 	}
 }
 
@@ -171,7 +175,7 @@ func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
 	case lead.toStart != nil && r.Verdict == Wait:
-		return lead.action + fmt.Sprintf(" If %s will not return, add --ignore-broker %s.", english.Form(len(lead.toStart), "it", "they"), commas(lead.toStart))
+		return lead.action + " " + goOnWithout(english.Form(len(lead.toStart), "it", "them"), lead.toStart)
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
 	case lead.WaitingHelps:
@@ -180,12 +184,17 @@ func (r *Report) action(lead Reason) string {
 	if lead.choice.flags != "" {
 		lead.action = lead.adviceAmong(lasting)
 	}
-	return lead.action + " Waiting does not help."
+	return lead.action + " Waiting will not help."
+}
+
+// goOnWithout returns the advice for brokers that will not come back soon. who names them.
+func goOnWithout(who string, nodes []int32) string {
+	return fmt.Sprintf("To go on without %s, add --ignore-broker %s; %s partitions then stay under-replicated.", who, commas(nodes), english.Form(len(nodes), "its", "their"))
 }
 
 // sentence returns a clause as a sentence. Names keep their lower case.
 func sentence(clause string) string {
-	if strings.HasPrefix(clause, "coordsvc") || strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") {
+	if strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") {
 		return clause + "."
 	}
 	return english.Capitalized(clause) + "."

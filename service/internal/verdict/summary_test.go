@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // checkSummary checks what must hold for every summary.
@@ -44,27 +45,27 @@ func TestSummaries(t *testing.T) {
 		want Summary
 	}{
 		"one broker is the cause of all effects": {newJudge(lastReplicaIsDown, inSync(0, 1, 2), inSync(1, 2)).Whole(nil, nil), Summary{
-			Headline: "The cluster is not whole, because broker 3 is down.", Cause: "broker 3 is down",
+			Headline: "The cluster is not healthy, because broker 3 is down.", Cause: "broker 3 is down",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets has no leader.",
 				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
-				"1 partition of topic __consumer_offsets lacks a replica on broker 3.",
+				"1 partition of topic __consumer_offsets is under-replicated on broker 3.",
 			},
-			Action: "Start broker 3. If it will not return, add --ignore-broker 3.", Down: []int32{3}, Leaderless: true,
+			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay under-replicated.", Down: []int32{3}, Leaderless: true,
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
-			Headline: "Not safe to stop brokers 1 and 2 together.",
+			Headline: "It is not safe to stop brokers 1 and 2 together.",
 			Effects:  []string{"3,000 groups in 3 partitions could not commit."},
-			Action:   "Stop them one at a time, and ask before each stop.",
+			Action:   "Stop them one at a time, and run this check before each stop.",
 		}},
 		"a repair comes before waiting": {withDisk.Stop(two), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
 			Effects: []string{
-				"1 partition of topic __consumer_offsets already lacks a replica on broker 3.",
-				"The clients of the keys that broker 1 is still loading cannot commit yet.",
+				"1 partition of topic __consumer_offsets already is under-replicated on broker 3.",
+				"Some clients of broker 1 can't commit until their coordinator has finished loading.",
 			},
-			Action: "Repair the disk that the log of broker 3 names, and restart the broker. " +
-				"Do not erase the disk while a partition has no leader. Waiting does not help.",
+			Action: "Find the failed disk in the log of broker 3, repair it, and restart the broker. " +
+				"Do not erase the disk while a partition has no leader. Waiting will not help.",
 		}},
 		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{
 			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum does not respond.",
@@ -79,10 +80,19 @@ func TestSummaries(t *testing.T) {
 			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: askProxy,
 		}},
 		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
-			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can see.",
-			Effects:  []string{"coordsvc did not check the quorum (no API)."},
+			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can tell.",
+			Effects:  []string{"coordsvc could not check the quorum (no API)."},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })
 	}
+}
+
+// Another reason comes first here, because waiting doesn't help against it.
+func TestEveryAdviceToStartMentionsAHungProcess(t *testing.T) {
+	hangs := func(c *cluster) { c.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true}) }
+	r := judge(two, topic("a", "24", "2", 1), topic("b", "2", "2", 1), hangs)
+	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
+	require.Contains(t, r.Summary().Action, want)
+	require.Contains(t, r.Advice, want)
 }

@@ -65,9 +65,9 @@ func unclean(c *cluster)    { c.UserTopics[0].Unclean = true }
 func ignoreFour(c *cluster) { c.options.IgnoreBrokers = []int32{4} }
 
 const (
-	safe     = "It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator."
-	notSafe  = "Not safe to stop broker 2: "
-	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can see: coordsvc did not check "
+	safe     = "It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator."
+	notSafe  = "It is not safe to stop broker 2: "
+	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
 	excepted = "It is safe to stop broker 2, apart from your exceptions: coordsvc ignored "
 )
 
@@ -105,7 +105,7 @@ func TestRulesForTopics(t *testing.T) {
 			NotSafe, "WRITES_FAIL", true, writesFail, "Start broker 4. Wait until replicas on broker 4 are back in sync."},
 		"a silent broker has only topics of users": {judge(two, noTopic, noQuorum, topic("a", "23", "23", 1), threeIsSilent), Unknown, "BROKER_SILENT", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
+			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
 
 		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + "topic ab.", ""},
 		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
@@ -129,24 +129,24 @@ func TestRulesForHiddenFacts(t *testing.T) {
 			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
-			"Wait before you stop broker 2: broker 1 is still loading keys, and coordsvc did not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
-			"Wait until broker 1 has loaded its keys."},
+			"Wait before you stop broker 2: broker 1 is still loading coordinator partitions, and coordsvc could not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
+			"Wait until broker 1 has finished loading."},
 		"a pattern does not probe hidden names": {judge(two, hidden, ignoreTopics("x", "y*")), Safe, "", false,
 			asFarAs + "1 topic that ACLs hide (grant coordsvc DESCRIBE on TOPIC *), and coordsvc ignored 1 topic.", ""},
-		"a star accepts them": {judge(two, hidden, strict, ignoreTopics("*")), Safe, "", false, excepted + "all topics of users.", ""},
+		"a star accepts them": {judge(two, hidden, strict, ignoreTopics("*")), Safe, "", false, excepted + "all user topics.", ""},
 		"only a DENY can hide a topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL, Likely: true}), strict), Safe, "", false,
 			asFarAs + "topics that a DENY ACL may hide (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + "min.insync.replicas of topic a (grant more).", ""},
 		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
-			unknown + "it cannot see min.insync.replicas of topic a.", "Grant more." + accept},
+			unknown + "it could not check min.insync.replicas of topic a.", "Grant more." + accept},
 		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it cannot see the default min.insync.replicas of every broker.",
 			askAgain},
 		"an overdue request": {judge(two, func(c *cluster) { c.TopicsNotSeen = inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true} }),
-			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see the topics of users.",
+			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check the user topics.",
 			"It is overdue. If this persists, check the broker's log and its disks, and any proxy in front of it."},
 		"no list of topics": {judge(two, func(c *cluster) { c.TopicsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
-			unknown + "it cannot see the topics of users.",
+			unknown + "it could not check the user topics.",
 			askAgain},
 	})
 }
@@ -155,10 +155,10 @@ func TestRulesForTheQuorum(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-quorum."
 	const tooFew = notSafe + "the controller quorum would have 1 of its 3 voters and needs 2."
 	checkRulings(t, map[string]ruling{
-		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 runs and has caught up."},
+		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 is up and has caught up."},
 		"the broker lags":   {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
 		"it has no vote":    {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
-		"already lost":      {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 run and have caught up."},
+		"already lost":      {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 are up and have caught up."},
 		"an ignored voter":  {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
 		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
 		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the quorum (no API).", ""},
@@ -169,14 +169,14 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"Not safe to stop controllers 8 and 9 together: the controller quorum would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
+			"It is not safe to stop controllers 8 and 9 together: the controller quorum would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
-			"Do not stop broker 2 yet, because the controller quorum does not respond, so perhaps no leader can move.",
+			"Do not stop broker 2 yet, because the controller quorum does not respond, so Kafka may be unable to elect leaders.",
 			"Check that a majority of the controllers is running, and wait until they have elected a leader."},
 		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
 			unknown + "it could not check the controller quorum.", "Ask again. If this persists, check the broker and any proxy in front of it."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
-			asFarAs + "whether controller 9 runs (the brokers do not return when a voter last caught up).", ""},
+			asFarAs + "whether controller 9 runs (this Kafka version doesn't report when a voter last caught up).", ""},
 	})
 }
 
@@ -193,7 +193,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 		"a broker is ignored":       {[]change{topic("a", "1234", "123", 2), ignoreFour}, fewer},
 		"a voter is ignored":        {[]change{voters("123459", "4"), ignoreFour}, fewer},
 	} {
-		require.Equal(t, c.want+" Waiting does not help.", judge(nodes("23"), slices.Concat(roomy, c.changes)...).Advice, name)
+		require.Equal(t, c.want+" Waiting will not help.", judge(nodes("23"), slices.Concat(roomy, c.changes)...).Advice, name)
 	}
 }
 
@@ -213,36 +213,36 @@ func TestRuleForChangedPartitions(t *testing.T) {
 	checkRulings(t, map[string]ruling{
 		"stop":             {judge(two, grown), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
 		"an ignored topic": {judge(two, grown, ignoreTopics("__*")), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
-		"whole":            {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not whole: " + changed, advice},
+		"whole":            {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not healthy: " + changed, advice},
 		"accepted": {judge(two, grown, func(c *cluster) { c.options.IgnorePartitionCount = true }), Safe, "", false,
 			excepted + "the number of partitions of internal topics.", ""},
 		"denied, strict":   {judge(two, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, asFarAs + fact + " (" + noACL.Text + ").", ""},
 		"only for brokers": {judge(two, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
-		"no response": {judge(two, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it cannot see " + fact + ".",
+		"no response": {judge(two, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check " + fact + ".",
 			askAgain},
 	})
 }
 
 func TestWhole(t *testing.T) {
-	const notWhole = "The cluster is not whole: "
+	const notWhole = "The cluster is not healthy: "
 	whole := func(changes ...change) *Report { return newJudge(changes...).Whole(nil, nil) }
 	checkRulings(t, map[string]ruling{
 		"too few replicas are no damage": {whole(topic("a", "2", "2", 2), func(c *cluster) { c.options.Cluster = "prod" }), Safe, "", false,
-			"The cluster prod is whole: 3 brokers run, and no replica lags.", ""},
-		"a replica lags": {whole(topic("a", "231", "31", 1)), Wait, "REPLICAS_LAGGING", true,
+			"Cluster prod is healthy: all 3 brokers are up, and all replicas are in sync.", ""},
+		"under-replicated": {whole(topic("a", "231", "31", 1)), Wait, "REPLICAS_LAGGING", true,
 			notWhole + "replicas on broker 2 are not in sync in 1 partition of topic a.", "Wait until replicas on broker 2 are back in sync."},
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
-			"Start broker 4. Wait until every broker runs. Wait until every partition has a leader, and reassignments have finished." +
-				" If broker 4 will not return, add --ignore-broker 4."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is whole, apart from your exceptions: coordsvc ignored broker 4.", ""},
+			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
+				" To go on without broker 4, add --ignore-broker 4; its partitions then stay under-replicated."},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, apart from your exceptions: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
-			notWhole + "broker 4 is not running.", "Wait until every broker runs."},
+			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
-			notWhole + "controller 9 is down or behind the quorum.", "Wait until controller 9 runs and has caught up."},
+			notWhole + "controller 9 is down or lagging behind the quorum leader.", "Wait until controller 9 is up and has caught up."},
 		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
-			"The cluster is not whole, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
+			"The cluster is not healthy, because there is no response from broker 3, which Kafka still lists.",
+			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
 	})
 }
 
@@ -279,7 +279,7 @@ func TestPatternsDoNotRevealNames(t *testing.T) {
 		require.Equal(t, notSafe+"1 partition of 1 topic would go offline.", r.Message)
 		require.Contains(t, r.Advice, "--ignore-topic PATTERN")
 		require.Empty(t, r.Topics.Worst)
-		require.Equal(t, []string{"The pattern " + pattern + " matches no topic whose name the policy of coordsvc lets you see."}, r.Warnings)
+		require.Equal(t, []string{"The pattern " + pattern + " matches no topic whose name coordsvc's policy lets you see."}, r.Warnings)
 	}
 	require.Equal(t, Safe, ask("*").Verdict)
 	require.Empty(t, ask("*").Ignored.Topics.Names)
@@ -289,7 +289,7 @@ func TestWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that this role moves only once.",
-		"Kafka does not show the rack of controllers 8 and 9. Name each controller that stops with the rack.",
+		"Kafka doesn't report the rack of controllers 8 and 9. If a controller is in this rack, name it too.",
 		"The ignored broker 3 is running.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)

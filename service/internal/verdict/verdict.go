@@ -1,4 +1,4 @@
-// Package verdict decides whether brokers may stop, or whether a cluster is whole, and says why. It
+// Package verdict decides whether brokers may stop, or whether a cluster is healthy, and says why. It
 // does no I/O: package inspect reads the facts. The API, the terminal and the console only show the report.
 //
 //	rules.go       the rules; add a new one here
@@ -39,7 +39,7 @@ const (
 	Safe Verdict = iota + 1
 	// Wait means that nothing would fail, but the cluster has not settled.
 	Wait
-	// Unknown means that coordsvc could not see a fact that decides.
+	// Unknown means that coordsvc could not check a fact that decides.
 	Unknown
 	// NotSafe means that something would fail.
 	NotSafe
@@ -167,9 +167,9 @@ func (r *Report) decide() {
 		r.Advice = start + strings.ReplaceAll(r.Advice, start, "")
 	}
 	if !r.WaitingHelps {
-		r.Advice += " Waiting does not help."
+		r.Advice += " Waiting will not help."
 	} else if r.Verdict == Wait && r.down != nil {
-		r.Advice += fmt.Sprintf(" If %s will not return, add --ignore-broker %s.", english.Brokers(r.down), commas(r.down))
+		r.Advice += " " + goOnWithout(english.Brokers(r.down), r.down)
 	}
 }
 
@@ -198,7 +198,7 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 func (r *Report) proviso() string {
 	switch {
 	case r.NotChecked != nil:
-		return " as far as coordsvc can see"
+		return " as far as coordsvc can tell"
 	case r.Ignored.String() != "":
 		return ", apart from your exceptions"
 	default:
@@ -219,11 +219,14 @@ func (r *Report) limits() string {
 }
 
 func (r *Report) wholeCause() string {
-	running := english.Count(len(r.facts.Brokers), "broker") + english.Form(len(r.facts.Brokers), " runs", " run")
-	if r.copying {
-		return running + ", and only replicas that a reassignment adds are behind"
+	up := fmt.Sprintf("all %d brokers are up", len(r.facts.Brokers))
+	if len(r.facts.Brokers) == 1 {
+		up = "its only broker is up"
 	}
-	return running + ", and no replica lags"
+	if r.copying {
+		return up + ", and only the new replicas of a reassignment are still catching up"
+	}
+	return up + ", and all replicas are in sync"
 }
 
 func (r *Report) safeCause() string {
@@ -233,10 +236,10 @@ func (r *Report) safeCause() string {
 	case r.Brokers == nil:
 		return "the quorum keeps its majority"
 	case moving != nil:
-		return moving.String() + " will get another coordinator"
+		return moving.String() + " will move to another coordinator"
 	case slices.ContainsFunc(r.facts.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }):
 		return "no coordinator changes"
 	default:
-		return "the cluster has no internal topic yet, so no broker coordinates a key"
+		return "the cluster has no consumer groups or transactions yet"
 	}
 }

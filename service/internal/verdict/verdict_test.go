@@ -128,7 +128,7 @@ func checkRulings(t *testing.T, rulings map[string]ruling) {
 			require.Equal(t, c.waitingHelps, c.got.WaitingHelps)
 			require.Equal(t, c.message, c.got.Message)
 			if c.verdict != Safe && !c.waitingHelps {
-				c.advice += " Waiting does not help."
+				c.advice += " Waiting will not help."
 			}
 			require.Equal(t, c.advice, c.got.Advice)
 			checkSummary(t, c.got)
@@ -144,53 +144,53 @@ func TestRules(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-topic __consumer_offsets."
 	checkRulings(t, map[string]ruling{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
 		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
 			"It is safe to stop broker 2: no coordinator changes.", ""},
 		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
-			"It is safe to stop broker 2: at least 1,000 groups in 1 partition will get another coordinator.", ""},
+			"It is safe to stop broker 2: at least 1,000 groups in 1 partition will move to another coordinator.", ""},
 		"no topic": {judge(two, noTopic), Safe, "", false,
-			"It is safe to stop broker 2: the cluster has no internal topic yet, so no broker coordinates a key.", ""},
+			"It is safe to stop broker 2: the cluster has no consumer groups or transactions yet.", ""},
 		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
-			"Do not stop broker 2 yet, because the cluster has no controller now, so no leader can move.", "Wait until the cluster has elected a controller."},
+			"Do not stop broker 2 yet, because the cluster has no active controller, so Kafka can't elect leaders.", "Wait until the cluster has elected a controller."},
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
-			"Not safe to stop broker 2: no broker would remain.", "Start another broker first."},
+			"It is not safe to stop broker 2: no broker would remain.", "Start another broker first."},
 		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
-			"Wait before you stop broker 2: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading keys.",
-			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has loaded its keys."},
+			"Wait before you stop broker 2: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading coordinator partitions.",
+			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has finished loading."},
 		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if its process hangs."},
+			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
 		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
-			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
 		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
-			"Not safe to stop brokers 2 and 3 together: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time."},
+			"It is not safe to stop brokers 2 and 3 together: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time."},
 		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
-			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
 			"Give topic __consumer_offsets more replicas" + accept},
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
-			"Not safe to stop broker 2: 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 500 groups in 1 partition could not commit.",
 			"Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
 		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
-			NotSafe, "NO_COORDINATOR", false, "Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			NotSafe, "NO_COORDINATOR", false, "It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
 			"Start broker 3. Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
 		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent, noQuorum), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
 		"a gap without a rule": {judge(two, func(c *cluster) {
 			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
-		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not see the racks.", "Upgrade Kafka."},
+		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
 		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
 			"Wait before you stop broker 2: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
-			"Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync. If broker 3 will not return, add --ignore-broker 3."},
+			"Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync. To go on without broker 3, add --ignore-broker 3; its partitions then stay under-replicated."},
 		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,
-			"Not safe to stop broker 2: 1 partition already has no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
+			"It is not safe to stop broker 2: 1 partition already has no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
 		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will get another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
 		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
-			"Not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
 			"Add the listener that coordsvc uses to broker 3, or connect coordsvc to a listener that every broker has."},
 		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
 			unknown + "the partitions of __consumer_offsets are not visible.",
@@ -199,7 +199,7 @@ func TestRules(t *testing.T) {
 			unknown + "min.insync.replicas of __consumer_offsets is not visible.",
 			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic."},
 		"Redpanda": {judge(two, noTopic, func(c *cluster) { c.view.Redpanda = true }), Unknown, "REDPANDA", false,
-			unknown + "this cluster is Redpanda, which assigns keys to partitions by rules of its own.", "Check the cluster with the tools of Redpanda."},
+			unknown + "this cluster is Redpanda, which chooses coordinators differently from Kafka.", "Check the cluster with Redpanda's own tools."},
 	})
 }
 

@@ -17,10 +17,10 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that this role moves only once.")
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
-		list = append(list, "Kafka does not show the rack of "+english.Nodes(others, others)+". Name each controller that stops with the rack.")
+		list = append(list, "Kafka doesn't report the rack of "+english.Nodes(others, others)+". If a controller is in this rack, name it too.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
-		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " runs, it lacks", " run, they lack")+" the listener that coordsvc uses, and waiting does not help.")
+		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it lacks", " are running, they lack")+" the listener that coordsvc uses, and waiting will not help.")
 	}
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
@@ -49,7 +49,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 		}
 		for _, f := range failures {
 			if indexes := failing[f.health]; indexes != nil {
-				list = append(list, "The keys in "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
+				list = append(list, "The clients of "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func (s *Stop) oneReplicaWarnings() []string {
 	if t.partitions == 0 {
 		return nil
 	}
-	return []string{t.String() + english.Form(t.partitions, " has", " have") + " only one replica, so keys lose their coordinator when one broker stops. " +
+	return []string{t.String() + english.Form(t.partitions, " has", " have") + " only one replica, so stopping a single broker leaves clients without a coordinator. " +
 		partitions.OneReplicaAdvice}
 }
 
@@ -86,7 +86,7 @@ func (s *Stop) unusedPatterns() (list []string) {
 	for _, pattern := range filter(distinct(s.IgnoreTopics), func(pattern string) bool { return !s.used[pattern] }) {
 		warning := "The pattern " + pattern + " matches no topic."
 		if s.MaySee != nil {
-			warning = "The pattern " + pattern + " matches no topic whose name the policy of coordsvc lets you see."
+			warning = "The pattern " + pattern + " matches no topic whose name coordsvc's policy lets you see."
 		}
 		if strings.Contains(pattern, ".*") {
 			warning += " It is not a regular expression: write * for any text."
