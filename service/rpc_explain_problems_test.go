@@ -183,7 +183,7 @@ func TestExplainFindsHeldOffsets(t *testing.T) {
 			layout := withGroup("consumer", c.state, assigned())
 			layout.Alter = onOffsets(func(p *kafkawire.FetchedOffset) { c.alter(p, count.Add(1)) })
 			e := explainInLayout(t.Context(), t, layout, coordsvcv1.KeyType_GROUP, "g")
-			require.Equal(t, c.problem, strings.Contains(e.GetDescription().GetProblem(), "an open transaction holds (error 88"), e)
+			require.Equal(t, c.problem, strings.Contains(e.GetDescription().GetProblem(), "in an open transaction (error 88"), e)
 			require.Equal(t, c.problem, strings.Contains(e.GetCommand(), "keys -t transaction --state Ongoing"))
 			require.Equal(t, c.gap == "", e.GetGaps() == nil, e)
 			require.Contains(t, fmt.Sprint(e.GetGaps()), c.gap)

@@ -37,7 +37,7 @@ func TestClustersAtTheTerminal(t *testing.T) {
 		{"lookup --cluster prod-eu orders", exitOK, "(?m)^orders +127.0.0.1:", "^$"},
 		{"lookup orders", exitUsage, "^$", "^coordsvc: --cluster: the settings have several clusters; choose one of them: Prod-EU, gone\n$"},
 		{"lookup --cluster prod orders", exitUsage, "^$", `^coordsvc: --cluster: there is no cluster "prod"; the settings have Prod-EU, gone\n$`},
-		{"lookup --cluster gone --bootstrap-server b:1 orders", exitUsage, "^$", "^coordsvc: --kafka-brokers is not for the cluster gone of the settings file; give --kafka-brokers without --cluster\n$"},
+		{"lookup --cluster gone --bootstrap-server b:1 orders", exitUsage, "^$", "^coordsvc: --kafka-brokers can't be combined with the cluster gone from the settings file; give --kafka-brokers without --cluster\n$"},
 		{"brokers --cluster gone --timeout 5s", exitUnreachable, "127.0.0.1:1 +down", "^$"},
 	} {
 		got := call{args: strings.Fields(c.args), env: env}.run(t)

@@ -90,7 +90,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		{"keys -t transaction -b 2", `{}`, 0, `Found no transactional id that matches.\n$`},
 		{"keys -o name", `{}`, 0, `^$`},
 		{"keys -o json", `{"keys":[{"key":"\u202e\u009b\udb40\udc01ö"}]}`, 0, `"key":"\\u202e\\u009b\\udb40\\udc01ö"`},
-		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list lacks 1 key`},
+		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
 		{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
 	} {
 		got := coordsvc(t, append(wordsOf(c.command), "--server", responding(t, http.StatusOK, c.body))...)

@@ -83,5 +83,5 @@ func TestCoordinatorIDs(t *testing.T) {
 	require.Equal(t, "2147483646 in client logs means broker 1: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key",
 		coordinatorIDHint(2147483646))
 	require.Len(t, keyHints(keys), 2)
-	require.Contains(t, keyHints([]askedKey{{key: ""}})[0], "was a variable not set?")
+	require.Contains(t, keyHints([]askedKey{{key: ""}})[0], "is a shell variable unset?")
 }

@@ -124,7 +124,7 @@ func TestBrokersByHostAndRack(t *testing.T) {
 		"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
 		"ok-to-stop 1,2,":       "It is not safe to stop brokers 1 and 2 together in",
 		"ok-to-stop --rack a,c": "It is not safe to stop brokers 1 and 3 together in",
-		"is-whole " + second:    "Cluster coordsvc-demo is healthy: 3 brokers run",
+		"is-whole " + second:    "Cluster coordsvc-demo is healthy: all 3 brokers are up",
 		"is-whole 7 kafka-8":    "Cluster coordsvc-demo is not healthy, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
 	} {
 		require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
@@ -135,7 +135,7 @@ func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
 	t.Parallel()
 	got := startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")
 	require.Equal(t, exitFailed, got.code, got)
-	require.Contains(t, got.err, "Waiting cannot help")
+	require.Contains(t, got.err, "Waiting will not help")
 	require.Contains(t, got.out, "--ignore-topic scratch")
 	require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
 }

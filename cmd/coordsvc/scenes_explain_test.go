@@ -36,7 +36,7 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 func TestScenesOfExplain(t *testing.T) {
 	t.Parallel()
 	const (
-		repair  = `has only one replica, so its keys have no coordinator while that broker is down. See "Add replicas to an internal topic"`
+		repair  = `has only one replica, so it has no coordinator while that broker is down. To add replicas, see https://`
 		awaited = `waiting for member "stuck-2" on 192.0.2.2 to give up partitions`
 	)
 	groups := []string{"billing-daily", "orders"}
@@ -69,7 +69,7 @@ func TestScenesOfExplain(t *testing.T) {
 		"one replica, one down": {
 			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost: Rescue its disk", "its only replica"},
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost, rescue its disk", "its only replica"},
 			},
 		},
 	} {

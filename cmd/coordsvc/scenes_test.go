@@ -76,7 +76,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"explain billing-daily", "SERVING", exitOK, "commits fail as soon as one in-sync replica does", "commits fail as soon as one in-sync replica does"},
+		{"explain billing-daily", "SERVING", exitOK, "commits will fail as soon as one in-sync replica goes down", "commits will fail as soon as one in-sync replica goes down"},
 	},
 	"hidden-topic": {
 		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic that ACLs hide", "--topic '*'"},
@@ -100,7 +100,7 @@ var scenes = map[string][]sceneRow{
   - The quorum has 2 of its 3 voters.
 Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
 
-If broker 1 is permanently lost: --ignore-broker restores no replica. See "Replace a broker that is permanently lost"`, "is not healthy"},
+If broker 1 is permanently lost, replace it as described at https://`, "is not healthy"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
   - 20 groups in 150 partitions could not commit.
@@ -109,12 +109,12 @@ Start broker 1.
 `, "NOT SAFE to stop broker 2"},
 	},
 	"one-replica": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so stopping a single broker leaves clients without a coordinator. See "Add replicas`, "Add replicas to an internal topic"},
-		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "Add replicas to an internal topic"},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so stopping a single broker leaves clients without a coordinator. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
+		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
 		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost: Rescue its disk", "its only replica on broker 2"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, rescue its disk", "its only replica on broker 2"},
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "because broker 2 is down.", "Start broker 2."},
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
@@ -131,7 +131,7 @@ Start broker 1.
 		{"explain billing-daily", "UNREACHABLE", exitFailed, "the controller quorum has just heard from it", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
-		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no internal topic yet", "SAFE to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
 		{"explain orders", "TOPIC_MISSING", exitFailed, "__consumer_offsets does not exist", "orders has no coordinator yet"},
 	},
 	"hidden": {
@@ -147,7 +147,7 @@ Start broker 1.
 		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "Grant coordsvc DESCRIBE_CONFIGS", "--operation DescribeConfigs"},
 	},
 	"redpanda": {
-		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "the tools of Redpanda", "UNKNOWN whether broker 2 may stop"},
+		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "Redpanda's own tools", "UNKNOWN whether broker 2 may stop"},
 	},
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
@@ -166,17 +166,17 @@ Start broker 1.
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
 		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 3 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "keys in __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
-		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting does not help", "WAIT before you stop broker 3"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "clients of __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting will not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
-		{"brokers", "DISK_FAILED", exitFailed, "Repair the disk", "Repair the disk"}, // not the first call: ListBrokers does not wait for a first connection
+		{"brokers", "DISK_FAILED", exitFailed, "Find the failed disk", "Find the failed disk"}, // not the first call: ListBrokers does not wait for a first connection
 		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
-		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nRepair the disk", "Repair the disk"},
+		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nFind the failed disk", "Find the failed disk"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
-		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nRepair the disk", "Repair the disk"},
-		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Repair the disk"},
+		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nFind the failed disk", "Find the failed disk"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Find the failed disk"},
 	},
 	"frozen": {
 		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The controller quorum", "Start brokers 1 and 3"},

@@ -42,6 +42,6 @@ func TestWaitEndsIfItLosesARequestForZooKeeper(t *testing.T) {
 	require.Equal(t, exitFailed, got.code, got)
 	require.Contains(t, got.out, "ZooKeeper is probably down")
 	require.Contains(t, got.out, "Then run this command again.")
-	require.Contains(t, got.err, "do not repeat this command while ZooKeeper is down")
+	require.Contains(t, got.err, "don't repeat this command while ZooKeeper is down")
 	require.EqualValues(t, 1, held.Load())
 }

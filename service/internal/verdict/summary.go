@@ -57,7 +57,7 @@ func (r *Report) Summary() Summary {
 		s.Action = r.startAdvice() + s.Action
 	}
 	s.Down = r.down
-	s.Leaderless = r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless()
+	s.Leaderless = r.hasLeaderless()
 	return s
 }
 
@@ -175,7 +175,7 @@ func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
 	switch {
 	case lead.toStart != nil && r.Verdict == Wait:
-		return lead.action + " " + goOnWithout(english.Form(len(lead.toStart), "it", "them"), lead.toStart)
+		return lead.action + " " + r.goOnWithout(english.Form(len(lead.toStart), "it", "them"), lead.toStart)
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
 	case lead.WaitingHelps:
@@ -188,8 +188,17 @@ func (r *Report) action(lead Reason) string {
 }
 
 // goOnWithout returns the advice for brokers that will not come back soon. who names them.
-func goOnWithout(who string, nodes []int32) string {
-	return fmt.Sprintf("To go on without %s, add --ignore-broker %s; %s partitions then stay under-replicated.", who, commas(nodes), english.Form(len(nodes), "its", "their"))
+func (r *Report) goOnWithout(who string, nodes []int32) string {
+	state := "under-replicated"
+	if r.hasLeaderless() {
+		state = "offline or under-replicated"
+	}
+	return fmt.Sprintf("To go on without %s, add --ignore-broker %s; %s partitions then stay %s.", who, commas(nodes), english.Form(len(nodes), "its", "their"), state)
+}
+
+// hasLeaderless reports whether a partition of any topic has no leader now.
+func (r *Report) hasLeaderless() bool {
+	return r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless()
 }
 
 // sentence returns a clause as a sentence. Names keep their lower case.

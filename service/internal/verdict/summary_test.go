@@ -90,8 +90,9 @@ func TestSummaries(t *testing.T) {
 
 // Another reason comes first here, because waiting doesn't help against it.
 func TestEveryAdviceToStartMentionsAHungProcess(t *testing.T) {
-	hangs := func(c *cluster) { c.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true}) }
-	r := judge(two, topic("a", "24", "2", 1), topic("b", "2", "2", 1), hangs)
+	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
+	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true})
+	r := j.Stop(two)
 	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
 	require.Contains(t, r.Summary().Action, want)
 	require.Contains(t, r.Advice, want)

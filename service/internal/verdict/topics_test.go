@@ -125,7 +125,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
 			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
-			unknown + "it cannot see 2 topics that ACLs hide, and the controller quorum is not visible.",
+			unknown + "it could not check 2 topics that ACLs hide, and the controller quorum is not visible.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
@@ -140,7 +140,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
 			unknown + "it could not check min.insync.replicas of topic a.", "Grant more." + accept},
 		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
-			unknown + "it cannot see the default min.insync.replicas of every broker.",
+			unknown + "it could not check the default min.insync.replicas of every broker.",
 			askAgain},
 		"an overdue request": {judge(two, func(c *cluster) { c.TopicsNotSeen = inspect.Cause{Text: "it is overdue", Failed: true, Overdue: true} }),
 			Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check the user topics.",

@@ -169,7 +169,7 @@ func (r *Report) decide() {
 	if !r.WaitingHelps {
 		r.Advice += " Waiting will not help."
 	} else if r.Verdict == Wait && r.down != nil {
-		r.Advice += " " + goOnWithout(english.Brokers(r.down), r.down)
+		r.Advice += " " + r.goOnWithout(english.Brokers(r.down), r.down)
 	}
 }
 
