@@ -7,26 +7,25 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
 const troubleshooting = "../docs/troubleshooting.md"
 
-// alertRow finds the anchor and the name in a row that has a meaning and a first step.
-var alertRow = regexp.MustCompile("(?m)^\\| <a id=\"(\\w+)\"></a>`(\\w+)` \\| [^|]+ \\| [^|]+ \\|$")
+var (
+	runbookParts = regexp.MustCompile(`(?s)^\n\*\*Meaning\.\*\* .+\n\*\*Impact\.\*\* .+\n\*\*Diagnosis\.\*\* .+\n\*\*Mitigation\.\*\* .+`)
+	alertName    = regexp.MustCompile(`\bCoordsvc[A-Z]\w+`)
+	// commandOrMetric matches what an alert's description tells the reader to run or to look at.
+	commandOrMetric = regexp.MustCompile("`coordsvc [a-z -]+|coordsvc_[a-z_]+")
+)
 
-// TestAlertsHaveRunbooks checks that each alert links to its own row, and that each row has an alert.
+// TestAlertsHaveRunbooks checks that each alert links to a runbook with all four parts, that the runbook
+// has the commands and metrics from the alert's description, and that the page names no other alerts.
 func TestAlertsHaveRunbooks(t *testing.T) {
 	const publicPage = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md"
 	page, err := os.ReadFile(troubleshooting)
 	require.NoError(t, err)
-	var rows []string
-	for _, row := range alertRow.FindAllStringSubmatch(string(page), -1) {
-		anchor, alert := row[1], row[2]
-		require.Equal(t, strings.ToLower(alert), anchor)
-		rows = append(rows, alert)
-	}
-
 	content, err := os.ReadFile("../deploy/prometheus/coordsvc.rules.yaml")
 	require.NoError(t, err)
 	var file struct {
@@ -41,20 +40,30 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	var alerts []string
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {
-			require.Equal(t, publicPage+"#"+strings.ToLower(rule.Alert), rule.Annotations["runbook_url"], rule.Alert)
 			alerts = append(alerts, rule.Alert)
+			assert.Equal(t, publicPage+"#"+strings.ToLower(rule.Alert), rule.Annotations["runbook_url"], rule.Alert)
+			_, rest, found := strings.Cut(string(page), "\n### "+rule.Alert+"\n")
+			require.True(t, found, "%s needs a section in docs/troubleshooting.md", rule.Alert)
+			runbook, _, _ := strings.Cut(rest, "\n##")
+			assert.Regexp(t, runbookParts, runbook, rule.Alert)
+			for _, hint := range commandOrMetric.FindAllString(rule.Annotations["description"], -1) {
+				assert.Contains(t, runbook, hint, rule.Alert)
+			}
 		}
 	}
 	require.NotEmpty(t, alerts)
-	require.ElementsMatch(t, alerts, rows, "each alert needs one row in docs/troubleshooting.md")
+	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// TestRepairsKeepTheirHeadings guards the headings that messages of the program name.
+// TestRepairsKeepTheirHeadings guards the anchors that messages link to, including those of earlier versions.
 func TestRepairsKeepTheirHeadings(t *testing.T) {
 	require.Subset(t, anchorsOf(t, troubleshooting), []string{
 		"add-replicas-to-an-internal-topic",
-		"replace-a-broker-that-is-gone-for-good",
+		"replace-a-permanently-lost-broker",
 		"repair-a-failed-disk",
 		"partitions-were-added-to-an-internal-topic",
 	})
+	page, err := os.ReadFile(troubleshooting)
+	require.NoError(t, err)
+	require.Contains(t, string(page), `<a id="replace-a-broker-that-is-gone-for-good"></a>`)
 }

@@ -1,8 +1,8 @@
-# promtool test rules: for each alert a case in which it fires, and one close to it in which it does not.
+# Tests for "promtool test rules". Each alert has a case in which it fires, and a similar case in which it doesn't.
 rule_files: [coordsvc.rules.yaml]
 evaluation_interval: 1m
 tests:
-  - name: all is well
+  - name: everything is healthy
     interval: 1m
     input_series:
       - {series: 'coordsvc_build_info{job="c",instance="a"}', values: '1x60'}
@@ -10,7 +10,7 @@ tests:
       - {series: 'coordsvc_ready{job="c",instance="b"}', values: '1x60'}
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="OK"}', values: '0+6000x60'}
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="UNAVAILABLE"}', values: '0+60x60'} # 1 %
-      - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="INVALID_ARGUMENT"}', values: '0+6000x60'} # the callers' own
+      - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="INVALID_ARGUMENT"}', values: '0+6000x60'} # invalid requests
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="other",code="UNAVAILABLE"}', values: '0+60000x60'} # probes
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="RESOURCE_EXHAUSTED"}', values: '0+1x60'}
       - {series: 'coordsvc_keys_total{job="c",instance="a",key_type="GROUP",outcome="FOUND"}', values: '0+6000x60'}
@@ -44,7 +44,7 @@ tests:
       - {eval_time: 55m, alertname: CoordsvcConnectionsExhausted}
       - {eval_time: 55m, alertname: CoordsvcCertificateEnds}
 
-  - name: partitions behind keys fail while nobody looks up a key
+  - name: coordinator partitions fail while nobody looks up a key
     interval: 1m
     input_series:
       - {series: 'coordsvc_key_partitions{job="c",instance="a",cluster="eu",key_type="GROUP",state="no_coordinator"}', values: '0x4 16x10 0x10'}
@@ -61,20 +61,24 @@ tests:
           - exp_labels: {severity: critical, job: c, cluster: eu, key_type: GROUP}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionswithoutcoordinator
-              summary: 16 partitions behind GROUP keys have no coordinator (cluster eu)
-              description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
+              summary: No leader is available for 16 group coordinator partitions (cluster eu)
+              description: >-
+                The consumer groups or transactional producers on these partitions have no coordinator, so they are stalled. Run
+                `coordsvc is-whole` to see which brokers are down, and start them.
       - eval_time: 9m
         alertname: CoordsvcCommitsFail
         exp_alerts:
           - exp_labels: {severity: critical, job: c, key_type: TRANSACTION}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccommitsfail
-              summary: Commits fail in 34 partitions behind TRANSACTION keys
-              description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
+              summary: Commits are failing on 34 transaction coordinator partitions
+              description: >-
+                These partitions have fewer in-sync replicas than min.insync.replicas, or a dead broker is still in their ISR. Run
+                `coordsvc partitions --problems` to see which replicas are missing.
       - {eval_time: 20m, alertname: CoordsvcPartitionsWithoutCoordinator}
       - {eval_time: 20m, alertname: CoordsvcCommitsFail}
 
-  - name: brokers run, but do not do their work
+  - name: brokers are up, but a partition, the quorum and a disk fail
     interval: 1m
     input_series:
       - {series: 'coordsvc_key_partitions{job="c",instance="a",key_type="GROUP",state="not_served"}', values: '0x4 1x10 0x10'}
@@ -90,18 +94,20 @@ tests:
           - exp_labels: {severity: critical, job: c, key_type: GROUP}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionsnotserved
-              summary: The leaders of 1 partitions behind GROUP keys do not serve them
-              description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
+              summary: Kafka is not serving 1 group coordinator partition
+              description: >-
+                These partitions have a leader, but it is still loading them, rejects requests for them, or doesn't respond to coordsvc.
+                Run `coordsvc partitions --problems` to see the cause before you restart a broker.
       - eval_time: 9m
         alertname: CoordsvcNoQuorum
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnoquorum
-              summary: The quorum of the controllers or ZooKeeper does not respond (cluster eu)
+              summary: Kafka has lost its controller quorum or ZooKeeper (cluster eu)
               description: >-
-                No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
-                After a long outage of ZooKeeper, run coordsvc is-whole --server URL to end this alert.
+                Kafka can't elect leaders, so any further broker failure takes partitions offline. Run `coordsvc is-whole --server URL`
+                to see which nodes are down, and start them. Don't restart any other broker until then.
       - eval_time: 9m
         alertname: CoordsvcDiskFailed
         exp_alerts:
@@ -109,12 +115,14 @@ tests:
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdiskfailed
               summary: A log directory of broker 2 has failed
-              description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
+              description: >-
+                The replicas in this directory stay offline until you repair the disk and restart the broker. Run `coordsvc is-whole` to
+                see what is affected. Don't erase the disk while any partition has no leader.
       - {eval_time: 20m, alertname: CoordsvcPartitionsNotServed}
       - {eval_time: 20m, alertname: CoordsvcNoQuorum}
       - {eval_time: 20m, alertname: CoordsvcDiskFailed}
 
-  - name: one of two clusters is gone
+  - name: one of two clusters is unreachable
     interval: 1m
     input_series:
       - {series: 'coordsvc_brokers{job="c",instance="a",reachable="true",cluster="eu"}', values: '3x5 0x20'}
@@ -131,37 +139,37 @@ tests:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
-              summary: No instance of c reaches the Kafka cluster eu
+              summary: No instance of c can reach Kafka cluster eu
               description: >-
-                Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster=eu has
-                each broker's last error.
+                Calls for this cluster fail, but calls for other clusters are not affected. Run `coordsvc brokers --server URL --cluster
+                eu` to see the last error for each broker.
       - eval_time: 25m
         alertname: CoordsvcClusterUnreachable
         exp_alerts:
           - exp_labels: {severity: critical, job: c, cluster: eu}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
-              summary: No instance of c reaches the Kafka cluster eu
+              summary: No instance of c can reach Kafka cluster eu
               description: >-
-                Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster=eu has
-                each broker's last error.
+                Calls for this cluster fail, but calls for other clusters are not affected. Run `coordsvc brokers --server URL --cluster
+                eu` to see the last error for each broker.
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
-              summary: No instance of c reaches the Kafka cluster in kafka.brokers
+              summary: No instance of c can reach the Kafka cluster in kafka.brokers
               description: >-
-                Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster= has
-                each broker's last error.
+                Calls for this cluster fail, but calls for other clusters are not affected. Run `coordsvc brokers --server URL` to see
+                the last error for each broker.
       - eval_time: 25m
         alertname: CoordsvcNoCoordinator
         exp_alerts:
           - exp_labels: {severity: warning, job: c, cluster: eu}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
-              summary: Kafka has no coordinator for 600 keys that callers of c (cluster eu) looked up in ten minutes
+              summary: 600 lookups in c failed with COORDINATOR_NOT_AVAILABLE in 10 minutes (cluster eu)
               description: >-
-                Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
-                it says why there is no coordinator, and which broker to start.
+                Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
+                `coordsvc explain` with one of them to find out why.
 
   - name: nothing is scraped
     interval: 1m
@@ -174,10 +182,10 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcabsent
-              summary: Prometheus scrapes no instance of coordsvc
+              summary: Prometheus isn't scraping any coordsvc instance
               description: >-
-                Nothing runs, or the admin port (:8081 unless set otherwise) is not scraped. Leave this rule out where coordsvc
-                is not always there.
+                Either coordsvc isn't running, or Prometheus can't scrape its admin port (8081 by default). No other coordsvc alert can
+                fire until this is fixed. Check the targets in Prometheus.
 
   - name: one instance is not ready, then all
     interval: 1m
@@ -194,7 +202,9 @@ tests:
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnotready
               summary: a is not ready
-              description: No broker has answered this instance for ten minutes, while others may be well. Look at the network between it and the brokers.
+              description: >-
+                This instance has not reached any broker for 10 minutes. If other instances are ready, check its network and its
+                credentials. Run `coordsvc brokers --server URL` against it to see the errors.
       - eval_time: 35m
         alertname: CoordsvcDown
         exp_alerts:
@@ -203,8 +213,8 @@ tests:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdown
               summary: No instance of c is ready
               description: >-
-                No broker has answered any instance for two minutes, or all are stopping. Calls fail with BROKER_UNREACHABLE.
-                See GET /v1/brokers for each broker's last error, and BROKER_UNREACHABLE in docs/errors.md.
+                No instance has reached a Kafka broker for 2 minutes, or all instances are shutting down, so lookups fail. Run `coordsvc
+                brokers --server URL` to see the last error for each broker.
 
   - name: calls and keys fail, slowly
     interval: 1m
@@ -226,18 +236,20 @@ tests:
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccallsfail
-              summary: 10% of the calls of c fail
-              description: Through no fault of the callers. The log lines of the calls carry the reason; docs/errors.md has a section for each.
+              summary: 10% of the calls to c are failing
+              description: >-
+                These are server errors and timeouts, not invalid requests. coordsvc logs the reason for each failed call, and
+                https://github.com/coordsvc/coordsvc/blob/main/docs/errors.md has the fix for each reason.
       - eval_time: 15m
         alertname: CoordsvcKeysFail
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvckeysfail
-              summary: 25% of the keys asked of c are not found
+              summary: 25% of the coordinator lookups in c are failing
               description: >-
-                sum by (outcome) (rate(coordsvc_keys_total[10m])) says why: COORDINATOR_NOT_AVAILABLE points at the internal topics,
-                GROUP_AUTHORIZATION_FAILED at an ACL that is missing. docs/errors.md has a section for each.
+                Callers get an error instead of a coordinator for these keys. The outcome label of coordsvc_keys_total shows the reason,
+                and https://github.com/coordsvc/coordsvc/blob/main/docs/errors.md has the fix for each reason.
       - {eval_time: 9m, alertname: CoordsvcNoCoordinator}
       - eval_time: 15m
         alertname: CoordsvcNoCoordinator
@@ -245,18 +257,20 @@ tests:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
-              summary: Kafka has no coordinator for 250 keys that callers of c looked up in ten minutes
+              summary: 250 lookups in c failed with COORDINATOR_NOT_AVAILABLE in 10 minutes
               description: >-
-                Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
-                it says why there is no coordinator, and which broker to start.
+                Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
+                `coordsvc explain` with one of them to find out why.
       - eval_time: 15m
         alertname: CoordsvcSlow
         exp_alerts:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcslow
-              summary: One call of c in a hundred takes 4.75s or longer
-              description: Compare how long brokers take (coordsvc_exchange_duration_seconds) with the wait for connections (coordsvc_acquire_wait_seconds).
+              summary: The p99 latency of c is 4.75s
+              description: >-
+                The slowest 1% of calls take more than 2 seconds. To see where the time goes, compare the broker latency
+                (coordsvc_exchange_duration_seconds) with the wait for a connection (coordsvc_acquire_wait_seconds).
       - {eval_time: 10m, alertname: CoordsvcOverloaded}
       - eval_time: 30m
         alertname: CoordsvcOverloaded
@@ -264,15 +278,17 @@ tests:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
-              summary: c refuses 1 calls a second at a limit
-              description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
+              summary: c is rejecting calls because of a limit (1 per second)
+              description: >-
+                Either Kafka is slow and calls are piling up, or the instances get more load than their limits allow. The error message
+                and coordsvc_limits_met_total name the limit. Check the broker latency before you add instances.
 
-  - name: REST refuses what there is no memory for
+  - name: the REST port rejects requests for lack of memory
     interval: 1m
     input_series:
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="FindCoordinators",code="RESOURCE_EXHAUSTED"}', values: '0x60'}
       - {series: 'coordsvc_rest_refusals_total{job="c",instance="a",status="429"}', values: '0x10 0+120x50'}
-      - {series: 'coordsvc_rest_refusals_total{job="d",instance="a",status="400"}', values: '0+120x60'} # the callers' own
+      - {series: 'coordsvc_rest_refusals_total{job="d",instance="a",status="400"}', values: '0+120x60'} # invalid requests
     alert_rule_test:
       - {eval_time: 10m, alertname: CoordsvcOverloaded}
       - eval_time: 30m
@@ -281,10 +297,12 @@ tests:
           - exp_labels: {severity: warning, job: c}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
-              summary: c refuses 2 calls a second at a limit
-              description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
+              summary: c is rejecting calls because of a limit (2 per second)
+              description: >-
+                Either Kafka is slow and calls are piling up, or the instances get more load than their limits allow. The error message
+                and coordsvc_limits_met_total name the limit. Check the broker latency before you add instances.
 
-  - name: one failure in a quiet night is no alert
+  - name: a few failures on a quiet night fire no alert
     interval: 1m
     input_series:
       - {series: 'coordsvc_calls_total{job="c",instance="a",method="GetCoordinator",code="OK"}', values: '0+1x60'}
@@ -295,7 +313,7 @@ tests:
       - {eval_time: 40m, alertname: CoordsvcCallsFail}
       - {eval_time: 40m, alertname: CoordsvcKeysFail}
 
-  - name: Kafka is out of reach in part, or refuses
+  - name: a broker is unreachable, logins fail and queues fill up
     interval: 1m
     input_series:
       - {series: 'coordsvc_waiting_keys{job="c",instance="a"}', values: '900000x60'}
@@ -315,8 +333,10 @@ tests:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcwaitingkeysnearlimit
-              summary: a has 90% of the keys waiting that it lets wait
-              description: Brokers answer more slowly than callers ask. Beyond limits.max-waiting-keys calls are refused as OVERLOADED.
+              summary: The lookup queue of a is 90% full
+              description: >-
+                Lookups are arriving faster than the brokers answer them. When the queue reaches limits.max-waiting-keys, new lookups
+                fail with OVERLOADED. Check the broker latency in coordsvc_exchange_duration_seconds.
       - {eval_time: 9m, alertname: CoordsvcBrokerUnreachable}
       - eval_time: 11m
         alertname: CoordsvcBrokerUnreachable
@@ -324,24 +344,30 @@ tests:
           - exp_labels: {severity: warning, job: c, node: "2"}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcbrokerunreachable
-              summary: 2 instances of c cannot reach broker 2
-              description: The other brokers are asked instead. GET /v1/brokers has the broker's last error.
+              summary: 2 instances of c can't reach broker 2
+              description: >-
+                coordsvc sends its lookups to the other brokers instead. Run `coordsvc is-whole` to see whether the broker is down. If
+                it is up, `coordsvc brokers --server URL` shows the connection error.
       - eval_time: 20m
         alertname: CoordsvcConnectionsFail
         exp_alerts:
           - exp_labels: {severity: warning, job: c, outcome: sasl_failed}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
-              summary: Connections of c to brokers end with sasl_failed
-              description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
+              summary: New connections from c to brokers are failing with sasl_failed
+              description: >-
+                The TLS handshake, the SASL login or the API version negotiation fails. Open connections may still work. Run `coordsvc
+                brokers --server URL` to see the broker and the error.
       - eval_time: 20m
         alertname: CoordsvcConnectionsExhausted
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: a}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsexhausted
-              summary: a has no free connection 1 times a second
-              description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
+              summary: The connection pool of a is exhausted
+              description: >-
+                Lookups are delayed or fail because all connections to the brokers are busy. Check the broker latency in
+                coordsvc_exchange_duration_seconds, and raise pool.max-connections-per-broker only if the brokers have spare capacity.
       - {eval_time: 59m, alertname: CoordsvcCertificateEnds}
       - eval_time: 60m
         alertname: CoordsvcCertificateEnds
@@ -349,5 +375,23 @@ tests:
           - exp_labels: {severity: warning, job: c, instance: a, certificate: server}
             exp_annotations:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
-              summary: The certificate server of a ends in 2d 23h 20m 0s
-              description: Put a new one in place of the file; it is used without a restart.
+              summary: The server certificate of a expires in 2d 23h 20m 0s
+              description: >-
+                New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
+                without a restart.
+
+  - name: a certificate has expired
+    interval: 1m
+    input_series:
+      - {series: 'coordsvc_certificate_not_after_seconds{job="c",instance="a",cluster="eu",certificate="kafka"}', values: '60x80'}
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: CoordsvcCertificateEnds
+        exp_alerts:
+          - exp_labels: {severity: warning, job: c, instance: a, cluster: eu, certificate: kafka}
+            exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
+              summary: The kafka certificate of a has expired (cluster eu)
+              description: >-
+                New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
+                without a restart.

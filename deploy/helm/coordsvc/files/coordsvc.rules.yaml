@@ -1,8 +1,8 @@
-# Alerts for coordsvc. Tested: make test-alerts. What each metric means stands in docs/metrics.md.
+# Prometheus alerts for coordsvc. "make test-alerts" tests them, and each runbook_url leads to the alert's runbook.
 #
-# severity critical: callers get no answers; page somebody. warning: look at it today.
-# Thresholds fit a service of some calls a second and more; the rates below have a floor,
-# so that one failure in a quiet night is no alert.
+# A critical alert means that Kafka or coordsvc is failing, so page somebody. A warning can wait for working hours.
+# The thresholds suit a service with at least a few calls per second. The alerts on error ratios and latency also
+# need a minimum of traffic, so that a single failure on a quiet night doesn't fire them.
 groups:
   - name: coordsvc
     rules:
@@ -12,10 +12,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdown
-          summary: No instance of {{ $labels.job }} is ready
+          summary: "No instance of {{ $labels.job }} is ready"
           description: >-
-            No broker has answered any instance for two minutes, or all are stopping. Calls fail with BROKER_UNREACHABLE.
-            See GET /v1/brokers for each broker's last error, and BROKER_UNREACHABLE in docs/errors.md.
+            No instance has reached a Kafka broker for 2 minutes, or all instances are shutting down, so lookups fail. Run `coordsvc
+            brokers --server URL` to see the last error for each broker.
 
       - alert: CoordsvcAbsent
         expr: absent(coordsvc_build_info)
@@ -23,10 +23,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcabsent
-          summary: Prometheus scrapes no instance of coordsvc
+          summary: "Prometheus isn't scraping any coordsvc instance"
           description: >-
-            Nothing runs, or the admin port (:8081 unless set otherwise) is not scraped. Leave this rule out where coordsvc
-            is not always there.
+            Either coordsvc isn't running, or Prometheus can't scrape its admin port (8081 by default). No other coordsvc alert can
+            fire until this is fixed. Check the targets in Prometheus.
 
       - alert: CoordsvcNotReady
         expr: coordsvc_ready == 0
@@ -35,10 +35,12 @@ groups:
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnotready
           summary: "{{ $labels.instance }} is not ready"
-          description: No broker has answered this instance for ten minutes, while others may be well. Look at the network between it and the brokers.
+          description: >-
+            This instance has not reached any broker for 10 minutes. If other instances are ready, check its network and its
+            credentials. Run `coordsvc brokers --server URL` against it to see the errors.
 
       - alert: CoordsvcClusterUnreachable
-        # If no cluster has a name, CoordsvcDown fires.
+        # This alert needs named clusters. Without them, CoordsvcDown covers the same outage.
         expr: |
           max by (job, cluster) (coordsvc_brokers{reachable="true"}) == 0
           and on (job) group by (job) (coordsvc_brokers{cluster!=""})
@@ -46,10 +48,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcclusterunreachable
-          summary: No instance of {{ $labels.job }} reaches the Kafka cluster {{ or $labels.cluster "in kafka.brokers" }}
+          summary: "No instance of {{ $labels.job }} can reach {{ with $labels.cluster }}Kafka cluster {{ . }}{{ else }}the Kafka cluster in kafka.brokers{{ end }}"
           description: >-
-            Calls for this cluster fail, and those for the others do not. GET /v1/brokers?cluster={{ $labels.cluster }} has
-            each broker's last error.
+            Calls for this cluster fail, but calls for other clusters are not affected. Run `coordsvc brokers --server
+            URL{{ with $labels.cluster }} --cluster {{ . }}{{ end }}` to see the last error for each broker.
 
       - alert: CoordsvcCallsFail
         expr: |
@@ -60,8 +62,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccallsfail
-          summary: '{{ $value | humanizePercentage }} of the calls of {{ $labels.job }} fail'
-          description: Through no fault of the callers. The log lines of the calls carry the reason; docs/errors.md has a section for each.
+          summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.job }} are failing"
+          description: >-
+            These are server errors and timeouts, not invalid requests. coordsvc logs the reason for each failed call, and
+            https://github.com/coordsvc/coordsvc/blob/main/docs/errors.md has the fix for each reason.
 
       - alert: CoordsvcKeysFail
         expr: |
@@ -71,10 +75,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvckeysfail
-          summary: '{{ $value | humanizePercentage }} of the keys asked of {{ $labels.job }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} are not found'
+          summary: "{{ $value | humanizePercentage }} of the coordinator lookups in {{ $labels.job }} are failing{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
-            sum by (outcome) (rate(coordsvc_keys_total[10m])) says why: COORDINATOR_NOT_AVAILABLE points at the internal topics,
-            GROUP_AUTHORIZATION_FAILED at an ACL that is missing. docs/errors.md has a section for each.
+            Callers get an error instead of a coordinator for these keys. The outcome label of coordsvc_keys_total shows the reason,
+            and https://github.com/coordsvc/coordsvc/blob/main/docs/errors.md has the fix for each reason.
 
       - alert: CoordsvcNoCoordinator
         expr: sum by (job, cluster) (increase(coordsvc_keys_total{outcome="COORDINATOR_NOT_AVAILABLE"}[10m])) > 10
@@ -82,10 +86,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnocoordinator
-          summary: Kafka has no coordinator for {{ $value | humanize }} keys that callers of {{ $labels.job }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} looked up in ten minutes
+          summary: "{{ $value | humanize }} lookups in {{ $labels.job }} failed with COORDINATOR_NOT_AVAILABLE in 10 minutes{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
-            Their consumers or producers stand still, even if most keys are found. Run coordsvc explain with one of the keys:
-            it says why there is no coordinator, and which broker to start.
+            Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
+            `coordsvc explain` with one of them to find out why.
 
       - alert: CoordsvcPartitionsWithoutCoordinator
         expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="no_coordinator"}) > 0
@@ -93,8 +97,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionswithoutcoordinator
-          summary: "{{ $value }} partitions behind {{ $labels.key_type }} keys have no coordinator{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: The clients of their keys stand still. coordsvc partitions shows the partitions, and coordsvc brokers the brokers that are down.
+          summary: "No leader is available for {{ $value }} {{ $labels.key_type | toLower }} coordinator partition{{ if gt $value 1.0 }}s{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            The consumer groups or transactional producers on these partitions have no coordinator, so they are stalled. Run
+            `coordsvc is-whole` to see which brokers are down, and start them.
 
       - alert: CoordsvcCommitsFail
         expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="commits_fail"}) > 0
@@ -102,8 +108,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccommitsfail
-          summary: "Commits fail in {{ $value }} partitions behind {{ $labels.key_type }} keys{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: Too few replicas are in sync, or a dead one still counts as in sync. coordsvc partitions --problems shows the cause.
+          summary: "Commits are failing on {{ $value }} {{ $labels.key_type | toLower }} coordinator partition{{ if gt $value 1.0 }}s{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            These partitions have fewer in-sync replicas than min.insync.replicas, or a dead broker is still in their ISR. Run
+            `coordsvc partitions --problems` to see which replicas are missing.
 
       - alert: CoordsvcPartitionsNotServed
         expr: min by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
@@ -111,8 +119,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionsnotserved
-          summary: "The leaders of {{ $value }} partitions behind {{ $labels.key_type }} keys do not serve them{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: The leaders refuse the keys, are still loading, or do not respond to coordsvc. coordsvc partitions --problems shows which.
+          summary: "Kafka is not serving {{ $value }} {{ $labels.key_type | toLower }} coordinator partition{{ if gt $value 1.0 }}s{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            These partitions have a leader, but it is still loading them, rejects requests for them, or doesn't respond to coordsvc.
+            Run `coordsvc partitions --problems` to see the cause before you restart a broker.
 
       - alert: CoordsvcNoQuorum
         expr: max by (job, cluster) (coordsvc_quorum_up) == 0
@@ -120,10 +130,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcnoquorum
-          summary: "The quorum of the controllers or ZooKeeper does not respond{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          summary: "Kafka has lost its controller quorum or ZooKeeper{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
-            No leader can move, so the next broker that fails blocks writes. Start the controllers that are down, and stop no broker.
-            After a long outage of ZooKeeper, run coordsvc is-whole --server URL to end this alert.
+            Kafka can't elect leaders, so any further broker failure takes partitions offline. Run `coordsvc is-whole --server URL`
+            to see which nodes are down, and start them. Don't restart any other broker until then.
 
       - alert: CoordsvcDiskFailed
         expr: max by (job, cluster, node) (coordsvc_broker_disk_failed) > 0
@@ -132,7 +142,9 @@ groups:
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcdiskfailed
           summary: "A log directory of broker {{ $labels.node }} has failed{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: Its replicas stay offline until the disk is repaired and the broker restarts. coordsvc is-whole shows what fails.
+          description: >-
+            The replicas in this directory stay offline until you repair the disk and restart the broker. Run `coordsvc is-whole` to
+            see what is affected. Don't erase the disk while any partition has no leader.
 
       - alert: CoordsvcSlow
         expr: |
@@ -142,11 +154,13 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcslow
-          summary: One call of {{ $labels.job }} in a hundred takes {{ $value | humanizeDuration }} or longer
-          description: Compare how long brokers take (coordsvc_exchange_duration_seconds) with the wait for connections (coordsvc_acquire_wait_seconds).
+          summary: "The p99 latency of {{ $labels.job }} is {{ $value | humanizeDuration }}"
+          description: >-
+            The slowest 1% of calls take more than 2 seconds. To see where the time goes, compare the broker latency
+            (coordsvc_exchange_duration_seconds) with the wait for a connection (coordsvc_acquire_wait_seconds).
 
       - alert: CoordsvcOverloaded
-        # What the REST port refuses while it reads a request has not become a call.
+        # A request that the REST port rejects while reading it never counts as a call, so it has its own metric.
         expr: |
           sum by (job) (
             rate(coordsvc_calls_total{code="RESOURCE_EXHAUSTED"}[5m]) or rate(coordsvc_rest_refusals_total{status="429"}[5m])
@@ -155,8 +169,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcoverloaded
-          summary: "{{ $labels.job }} refuses {{ $value | humanize }} calls a second at a limit"
-          description: The message of each refusal names the limit and its setting, and so does coordsvc_limits_met_total. Kafka may be stalled, or there are more callers than instances.
+          summary: "{{ $labels.job }} is rejecting calls because of a limit ({{ $value | humanize }} per second)"
+          description: >-
+            Either Kafka is slow and calls are piling up, or the instances get more load than their limits allow. The error message
+            and coordsvc_limits_met_total name the limit. Check the broker latency before you add instances.
 
       - alert: CoordsvcWaitingKeysNearLimit
         expr: max by (job, instance, cluster) (coordsvc_waiting_keys / coordsvc_waiting_keys_limit) > 0.8
@@ -164,8 +180,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcwaitingkeysnearlimit
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the keys waiting that it lets wait{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: Brokers answer more slowly than callers ask. Beyond limits.max-waiting-keys calls are refused as OVERLOADED.
+          summary: "The lookup queue of {{ $labels.instance }} is {{ $value | humanizePercentage }} full{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            Lookups are arriving faster than the brokers answer them. When the queue reaches limits.max-waiting-keys, new lookups
+            fail with OVERLOADED. Check the broker latency in coordsvc_exchange_duration_seconds.
 
       - alert: CoordsvcBrokerUnreachable
         expr: count by (job, cluster, node) (coordsvc_broker_reachable{node!~"unknown|other"} == 0) > 0
@@ -173,8 +191,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcbrokerunreachable
-          summary: "{{ $value }} instances of {{ $labels.job }} cannot reach broker {{ $labels.node }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: The other brokers are asked instead. GET /v1/brokers has the broker's last error.
+          summary: "{{ $value }} instance{{ if gt $value 1.0 }}s{{ end }} of {{ $labels.job }} can't reach broker {{ $labels.node }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            coordsvc sends its lookups to the other brokers instead. Run `coordsvc is-whole` to see whether the broker is down. If
+            it is up, `coordsvc brokers --server URL` shows the connection error.
 
       - alert: CoordsvcConnectionsFail
         expr: |
@@ -183,8 +203,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
-          summary: "Connections of {{ $labels.job }} to brokers end with {{ $labels.outcome }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
-          description: A certificate, a password, a listener or a version does not fit; the log names the broker. A broker at max.connections.per.ip causes tls_failed too.
+          summary: "New connections from {{ $labels.job }} to brokers are failing with {{ $labels.outcome }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            The TLS handshake, the SASL login or the API version negotiation fails. Open connections may still work. Run `coordsvc
+            brokers --server URL` to see the broker and the error.
 
       - alert: CoordsvcConnectionsExhausted
         expr: sum by (job, instance, cluster) (rate(coordsvc_pool_exhausted_total[5m])) > 0.1
@@ -192,8 +214,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsexhausted
-          summary: "{{ $labels.instance }} has no free connection{{ with $labels.cluster }} (cluster {{ . }}){{ end }} {{ $value | humanize }} times a second"
-          description: All connections are busy for longer than pool.acquire-timeout. Brokers are slow, or pool.max-connections-per-broker is too low. Raise it only if the brokers are idle.
+          summary: "The connection pool of {{ $labels.instance }} is exhausted{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            Lookups are delayed or fail because all connections to the brokers are busy. Check the broker latency in
+            coordsvc_exchange_duration_seconds, and raise pool.max-connections-per-broker only if the brokers have spare capacity.
 
       - alert: CoordsvcCertificateEnds
         expr: min by (job, instance, cluster, certificate) (coordsvc_certificate_not_after_seconds) - time() < 7 * 24 * 3600
@@ -201,5 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
-          summary: "The certificate {{ $labels.certificate }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          description: Put a new one in place of the file; it is used without a restart.
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
+            without a restart.
