@@ -46,8 +46,8 @@ type Calls struct {
 func newCallMetrics(r *prometheus.Registry) callMetrics {
 	total := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "calls_total",
-		Help: "Finished calls, by gRPC code, for REST calls too. A FindCoordinators call is OK even if some of its keys failed; " +
-			"see " + namespace + "_keys_total. The method \"other\" is gRPC health and reflection.",
+		Help: "Finished gRPC and REST calls, by gRPC status code. A FindCoordinators call is OK even if some of its keys failed; " +
+			"see " + namespace + "_keys_total. The method \"other\" stands for gRPC health checks and reflection.",
 	}, []string{"method", "protocol", "code"})
 	duration := prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: "call_duration_seconds",
@@ -57,11 +57,11 @@ func newCallMetrics(r *prometheus.Registry) callMetrics {
 	m := callMetrics{
 		byMethod: make(map[methodBy]*Calls),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
-			Namespace: namespace, Name: "calls_in_flight", Help: "Calls in flight.",
+			Namespace: namespace, Name: "calls_in_flight", Help: "Calls that coordsvc is handling now.",
 		}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Name: "rest_refusals_total",
-			Help: "HTTP requests that coordsvc refused before they became a call, by HTTP status. Examples are a wrong path, method, header or body.",
+			Help: "HTTP requests that coordsvc rejected before they reached the API, for example because of a wrong path, method, header or body, by HTTP status.",
 		}, []string{"status"}),
 	}
 	r.MustRegister(total, duration, m.inFlight, m.refused)

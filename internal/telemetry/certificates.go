@@ -19,7 +19,7 @@ func (m *Metrics) Certificates(list func() []Certificate) {
 	if m.byCluster {
 		labels = append(labels, "cluster")
 	}
-	m.registry.MustRegister(certificates{list, desc("certificate_not_after_seconds", "Expiry time of a certificate in use, in seconds since 1970.", labels...), m.byCluster})
+	m.registry.MustRegister(certificates{list, desc("certificate_not_after_seconds", "Expiry time of a certificate in use, as a Unix timestamp in seconds.", labels...), m.byCluster})
 }
 
 type certificates struct {

@@ -38,26 +38,27 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	poolConnections = desc("pool_connections", "Connections to brokers, by state: in use by a batch, idle, dialing, or waiting because a quota of the broker throttles them (quota). All but those that are dialing are open.", "state")
-	poolWaiters     = desc("pool_waiters", "Batches that wait for a connection to a broker.")
-	poolAcquires    = desc("pool_acquires_total", "Connections that the pool gave to a batch.")
+	poolConnections = desc("pool_connections", "Connections to brokers, by state: in_use, idle, dialing (not open yet), or quota (throttled by the broker).", "state")
+	poolWaiters     = desc("pool_waiters", "Batches that are waiting for a connection to a broker.")
+	poolAcquires    = desc("pool_acquires_total", "How often a batch took a connection from the pool.")
 	poolWaits       = desc("pool_waits_total", "How often a batch had to wait because no connection was idle.")
-	poolExhausted   = desc("pool_exhausted_total", "How often a batch got no connection because all were busy until pool.acquire-timeout, or because pool.max-waiters batches were waiting.")
-	poolThrottles   = desc("pool_quota_throttles_total", "How often a quota of a broker throttled a connection (KIP-219). The pool uses the connection again when its throttle time is over.")
-	poolDials       = desc("pool_dials_total", "Attempts to open a connection (dial, TLS, versions, SASL), by outcome.", "outcome")
+	poolExhausted   = desc("pool_exhausted_total", "How often a batch got no connection because all connections stayed busy for pool.acquire-timeout, or because the queue was full (pool.max-waiters).")
+	poolThrottles   = desc("pool_quota_throttles_total", "How often a broker throttled a connection because of a quota (KIP-219). The pool uses the connection again when its throttle time is over.")
+	poolDials       = desc("pool_dials_total", "Attempts to open a connection, including TLS, API version negotiation and SASL, by outcome.", "outcome")
 	poolRetirements = desc("pool_retirements_total", "Closed connections, by reason.", "reason")
 	poolRenewals    = desc("pool_renewals_total", "Re-authentications on open connections (KIP-368), by outcome. After a failure, the pool replaces the connection.", "outcome")
-	kafkaRequests   = desc("kafka_requests_total", "Requests to brokers, by API and version.", "api", "version")
+	kafkaRequests   = desc("kafka_requests_total", "Requests to brokers, by API and API version.", "api", "version")
 
 	brokerConnections = desc("broker_connections", "Open connections to a broker, by its node id and by state. The node is \"unknown\" for brokers without a known id, "+
 		"and \"other\" for brokers beyond the first "+strconv.Itoa(brokersShown)+".", "node", "state")
-	brokerReachable = desc("broker_reachable", "1 if a connection to the broker is open and works, else 0. A broker that is down keeps its series while it has replicas. For \"unknown\" and \"other\", the number of such brokers.", "node")
-	brokers         = desc("brokers", "Known brokers, by whether they are reachable.", "reachable")
+	brokerReachable = desc("broker_reachable", "1 if coordsvc has a working connection to the broker, and 0 otherwise. A broker that is down keeps its series as long as it has replicas. "+
+		"For the nodes \"unknown\" and \"other\", the value is the number of reachable brokers.", "node")
+	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them.", "reachable")
 
-	waitingKeys    = desc("waiting_keys", "Keys that callers wait for.")
-	maxWaitingKeys = desc("waiting_keys_limit", "Maximum number of keys that callers may wait for (limits.max-waiting-keys). coordsvc refuses calls beyond it with OVERLOADED.")
-	unsentKeys     = desc("unsent_keys", "Pending keys: distinct keys that no batch has taken yet.")
-	batches        = desc("batches_in_flight", "Batches that wait for a connection or a response.")
+	waitingKeys    = desc("waiting_keys", "Keys in the lookup queue, which callers are waiting for.")
+	maxWaitingKeys = desc("waiting_keys_limit", "Capacity of the lookup queue in keys (limits.max-waiting-keys). When the queue is full, lookups fail with OVERLOADED.")
+	unsentKeys     = desc("unsent_keys", "Distinct keys in the lookup queue that are not yet part of a batch.")
+	batches        = desc("batches_in_flight", "Batches of lookups that are waiting for a connection or a response.")
 )
 
 // Describe implements prometheus.Collector.

@@ -60,20 +60,22 @@ func TestDocs(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(`# Metrics
 
-<!-- Made from the registry. To change it: go test ./internal/telemetry -run TestDocs -update -->
+<!-- Generated from the metrics' help texts with "make generate". Do not edit. -->
 
-The admin port serves the metrics at ` + "`/metrics`" + ` for Prometheus. There is a
-[dashboard for Grafana](../deploy/grafana/coordsvc.json), and there are
-[alerts for Prometheus](../deploy/prometheus/coordsvc.rules.yaml).
+The admin port serves these Prometheus metrics at ` + "`/metrics`" + `. The project includes a
+[Grafana dashboard](../deploy/grafana/coordsvc.json) and [alerting rules](../deploy/prometheus/coordsvc.rules.yaml) that use them.
+In the descriptions, a *key* is a consumer group, a transactional id or a share partition, and a *batch* is a set of keys that
+coordsvc looks up together on one connection.
 
-Callers cannot increase the number of series: no label contains a key, path, address or user agent. The only label
-value from a broker is its node id, for at most 100 brokers. Everything without a label value of its own is ` + "`other`" + `.
-If the settings have the section ` + "`clusters`" + `, all metrics about Kafka have the label ` + "`cluster`" + ` with the name of the cluster. If your targets
-have a label ` + "`cluster`" + ` of their own, set ` + "`honor_labels: true`" + ` for coordsvc, or Prometheus renames ours to ` + "`exported_cluster`" + `.
+Callers can't increase the number of series, because no label contains a key, path, address or user agent. The only label
+value that comes from Kafka is the node id, for at most 100 brokers. Anything without its own label value is counted as ` + "`other`" + `.
 
-The port also serves the ` + "`go_*`" + ` and ` + "`process_*`" + ` metrics of every Go program.
+If you configure several clusters, all metrics about Kafka have a ` + "`cluster`" + ` label with the cluster's name. If your scrape targets
+already have a ` + "`cluster`" + ` label, set ` + "`honor_labels: true`" + ` for coordsvc, or Prometheus renames coordsvc's label to ` + "`exported_cluster`" + `.
+
+The admin port also serves the standard ` + "`go_*`" + ` and ` + "`process_*`" + ` metrics.
 `)
-	b.WriteString("\n| metric | type | labels | meaning |\n|---|---|---|---|\n")
+	b.WriteString("\n| metric | type | labels | description |\n|---|---|---|---|\n")
 	labels := map[string]map[string][]string{} // the metrics with a label, by its values
 	all := families(t)
 	for _, name := range slices.Sorted(maps.Keys(all)) {

@@ -10,7 +10,7 @@ var Limits = []string{
 func newLimitMetrics(r *prometheus.Registry) *prometheus.CounterVec {
 	met := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "limits_met_total",
-		Help: "Calls that coordsvc refused because of a limit, by the setting of the limit.",
+		Help: "Calls that coordsvc rejected because of a limit, by the name of the setting.",
 	}, []string{"setting"})
 	for _, setting := range Limits {
 		met.WithLabelValues(setting)

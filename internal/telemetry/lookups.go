@@ -42,7 +42,7 @@ type typeMetrics struct {
 func newLookupMetrics(r prometheus.Registerer) lookupMetrics {
 	keys := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "keys_total",
-		Help: "Keys with a result, by outcome: " + found + ", or the error reason from errors.md. All other reasons are \"other\".",
+		Help: "Keys that coordsvc looked up, by outcome: " + found + " or the reason of the error. Reasons without their own label value count as \"other\".",
 	}, []string{"key_type", "outcome"})
 	retries := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "key_retries_total",
@@ -50,29 +50,29 @@ func newLookupMetrics(r prometheus.Registerer) lookupMetrics {
 	}, []string{"key_type"})
 	failures := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "exchange_failures_total",
-		Help: "Failed exchanges with brokers, by kind of failure. Error codes in valid responses do not count.",
+		Help: "Batches of lookups that got no valid response from a broker, by kind of failure. Error codes in a valid response don't count.",
 	}, []string{"kind"})
 	m := lookupMetrics{
 		types:    make(map[kafkawire.KeyType]*typeMetrics),
 		failures: make(map[pool.ErrorKind]prometheus.Counter),
 		requestKeys: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "kafka_request_keys",
-			Help:    "Keys in one FindCoordinator request. Always 1 for brokers older than Kafka 3.0.",
+			Help:    "Keys per FindCoordinator request. Always 1 for brokers older than Kafka 3.0.",
 			Buckets: []float64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 10_000},
 		}),
 		exchange: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "exchange_duration_seconds",
-			Help:    "Time from sending a batch on a connection to its last response or failure.",
+			Help:    "Broker latency: the time from sending a batch of lookups until its last response arrives or the batch fails.",
 			Buckets: seconds,
 		}),
 		acquireWait: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "acquire_wait_seconds",
-			Help:    "How long batches waited for a connection, including those that got none.",
+			Help:    "Time that batches of lookups waited for a connection, including the batches that never got one.",
 			Buckets: []float64{.0001, .001, .01, .1, .5, 1, 2, 5},
 		}),
 		acquireFails: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: namespace, Name: "acquire_failures_total",
-			Help: "Batches that got no connection.",
+			Help: "Batches of lookups that could not get a connection.",
 		}),
 	}
 	r.MustRegister(keys, retries, failures, m.requestKeys, m.exchange, m.acquireWait, m.acquireFails)

@@ -34,7 +34,7 @@ func NewMetrics(build Build, byCluster bool) *Metrics {
 	m.limits = newLimitMetrics(m.registry)
 	info := prometheus.NewGauge(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "build_info",
-		Help: "Always 1. Its labels name the version of the running program.",
+		Help: "Always 1. The labels identify the running version of coordsvc.",
 		ConstLabels: prometheus.Labels{
 			"version": build.Version, "commit": build.Commit, "go_version": runtime.Version(),
 		},
@@ -60,7 +60,7 @@ func (m *Metrics) Handler() http.Handler {
 func (m *Metrics) Ready(ready func() bool) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "ready",
-		Help: "1 if the instance is ready, else 0. It is ready if a broker responded recently and it is not stopping.",
+		Help: "1 if the instance is ready, and 0 otherwise. An instance is ready if a broker has responded recently and the instance isn't shutting down.",
 	}, func() float64 { return zeroOrOne(ready()) }))
 }
 
