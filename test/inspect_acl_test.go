@@ -110,7 +110,7 @@ func aclDeniesOneTopic(t *testing.T, admin, user operator) {
 	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetMessage(), "1 topic that ACLs hide")
 	code, text := user.run("ok-to-stop", "2")
 	require.Equal(t, 0, code, text)
-	require.Contains(t, text, "did not check 1 topic that ACLs hide")
+	require.Contains(t, text, "could not check 1 topic that ACLs hide")
 	require.NotContains(t, text, "salaries")
 	user.expect("SAFE", "2", "--ignore-topic", "salaries")
 	user.expect("SAFE", "1")

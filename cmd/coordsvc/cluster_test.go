@@ -335,7 +335,7 @@ func TestDemo(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml") // of a real service, whose cluster needs more to connect to
 	require.NoError(t, os.WriteFile(file, []byte("kafka: {brokers: ['a:1'], tls: {enabled: true}, sasl: {mechanism: PLAIN}}\nlookup: {max-keys: 2}\n"), 0o600))
 	b := start(t, "demo", "--config", file, "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
-	b.waitFor(t, "Ctrl-C ends it")
+	b.waitFor(t, "Press Ctrl-C")
 	printed := b.out.String()
 	require.Contains(t, printed, "REST does not use its default port, because 127.0.0.1:8080 is in use.")
 	require.Regexp(t, `(?m)^orders +127\.0\.0\.1:\d+ \(\d\)$`, printed)

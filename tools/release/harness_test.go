@@ -114,7 +114,7 @@ func (s *started) crash(t *testing.T, status string) {
 func startDemo(t *testing.T, root, program string) string {
 	t.Helper()
 	demo := start(t, root, nil, program, "demo", "--grpc-address", "127.0.0.1:0", "--http-address", "127.0.0.1:0", "--admin-address", "127.0.0.1:0")
-	return strings.ReplaceAll(demo.line(t, `^A cluster of three brokers runs at (.*)\.$`), " ", "")
+	return strings.ReplaceAll(demo.line(t, `^A simulated Kafka cluster with three brokers is running at (.*)\.$`), " ", "")
 }
 
 // ports returns settings with free ports, and the address of the REST port. They are on 127.0.0.2, because other tests
