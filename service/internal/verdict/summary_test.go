@@ -51,7 +51,7 @@ func TestSummaries(t *testing.T) {
 				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
 				"1 partition of topic __consumer_offsets is under-replicated on broker 3.",
 			},
-			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay under-replicated.", Down: []int32{3}, Leaderless: true,
+			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay offline or under-replicated.", Down: []int32{3}, Leaderless: true,
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
