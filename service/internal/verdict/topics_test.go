@@ -234,7 +234,7 @@ func TestWhole(t *testing.T) {
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
-				" To go on without broker 4, add --ignore-broker 4; its partitions then stay under-replicated."},
+				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
 		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, apart from your exceptions: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
