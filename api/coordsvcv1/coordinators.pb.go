@@ -28,7 +28,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// KeyType says what a key names. REST accepts these names in any case.
+// KeyType says what kind of id a key is. Over REST, these names are case-insensitive.
 type KeyType int32
 
 const (
@@ -99,8 +99,8 @@ const (
 	BrokerState_BROKER_STATE_UNTRIED BrokerState = 1
 	// Connected, and in use.
 	BrokerState_BROKER_STATE_UP BrokerState = 2
-	// Connected, but recently silent or failing. coordsvc uses the broker only while no other
-	// broker is up.
+	// Connected, but the broker recently failed or did not respond. coordsvc uses it only while no
+	// other broker is up.
 	BrokerState_BROKER_STATE_SUSPECT BrokerState = 3
 	// Not connected. `last_error` says why.
 	BrokerState_BROKER_STATE_DOWN BrokerState = 4
@@ -151,7 +151,7 @@ func (BrokerState) EnumDescriptor() ([]byte, []int) {
 	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{1}
 }
 
-// Effect is what speaks against a stop in one partition. A greater number is worse.
+// Effect says why a partition blocks a stop. A higher number is worse.
 type Effect int32
 
 const (
@@ -159,13 +159,15 @@ const (
 	Effect_EFFECT_UNSPECIFIED Effect = 0
 	// Nothing fails, but another replica is not in sync.
 	Effect_EFFECT_LAGGING Effect = 1
-	// The partition has no leader or refuses writes, although no stopping broker is in sync.
+	// The partition already has no leader or rejects writes, and none of its in-sync replicas is on a
+	// stopping broker.
 	Effect_EFFECT_ALREADY_FAILING Effect = 2
 	// Too few replicas would remain in sync, so writes with `acks=all` would fail.
 	Effect_EFFECT_WRITES_FAIL Effect = 3
 	// No in-sync replica would remain.
 	Effect_EFFECT_OFFLINE Effect = 4
-	// No in-sync replica would remain, and an unclean election would drop acknowledged records.
+	// No in-sync replica would remain, and an unclean leader election would lose acknowledged
+	// records.
 	Effect_EFFECT_RECORDS_LOST Effect = 5
 )
 
@@ -287,14 +289,14 @@ const (
 	// Every partition keeps a leader and accepts writes, the other replicas are in sync, no
 	// coordinator is loading, and the quorum keeps its majority.
 	OkToStopResponse_SAFE OkToStopResponse_Verdict = 1
-	// The stop breaks nothing, but a replica is not in sync, a partition fails already, or a
-	// coordinator is loading.
+	// The stop would break nothing, but a replica is out of sync, a partition is already failing,
+	// or a coordinator is still loading.
 	OkToStopResponse_WAIT OkToStopResponse_Verdict = 2
-	// A partition would go offline, lose records or refuse writes, the quorum would lose its
-	// majority, or a restart would lose offsets.
+	// A partition would go offline, lose records or reject writes, the controller quorum would lose
+	// its majority, or a restart would lose offsets.
 	OkToStopResponse_NOT_SAFE OkToStopResponse_Verdict = 3
-	// coordsvc could not see a fact that decides, or the quorum, ZooKeeper or a broker that matters
-	// did not respond: see `not_seen`.
+	// coordsvc could not check something that the verdict depends on, or the controller quorum,
+	// ZooKeeper or a relevant broker did not respond. See `not_seen`.
 	OkToStopResponse_UNKNOWN OkToStopResponse_Verdict = 4
 )
 
@@ -346,27 +348,27 @@ func (OkToStopResponse_Verdict) EnumDescriptor() ([]byte, []int) {
 // FindCoordinatorsRequest names keys of one type.
 type FindCoordinatorsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the keys name. Default: GROUP.
+	// The type of the keys. Default: GROUP.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
-	// The keys. At least one, at most `lookup.max-keys` (10,000). Each is UTF-8 text of at
-	// most 32,767 bytes. The empty key is valid, because Kafka has a coordinator for it too.
+	// The keys to look up: at least one, and at most `lookup.max-keys` (10,000). Each is UTF-8 text
+	// of at most 32,767 bytes. The empty key is valid, because Kafka has a coordinator for it too.
 	// Example: `["orders", "payments"]`.
 	Keys []string `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
-	// `lookup.max-timeout` (30s). If the call has an earlier deadline, coordsvc responds
-	// shortly before it: by a tenth of the remaining time, at most 100ms. The timeout must be
-	// greater than zero. Over REST, write seconds with the suffix s. Example: `2.5s`.
+	// `lookup.max-timeout` (30s). If the call has an earlier deadline, coordsvc responds shortly
+	// before it, with a margin of a tenth of the remaining time, or 100ms at most. The timeout must
+	// be greater than zero. Over REST, write seconds with the suffix s. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Never create an internal topic. If the topic for this type of key does not exist
 	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
 	// applies this to every call.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// Explain every result: say why a key has no coordinator, or that its coordinator
-	// serves it. An explained lookup is read-only and does not wait for a coordinator to
-	// appear.
+	// Explain every result: check that the coordinator really serves the key, or say why the key has
+	// no coordinator. A lookup with `explain` is read-only, and does not wait for a coordinator to
+	// become available.
 	Explain bool `protobuf:"varint,5,opt,name=explain,proto3" json:"explain,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -452,9 +454,9 @@ type FindCoordinatorsResponse struct {
 	Results []*CoordinatorResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// Number of results with an error. REST responses contain it even if it is 0.
 	Failed uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
-	// A problem that puts all results in doubt, such as addresses in `kafka.brokers` that belong to
-	// different clusters, or a broker that answered although it is cut off from its cluster. Absent if
-	// there is none.
+	// A problem that makes all results unreliable. For example, the addresses in `kafka.brokers`
+	// belong to different clusters, or the broker that answered is cut off from its cluster. Absent
+	// if there is no such problem.
 	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -514,7 +516,7 @@ func (x *FindCoordinatorsResponse) GetWarning() string {
 // GetCoordinatorRequest names one key.
 type GetCoordinatorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the key names. Default: GROUP.
+	// The type of the key. Default: GROUP.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// The key: UTF-8 text of at most 32,767 bytes. Example: `orders`.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
@@ -526,8 +528,8 @@ type GetCoordinatorRequest struct {
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// Explain the result, as in FindCoordinatorsRequest.
 	Explain bool `protobuf:"varint,5,opt,name=explain,proto3" json:"explain,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -610,7 +612,7 @@ type GetCoordinatorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The result. Without `explain` it never has an error, because the call fails instead.
 	Result *CoordinatorResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
-	// As in FindCoordinatorsResponse.
+	// A problem that makes the result unreliable, as in FindCoordinatorsResponse.
 	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -678,11 +680,12 @@ type CoordinatorResult struct {
 	// The broker that answered, as the `host:port` that coordsvc connected to. Empty if no
 	// broker answered. Example: `kafka-2.example:9092`.
 	AnsweredBy string `protobuf:"bytes,5,opt,name=answered_by,json=answeredBy,proto3" json:"answered_by,omitempty"`
-	// What is wrong with the key, if anything. Absent unless the request has `explain`.
+	// Whether the coordinator serves the key, and if not, why. Absent unless the request sets
+	// `explain`.
 	Explanation *Explanation `protobuf:"bytes,6,opt,name=explanation,proto3" json:"explanation,omitempty"`
-	// Why the coordinator is probably of no use: coordsvc has reached this broker before and now cannot,
-	// although other brokers respond. Kafka keeps naming a dead broker until it can elect a new leader.
-	// Repeat the call with `explain` to find out more. Absent if coordsvc knows of no such problem.
+	// Set if the coordinator is probably down: coordsvc reached it earlier but can't reach it now,
+	// although other brokers respond. Kafka keeps returning a dead broker until it can elect a new
+	// leader. Repeat the call with `explain` to find out more.
 	Warning       *string `protobuf:"bytes,7,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -800,43 +803,49 @@ func (*CoordinatorResult_Error) isCoordinatorResult_Outcome() {}
 // Explanation says whether the coordinator of a key serves it, and if not, why.
 type Explanation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A stable name for programs. If several are true, the first one in this list counts:
+	// What coordsvc found, as a stable name for programs. If several apply, it is the first in this
+	// list:
 	//
-	//   - `BROKER_STARTING`: the brokers have just started and do not know the cluster yet.
+	//   - `BROKER_STARTING`: the brokers have just started and don't have the cluster's metadata yet.
 	//   - `NOT_ALLOWED`: Kafka does not allow coordsvc to see the key or the internal topic.
-	//   - `TOPIC_CANNOT_BE_CREATED`: the internal topic needs more brokers than the cluster has. With KRaft, stopped brokers count too.
+	//   - `TOPIC_CANNOT_BE_CREATED`: the replication factor of the internal topic is higher than the
+	//     number of brokers. With KRaft, that number includes stopped brokers.
 	//   - `TOPIC_MISSING`: the internal topic does not exist.
-	//   - `INVALID_ANSWER`: Kafka's response lacks the key, or has no usable address for it.
+	//   - `INVALID_ANSWER`: Kafka's response omits the key, or has no usable address for its
+	//     coordinator.
 	//   - `NO_LEADER`: the key's partition has no leader.
-	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
-	//   - `PARTITIONS_CHANGED`: the coordinator does not lead the key's partition. Either the number of
-	//     partitions has changed, and a restart of the brokers loses offsets, or a proxy changes the keys.
+	//   - `LISTENER_MISSING`: the leader doesn't have the listener that coordsvc uses.
+	//   - `PARTITIONS_CHANGED`: the coordinator is not the leader of the key's partition. Either the
+	//     partition count has changed, in which case restarting the brokers loses offsets, or a proxy
+	//     rewrites the keys.
 	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc cannot use its address.
 	//   - `NOT_CHECKED`: the call ran out of time before coordsvc could ask the coordinator.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
 	//   - `NOT_SERVING`: the coordinator refuses the key, or the lookup has another error.
-	//   - `COMMITS_FAIL`: the coordinator serves the key, but cannot store anything.
-	//   - `SERVING`: the coordinator accepts requests for the key. `description` says whether the
-	//     key exists, and how it is doing.
+	//   - `COMMITS_FAIL`: the coordinator serves the key, but can't write to its partition, so commits
+	//     fail.
+	//   - `SERVING`: the coordinator accepts requests for the key. `description` says whether the key
+	//     exists, and what state it is in.
 	Finding string `protobuf:"bytes,1,opt,name=finding,proto3" json:"finding,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to do. Empty if nothing is wrong.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The shell command that does it, if there is one. If coordsvc does not know its principal,
-	// `User:coordsvc` stands for it.
+	// A shell command that carries out `advice`, if there is one. If coordsvc does not know its own
+	// principal, the command uses `User:coordsvc` as a placeholder.
 	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
-	// The key's partition, without its number of keys. Absent if coordsvc could not see it.
+	// The key's partition, without a count of its keys. Absent if coordsvc could not check it.
 	Partition *KeyPartition `protobuf:"bytes,5,opt,name=partition,proto3" json:"partition,omitempty"`
-	// The cause without the name of the key, so keys with the same cause have the same text.
-	// Empty if nothing is wrong.
+	// The cause without the key's name, so that you can group keys that have the same cause. Empty if
+	// nothing is wrong.
 	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The group or transactional id itself. Absent for share partitions, and if the coordinator
+	// The state of the group or transactional id. Absent for share partitions, and if the coordinator
 	// did not describe the key.
 	Description *KeyDescription `protobuf:"bytes,7,opt,name=description,proto3" json:"description,omitempty"`
-	// Facts that coordsvc could not see. `message` names those that could change the finding.
+	// What coordsvc could not check. `message` mentions the entries that could change `finding`.
 	Gaps []*Gap `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// What to do if the brokers that could lead the partition will not return. Only for `NO_LEADER`.
+	// What to do if the brokers that could lead the partition are permanently lost. Only for
+	// `NO_LEADER`.
 	LastResort    *LastResort `protobuf:"bytes,9,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -940,36 +949,40 @@ type KeyDescription struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the key exists. If not, only `similar_key`, `exists_as_other_type` and `summary` can be set.
 	Exists bool `protobuf:"varint,1,opt,name=exists,proto3" json:"exists,omitempty"`
-	// A key that exists and has almost the same name, among those that the caller may see.
-	// Empty if the request has more than 20 keys. Example: `orders`.
+	// An existing key with a similar name, among the keys that the caller may see. Empty if the
+	// request has more than 20 keys. Example: `orders`.
 	SimilarKey string `protobuf:"bytes,2,opt,name=similar_key,json=similarKey,proto3" json:"similar_key,omitempty"`
-	// Kafka's name of the state, such as `Stable`, `PreparingRebalance` or `Ongoing`.
+	// The state as Kafka reports it, such as `Stable`, `PreparingRebalance` or `Ongoing`.
 	State string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// The type of a group: `classic`, `consumer`, `share` or `streams`.
 	Type string `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"`
-	// What the members of a group do, as their clients name it: `consumer`, `connect` for Kafka
-	// Connect, or `sr` for Schema Registry. It repeats `type` unless that is `classic`. Empty for a
-	// group that only stores offsets.
+	// The protocol type of a group: `consumer`, `connect` for Kafka Connect, or `sr` for Schema
+	// Registry. It is the same as `type` unless that is `classic`. Empty for a group that only stores
+	// offsets.
 	Protocol string `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// How many members the group has.
 	MemberCount uint32 `protobuf:"varint,6,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
-	// The first 100 members: those with a `state`, then the others by client id. Empty if the request has more than 20 keys.
+	// The first 100 members. Members with a `state` come first, and the others are sorted by client
+	// id. Empty if the request has more than 20 keys.
 	Members []*Member `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
-	// Since when the transaction is open. Absent if none is open.
+	// When the open transaction started. Absent if no transaction is open.
 	OpenSince *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_since,json=openSince,proto3" json:"open_since,omitempty"`
-	// The same for people, without the members. Example: `Stable, 3 members, classic consumer group`.
+	// A one-line summary for people. Example: `Stable, 3 members, classic consumer group`.
 	Summary string `protobuf:"bytes,9,opt,name=summary,proto3" json:"summary,omitempty"`
-	// What keeps the clients of the key from working although its coordinator serves it, such as
-	// a rebalance. It is a part of `message`, which also has further problems. Empty if coordsvc saw nothing.
+	// Why the key's clients can't make progress although the coordinator serves the key, such as a
+	// rebalance. The explanation's `message` includes this text and any further problems. Empty if
+	// coordsvc found no problem.
 	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
-	// The topics that the members subscribe to, or that the open transaction writes to: the first 10
-	// that the caller may see, or one if the request has more than 20 keys. Kafka does not show them
-	// while a classic group rebalances. It omits those of a transaction that coordsvc may not describe.
+	// The topics that the members subscribe to, or that the open transaction writes to. The list has
+	// the first 10 topics that the caller may see, or only one if the request has more than 20 keys.
+	// Kafka doesn't report topics while a classic group is rebalancing. For a transaction, Kafka
+	// omits the topics that coordsvc may not describe.
 	Topics []string `protobuf:"bytes,11,rep,name=topics,proto3" json:"topics,omitempty"`
-	// Whether the key has topics that `topics` lacks.
+	// Whether the key has more topics than `topics` lists.
 	MoreTopics bool `protobuf:"varint,12,opt,name=more_topics,json=moreTopics,proto3" json:"more_topics,omitempty"`
-	// Whether a transactional id has the name of this group, or a group that of this transactional id.
-	// Only checked if the key does not exist, the request has at most 20 keys, and coordsvc has no policy.
+	// Whether the name exists as the other key type: as a transactional id if you asked for a group,
+	// or the reverse. coordsvc checks this only if the key does not exist, the request has at most 20
+	// keys, and no policy is set.
 	ExistsAsOtherType bool `protobuf:"varint,13,opt,name=exists_as_other_type,json=existsAsOtherType,proto3" json:"exists_as_other_type,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -1103,15 +1116,16 @@ type Member struct {
 	ClientId string `protobuf:"bytes,1,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
 	// The address from which the member connects, as its coordinator sees it. Example: `10.0.3.7`.
 	Host string `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
-	// The id that the member has in the group.
+	// The member id within the group.
 	MemberId string `protobuf:"bytes,3,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	// The `group.instance.id` of a static member.
 	InstanceId string `protobuf:"bytes,4,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
-	// How many partitions the member has. In a streams group, its active tasks. Absent if Kafka does
-	// not show them, as in a classic group that rebalances.
+	// How many partitions are assigned to the member, or how many active tasks in a streams group.
+	// Absent if Kafka doesn't report the assignment, for example while a classic group is
+	// rebalancing.
 	Partitions *uint32 `protobuf:"varint,5,opt,name=partitions,proto3,oneof" json:"partitions,omitempty"`
-	// `AWAITED` if a rebalance waits for the member, and `LEFT` for a static member that has left and
-	// may return. Otherwise empty, and always in a classic group.
+	// `AWAITED` if a rebalance is waiting for the member, or `LEFT` for a static member that has left
+	// and may return. Otherwise empty. It is always empty in a classic group.
 	State         string `protobuf:"bytes,6,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1264,11 +1278,11 @@ type LookupError struct {
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Kafka's error code, or 0 if no broker returned one.
 	KafkaCode int32 `protobuf:"varint,2,opt,name=kafka_code,json=kafkaCode,proto3" json:"kafka_code,omitempty"`
-	// For people: what failed, for which key or broker, and how to fix it. If a response has
-	// thousands of errors, only the first ones and the first of each reason have a full
-	// message.
+	// A message for people that says what failed, for which key or broker, and how to fix it. If a
+	// response has thousands of errors, only the first errors and the first one for each reason have
+	// a full message.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// Whether the same lookup may succeed later without a change.
+	// Whether the same lookup may succeed if you retry it later.
 	Retriable     bool `protobuf:"varint,4,opt,name=retriable,proto3" json:"retriable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1335,8 +1349,8 @@ func (x *LookupError) GetRetriable() bool {
 // ListBrokersRequest selects a cluster.
 type ListBrokersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1379,22 +1393,23 @@ func (x *ListBrokersRequest) GetCluster() string {
 	return ""
 }
 
-// ListBrokersResponse has the brokers, by node id, then address.
+// ListBrokersResponse has the brokers, sorted by node id and then by address.
 type ListBrokersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The brokers that Kafka's Metadata lists, those that are down and still have replicas, and
-	// the addresses in `kafka.brokers` that are not among them. If coordsvc never saw a broker
-	// that is down, its `host` is empty and its `port` is 0.
+	// The brokers in Kafka's Metadata, the brokers that are down but still have replicas, and any
+	// other addresses in `kafka.brokers`. If a broker is down and coordsvc has never seen it, its
+	// `host` is empty and its `port` is 0.
 	Brokers []*Broker `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
-	// The brokers that were in `brokers` earlier, with their last address, rack and release. Kafka
-	// does not list a broker that is down or was removed. A restart of coordsvc empties this list.
+	// The brokers that used to be in `brokers`, with their last address, rack and Kafka version.
+	// Kafka does not list a broker that is down or was removed. Restarting coordsvc clears this list.
 	Departed []*Broker `protobuf:"bytes,2,rep,name=departed,proto3" json:"departed,omitempty"`
-	// What is wrong with the addresses or the disks of the brokers. Empty if coordsvc saw nothing.
+	// Problems with the brokers' addresses or disks. Empty if coordsvc found none.
 	Problems []*AddressProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
-	// Facts that coordsvc could not see, such as whether more brokers are down.
+	// What coordsvc could not check, such as whether more brokers are down.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// The first words of a command that grants coordsvc a permission, for programs that add
-	// `--operation` and resources. Empty if `kafka-acls.sh` cannot help: with IAM, and before Kafka 0.11.
+	// The first arguments of a `kafka-acls.sh` command that grants coordsvc a permission. Append
+	// `--operation` and the resources to complete it. Empty with IAM and before Kafka 0.11, where
+	// `kafka-acls.sh` cannot help.
 	GrantCommand  []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1465,23 +1480,25 @@ func (x *ListBrokersResponse) GetGrantCommand() []string {
 	return nil
 }
 
-// AddressProblem is an address that does not lead to the broker that it stands for.
+// AddressProblem is a problem with a broker, usually an address that does not lead to it.
 type AddressProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable name for programs. Later releases can add names.
 	//
 	//   - `MIXED_CLUSTERS`: the addresses in `kafka.brokers` belong to different clusters.
-	//   - `SHARED_ADDRESS`: several brokers advertise one address.
+	//   - `SHARED_ADDRESS`: several brokers advertise the same address.
 	//   - `WRONG_BROKER`: the address of a broker leads to another broker.
-	//   - `ADVERTISED_UNREACHABLE`: a broker runs, but coordsvc cannot reach the address that it advertises.
-	//   - `DISK_FAILED`: a broker runs, but one of its log directories has failed. Only in ListBrokers.
+	//   - `ADVERTISED_UNREACHABLE`: a broker is running, but coordsvc cannot reach the address that it
+	//     advertises.
+	//   - `DISK_FAILED`: a broker is running, but one of its log directories has failed. Only in
+	//     ListBrokers.
 	//   - `BROKER_CUT_OFF`: a broker is running, but the other brokers no longer list it. Only in ListBrokers.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to do, in whole sentences.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The node ids of the brokers that the problem concerns. Empty if it concerns all.
+	// The node ids of the affected brokers. Empty if the problem affects all brokers.
 	Brokers       []int32 `protobuf:"varint,4,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1545,7 +1562,7 @@ func (x *AddressProblem) GetBrokers() []int32 {
 	return nil
 }
 
-// Broker has the facts that coordsvc knows about one broker.
+// Broker is what coordsvc knows about one broker.
 type Broker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node id, or -1 for an address in `kafka.brokers` whose node id is not known.
@@ -1563,32 +1580,32 @@ type Broker struct {
 	// The FindCoordinator version that coordsvc uses with this broker, 0 to 6. Absent before
 	// the first connection.
 	FindCoordinatorVersion *int32 `protobuf:"varint,6,opt,name=find_coordinator_version,json=findCoordinatorVersion,proto3,oneof" json:"find_coordinator_version,omitempty"`
-	// The last error with this broker, also after the broker has recovered. Absent if there
+	// The last error with this broker, which is kept after the broker has recovered. Absent if there
 	// was none.
 	LastError *BrokerError `protobuf:"bytes,7,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	// The current connections to this broker.
 	Connections *BrokerConnections `protobuf:"bytes,8,opt,name=connections,proto3" json:"connections,omitempty"`
 	// Whether coordsvc is connected to the broker and uses it.
 	State BrokerState `protobuf:"varint,9,opt,name=state,proto3,enum=coordsvc.v1.BrokerState" json:"state,omitempty"`
-	// The FindCoordinator versions that the broker supports. Absent before the first
-	// connection. Brokers of different releases can differ.
+	// The FindCoordinator versions that the broker supports, which depend on its Kafka version.
+	// Absent before the first connection.
 	FindCoordinatorRange *VersionRange `protobuf:"bytes,10,opt,name=find_coordinator_range,json=findCoordinatorRange,proto3" json:"find_coordinator_range,omitempty"`
 	// The ApiVersions versions that the broker supports. Absent before the first connection,
 	// and for brokers before Kafka 0.10, which have no ApiVersions.
 	ApiVersionsRange *VersionRange `protobuf:"bytes,11,opt,name=api_versions_range,json=apiVersionsRange,proto3" json:"api_versions_range,omitempty"`
-	// The SASL mechanism of the newest connection. Empty without SASL. Example:
-	// `SCRAM-SHA-512`.
+	// The SASL mechanism of the newest connection. Empty without SASL. Example: `SCRAM-SHA-512`.
 	SaslMechanism string `protobuf:"bytes,12,opt,name=sasl_mechanism,json=saslMechanism,proto3" json:"sasl_mechanism,omitempty"`
-	// Time until the newest connection authenticates again (KIP-368). Absent if the broker
-	// does not limit sessions. Example: `2700s`.
+	// The time until the newest connection re-authenticates (KIP-368). Absent if the broker does not
+	// limit the lifetime of sessions. Example: `2700s`.
 	ReauthenticatesIn *durationpb.Duration `protobuf:"bytes,13,opt,name=reauthenticates_in,json=reauthenticatesIn,proto3" json:"reauthenticates_in,omitempty"`
-	// The release of Apache Kafka that offers the same APIs as the broker. Brokers do not tell their
-	// release, so this can be a range: `3.3 or 3.4`, `4.4 or later`, `before 0.10`. Empty before the
-	// first connection, and if no release offers these APIs, as with some other products. Example:
-	// `3.7`.
+	// The broker's Kafka version. Brokers don't report it, so coordsvc infers it from the APIs that
+	// they offer, and the result can be a range: `3.3 or 3.4`, `4.4 or later`, `before 0.10`. Empty
+	// before the first connection, and if no version of Apache Kafka offers these APIs, as with some
+	// Kafka-compatible products. Example: `3.7`.
 	Release string `protobuf:"bytes,14,opt,name=release,proto3" json:"release,omitempty"`
-	// Since when the broker has had its `state`, as coordsvc noticed it: up to 5 seconds late. An
-	// interruption of less than a second does not count. A restart of coordsvc begins the time again.
+	// When coordsvc noticed that the broker entered its current `state`, which can be up to 5 seconds
+	// after the change. Interruptions of less than a second are ignored. Restarting coordsvc resets
+	// this time.
 	StateSince    *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=state_since,json=stateSince,proto3" json:"state_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1766,10 +1783,10 @@ func (*ListClustersRequest) Descriptor() ([]byte, []int) {
 	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{14}
 }
 
-// ListClustersResponse has the clusters in the order of the settings.
+// ListClustersResponse has the clusters, in the order in which they are configured.
 type ListClustersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The cluster without a name comes first, if there is one.
+	// The clusters. If there is an unnamed cluster, it comes first.
 	Clusters      []*Cluster `protobuf:"bytes,1,rep,name=clusters,proto3" json:"clusters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1812,10 +1829,10 @@ func (x *ListClustersResponse) GetClusters() []*Cluster {
 	return nil
 }
 
-// Cluster has the facts that coordsvc knows about one Kafka cluster.
+// Cluster is what coordsvc knows about one Kafka cluster.
 type Cluster struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name in the settings. Empty for the cluster of `kafka.brokers`. Example: `prod-eu`.
+	// The name in coordsvc's settings. Empty for the cluster in `kafka.brokers`. Example: `prod-eu`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The id that Kafka gave the cluster. Empty before the first connection, and before Kafka
 	// 0.10.1. Example: `kVd6tyRoQ9qcP7mYHmLJwA`.
@@ -1824,9 +1841,10 @@ type Cluster struct {
 	Reachable bool `protobuf:"varint,3,opt,name=reachable,proto3" json:"reachable,omitempty"`
 	// When a broker last responded. Absent if none has. Example: `2026-11-30T09:26:15Z`.
 	LastResponse *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_response,json=lastResponse,proto3" json:"last_response,omitempty"`
-	// The last error of any broker, also after it has recovered. Absent if there was none.
+	// The last error with any broker, which is kept after the broker has recovered. Absent if there
+	// was none.
 	LastError *BrokerError `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
-	// As in ListBrokersResponse.
+	// Problems with the brokers' addresses, as in ListBrokersResponse.
 	Problems      []*AddressProblem `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1904,7 +1922,7 @@ func (x *Cluster) GetProblems() []*AddressProblem {
 	return nil
 }
 
-// VersionRange is a range of versions of one Kafka API. It includes both ends.
+// VersionRange is an inclusive range of versions of one Kafka API.
 type VersionRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The lowest version.
@@ -1964,7 +1982,7 @@ type BrokerError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A reason, as in LookupError. Example: `BROKER_UNREACHABLE`.
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// For people: what failed, and how to fix it.
+	// A message for people that says what failed and how to fix it.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// When it happened. Example: `2026-11-30T09:26:15Z`.
 	Time *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
@@ -2044,11 +2062,11 @@ func (x *BrokerError) GetAdvice() string {
 // BrokerConnections counts the pooled connections to a broker.
 type BrokerConnections struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Connections that are open: idle and in use.
+	// All open connections, whether idle or in use.
 	Open int32 `protobuf:"varint,1,opt,name=open,proto3" json:"open,omitempty"`
-	// Open connections that wait for work.
+	// Open connections that are idle.
 	Idle int32 `protobuf:"varint,2,opt,name=idle,proto3" json:"idle,omitempty"`
-	// Open connections that are lent to a lookup.
+	// Open connections that are in use.
 	InUse         int32 `protobuf:"varint,3,opt,name=in_use,json=inUse,proto3" json:"in_use,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2108,7 +2126,7 @@ func (x *BrokerConnections) GetInUse() int32 {
 // ListPartitionsRequest selects partitions.
 type ListPartitionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// List only the partitions behind keys of this type. Default: all types.
+	// List only the coordinator partitions for this key type. Default: all types.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
@@ -2122,8 +2140,8 @@ type ListPartitionsRequest struct {
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// As in OkToStopRequest.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2215,22 +2233,23 @@ func (x *ListPartitionsRequest) GetCluster() string {
 	return ""
 }
 
-// ListPartitionsResponse has the partitions behind the keys.
+// ListPartitionsResponse has the coordinator partitions.
 type ListPartitionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The partitions, by key type, then number.
+	// The partitions, sorted by key type and then by partition number.
 	Partitions []*KeyPartition `protobuf:"bytes,1,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	// Facts that coordsvc could not see, with the permission that shows them. Empty if the
-	// response is complete.
+	// What coordsvc could not check, and which permission it would need. Empty if the response is
+	// complete.
 	NotSeen []string `protobuf:"bytes,2,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
-	// The brokers that Kafka lists as running, by node id. Empty if the request has a
-	// `key_type`, because a verdict needs the partitions of all types.
+	// The brokers that Kafka lists as running, sorted by node id. Empty if the request has a
+	// `key_type`, because coordsvc needs the partitions of all types to tell whether a broker may
+	// stop.
 	Brokers []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
-	// The entries of `not_seen` as fields, in the same order.
+	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// Whether a request to a broker failed or ran out of time, so that numbers of keys are missing.
+	// Whether some key counts are missing, because a request to a broker failed or timed out.
 	Incomplete bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	// The brokers that are not simply up, by node id.
+	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
 	BrokerHealth  []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2308,16 +2327,18 @@ func (x *ListPartitionsResponse) GetBrokerHealth() []*BrokerHealth {
 	return nil
 }
 
-// BrokerHealth says what one call found out about a broker that is not simply up.
+// BrokerHealth says what one call found out about a broker that it could not confirm as up.
 type BrokerHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node id of the broker. Example: `2`.
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// A stable name for programs. Only `NOT_CHECKED` is not a fact about Kafka.
+	// The state, as a stable name for programs. `NOT_CHECKED` says nothing about the broker's health.
 	//
-	//   - `CUT_OFF`: the broker responds, but the other brokers no longer list it, or it lags the controller quorum.
-	//   - `DOWN`: it does not respond and Kafka no longer lists it, or its address refuses connections.
-	//   - `SILENT`: Kafka lists it, and it did not respond although it had enough time.
+	//   - `CUT_OFF`: the broker responds, but the other brokers no longer list it, or it lags behind
+	//     the controller quorum.
+	//   - `DOWN`: the broker does not respond and Kafka no longer lists it, or its address refuses
+	//     connections.
+	//   - `SILENT`: Kafka lists the broker, but it did not respond although it had enough time.
 	//   - `NOT_CHECKED`: coordsvc ran out of time, could not log in, or cannot use the broker's address.
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// Why the broker has this state.
@@ -2386,29 +2407,29 @@ func (x *BrokerHealth) GetAdvice() string {
 	return ""
 }
 
-// RunningBroker says what happens if one broker stops alone. OkToStop has the details.
+// RunningBroker says what happens if only this broker stops. OkToStop has the details.
 type RunningBroker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node id of the broker. Example: `2`.
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// The verdict of OkToStop. NOT_SAFE for the last running broker.
 	Verdict OkToStopResponse_Verdict `protobuf:"varint,2,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
-	// The worst fate of the partitions of internal topics that the broker leads or follows.
+	// The worst that happens to any coordinator partition that has a replica on the broker.
 	WorstFate Fate `protobuf:"varint,3,opt,name=worst_fate,json=worstFate,proto3,enum=coordsvc.v1.Fate" json:"worst_fate,omitempty"`
 	// How many groups would have no coordinator, or could not commit.
 	GroupsAtRisk uint32 `protobuf:"varint,4,opt,name=groups_at_risk,json=groupsAtRisk,proto3" json:"groups_at_risk,omitempty"`
 	// How many transactional ids would have no coordinator, or could not commit.
 	TransactionalIdsAtRisk uint32 `protobuf:"varint,5,opt,name=transactional_ids_at_risk,json=transactionalIdsAtRisk,proto3" json:"transactional_ids_at_risk,omitempty"`
-	// The types of keys that coordsvc could not count on this broker, so `keys` may be too low
-	// in the partitions that it leads. `not_seen` says why.
+	// The key types that coordsvc could not count on this broker, so `keys` may be too low for the
+	// partitions that it leads. `not_seen` says why.
 	NotCounted []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
 	// Why the broker did not respond during this call. Empty if it did.
 	NoResponse string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
 	// The reasons against the stop, as in OkToStopResponse.
 	Reasons []*StopReason `protobuf:"bytes,8,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// Facts that could change the verdict, as in OkToStopResponse.
+	// What coordsvc could not check although it could change the verdict, as in OkToStopResponse.
 	NotChecked []*Gap `protobuf:"bytes,9,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
-	// How many topics of users would go offline, lose records or refuse writes.
+	// How many user topics would go offline, lose records or reject writes.
 	TopicsAtRisk  uint32 `protobuf:"varint,10,opt,name=topics_at_risk,json=topicsAtRisk,proto3" json:"topics_at_risk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2514,7 +2535,8 @@ func (x *RunningBroker) GetTopicsAtRisk() uint32 {
 	return 0
 }
 
-// ListKeysRequest selects keys. `partitions` has at most 10,000 entries, and each other list 256.
+// ListKeysRequest selects keys. `partitions` may have up to 10,000 entries, and the other lists up
+// to 256.
 type ListKeysRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// GROUP or TRANSACTION. Default: GROUP. Kafka cannot list share partitions.
@@ -2528,14 +2550,15 @@ type ListKeysRequest struct {
 	Partitions []int32 `protobuf:"varint,4,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	// Maximum number of keys in the response. Default: 1,000. At most 10,000.
 	PageSize int32 `protobuf:"varint,5,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	// `next_page_token` of the previous page. The other fields must be those of the first page.
+	// The `next_page_token` of the previous page. All other fields must be the same as for the first
+	// page.
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// List only keys whose name contains this text, in any letter case. Example: `orders`.
+	// List only keys whose name contains this text (case-insensitive). Example: `orders`.
 	Contains string `protobuf:"bytes,7,opt,name=contains,proto3" json:"contains,omitempty"`
-	// List only keys in these states, in any letter case. Example: `["Empty"]`.
+	// List only keys in these states (case-insensitive). Example: `["Empty"]`.
 	States []string `protobuf:"bytes,8,rep,name=states,proto3" json:"states,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2637,18 +2660,18 @@ func (x *ListKeysRequest) GetCluster() string {
 // ListKeysResponse has one page of keys.
 type ListKeysResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The keys of this page. All pages together are sorted by name. A page of long names can have
+	// The keys on this page, sorted by name across all pages. If the names are long, a page can have
 	// fewer keys than `page_size`.
 	Keys []*CoordinatedKey `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
 	// The token of the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Keys that coordsvc could not see, with the permission that shows them. Empty if the
-	// list is complete.
+	// Which keys coordsvc could not list, and which permission it would need. Empty if the list is
+	// complete.
 	NotSeen []string `protobuf:"bytes,3,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
-	// The number of keys on all pages, including those that the policy of coordsvc hides, unless
-	// the request has `contains` or `states`.
+	// The number of keys on all pages. It includes keys that coordsvc's policy hides, unless the
+	// request has `contains` or `states`.
 	TotalSize uint32 `protobuf:"varint,4,opt,name=total_size,json=totalSize,proto3" json:"total_size,omitempty"`
-	// The entries of `not_seen` as fields, in the same order.
+	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,5,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	// Whether keys are missing because a broker did not return its whole list, or because a
 	// partition has no leader. Keys that ACLs or the policy hide do not count.
@@ -2739,11 +2762,11 @@ type CoordinatedKey struct {
 	// The key's partition of the internal topic, or -1 if coordsvc may not see it.
 	// Example: `43`.
 	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
-	// Kafka's name of the state, such as `Stable` or `Ongoing`. Empty for groups before
-	// Kafka 2.6.
+	// The state as Kafka reports it, such as `Stable` or `Ongoing`. Empty for groups before Kafka
+	// 2.6.
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	// Kafka's name of the type of a group, such as `classic` or `share`. Empty for
-	// transactional ids, and before Kafka 3.8.
+	// The group type as Kafka reports it, such as `classic` or `share`. Empty for transactional ids,
+	// and before Kafka 3.8.
 	Type          string `protobuf:"bytes,5,opt,name=type,proto3" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2814,37 +2837,37 @@ func (x *CoordinatedKey) GetType() string {
 	return ""
 }
 
-// OkToStopRequest names nodes that will stop at the same time: at least one, by `node_ids`,
-// `hosts` or `racks`. Each list has at most 256 entries.
+// OkToStopRequest names the nodes that will stop at the same time. Name at least one in `node_ids`,
+// `hosts` or `racks`. Each list may have up to 256 entries.
 type OkToStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node ids of brokers, or of KRaft nodes that are only controllers. Example: `[2]`.
+	// The node ids of brokers, or of dedicated KRaft controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Return UNKNOWN if coordsvc cannot see topics of users or the quorum. By default, the verdict then
-	// rests on what coordsvc saw, and `not_checked` has the rest.
+	// Return UNKNOWN if coordsvc cannot check the user topics or the controller quorum. By default,
+	// the verdict is then based on what coordsvc could check, and `not_checked` lists the rest.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
-	// Topics that may fail. In a pattern, `*` stands for any text and `?` for one character. A
-	// pattern matches an internal topic only if it begins with `__`. If coordsvc has a policy,
-	// patterns other than `*` match only topics whose names the caller may see.
+	// Patterns of topics that may become unavailable. `*` matches any text, and `?` matches one
+	// character. Only a pattern that begins with `__` can match an internal topic. If coordsvc has a
+	// policy, patterns other than `*` match only topics whose names the caller may see.
 	// Example: `["scratch-*"]`.
 	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
-	// The node ids of brokers that will not return. The verdict does not wait for their replicas.
-	// It is still NOT_SAFE if too few replicas would remain. Example: `[7]`.
+	// The node ids of brokers that are permanently lost. The check does not wait for their replicas,
+	// but the verdict is still NOT_SAFE if too few replicas would remain. Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// Do not judge the KRaft quorum.
+	// Do not check the KRaft controller quorum.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
-	// Nodes by their advertised host, as `host` or `host:port`. The first labels of a name are
-	// enough. Each entry must fit exactly one node. Example: `["kafka-2.example"]`.
+	// The advertised hosts of the nodes, as `host` or `host:port`. You can leave out the domain, but
+	// each entry must match exactly one node. Example: `["kafka-2.example"]`.
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
-	// All running brokers of these racks. Example: `["eu-west-1a"]`.
+	// Stop all running brokers in these racks. Example: `["eu-west-1a"]`.
 	Racks []string `protobuf:"bytes,9,rep,name=racks,proto3" json:"racks,omitempty"`
-	// Do not check whether the number of partitions of an internal topic has changed. If it has, a
-	// restart makes groups lose their offsets, so save them first.
+	// Do not check whether the partition count of an internal topic has changed. If it has, a restart
+	// makes consumer groups lose their offsets, so save the offsets first.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2959,37 +2982,37 @@ type OkToStopResponse struct {
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to wait for, or what to fix. Empty if the verdict is SAFE.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The partitions of internal topics that the brokers lead or follow. `next_leader` and `fate`
-	// say what happens if all of these brokers stop. `keys` is 0 if nothing changes for the partition.
+	// The coordinator partitions that have a replica on the brokers. `next_leader` and `fate` say
+	// what happens if all of these brokers stop. `keys` is 0 if nothing changes for the partition.
 	Partitions []*KeyPartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	// Facts that coordsvc could not see, with the permission that shows them. Hidden keys only
-	// make the numbers too low.
+	// What coordsvc could not check, and which permission it would need. Keys that are hidden from
+	// coordsvc make the counts too low, but don't change the verdict.
 	NotSeen []string `protobuf:"bytes,5,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
-	// The entries of `not_seen` as fields, in the same order.
+	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// The reasons against the stop, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst ones give
+	// The reasons against the stop, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst reasons determine
 	// `verdict`, `message` and `advice`. Empty if the verdict is SAFE.
 	Reasons []*StopReason `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	// The entries of `partitions`, grouped by what happens to them. The worst fate comes first.
 	Outcomes []*StopOutcome `protobuf:"bytes,8,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
 	// The part of `message` that follows the verdict, in lower case and without a period.
 	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
-	// Whether waiting helps against all reasons. False if the verdict is SAFE.
+	// Whether all reasons can go away if you wait. False if the verdict is SAFE.
 	WaitingHelps bool `protobuf:"varint,10,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
-	// The nodes that the verdict is about, sorted and each once. Example: `[2]`.
+	// The nodes that the verdict is about, sorted and without duplicates. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,11,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// The entries of `node_ids` that are only controllers. Example: `[9]`.
+	// The entries of `node_ids` that are dedicated controllers. Example: `[9]`.
 	Controllers []int32 `protobuf:"varint,12,rep,packed,name=controllers,proto3" json:"controllers,omitempty"`
-	// What happens to the topics of users.
+	// What happens to user topics.
 	Topics *UserTopics `protobuf:"bytes,13,opt,name=topics,proto3" json:"topics,omitempty"`
-	// The KRaft quorum. Absent with ZooKeeper, and if coordsvc could not see it.
+	// The KRaft controller quorum. Absent with ZooKeeper, and if coordsvc could not check it.
 	Quorum *Quorum `protobuf:"bytes,14,opt,name=quorum,proto3" json:"quorum,omitempty"`
 	// The entries of `gaps` that could change the verdict, but did not make it UNKNOWN. `message`
-	// names them. Empty if the verdict rests on all facts.
+	// mentions them. Empty if coordsvc checked everything that the verdict depends on.
 	NotChecked []*Gap `protobuf:"bytes,15,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
-	// What the exceptions of the request left out.
+	// What the request's `ignore_*` fields excluded from the check.
 	Ignored *Ignored `protobuf:"bytes,16,opt,name=ignored,proto3" json:"ignored,omitempty"`
-	// Sentences for the operator that do not change the verdict, such as a pattern without a topic.
+	// Warnings that do not change the verdict, for example about a pattern that matches no topic.
 	Warnings []string `protobuf:"bytes,17,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The name of the cluster in the settings. Empty if it has none. Example: `prod-eu`.
 	Cluster string `protobuf:"bytes,18,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -3181,20 +3204,20 @@ func (x *OkToStopResponse) GetSummary() *Summary {
 	return nil
 }
 
-// Summary has an answer in the order in which an operator needs it.
+// Summary presents a result in the order in which an operator needs it.
 type Summary struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The answer and its cause, in one short sentence.
-	// Example: `The cluster prod is not whole, because broker 1 is down.`
+	// The result and its cause, in one short sentence.
+	// Example: `Cluster prod is not healthy, because broker 1 is down.`
 	Headline string `protobuf:"bytes,1,opt,name=headline,proto3" json:"headline,omitempty"`
 	// The cause in `headline`, in lower case and without a period. Empty if there is none.
 	// Example: `broker 1 is down`.
 	Cause string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
-	// One sentence for each effect, worst first. Then the facts that coordsvc did not check.
+	// One sentence for each effect, worst first, followed by what coordsvc could not check.
 	Effects []string `protobuf:"bytes,3,rep,name=effects,proto3" json:"effects,omitempty"`
-	// The next thing to do. Empty if the answer is good.
+	// The next thing to do. Empty if the stop is safe or the cluster is healthy.
 	Action string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"`
-	// What to do if a broker is gone for good. Absent if no broker is down.
+	// What to do if a broker is permanently lost. Absent if no broker is down.
 	LastResort    *LastResort `protobuf:"bytes,5,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3265,14 +3288,14 @@ func (x *Summary) GetLastResort() *LastResort {
 	return nil
 }
 
-// LastResort says what to do if a broker is gone for good.
+// LastResort says what to do if a broker is permanently lost.
 type LastResort struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// When it applies. Example: `If broker 2 is gone for good`.
+	// When the advice applies. Example: `If broker 2 is permanently lost`.
 	Condition string `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"`
-	// What to do, and what this can lose, in whole sentences.
+	// What to do, and what data you could lose by doing it, in whole sentences.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The shell command that does it, if there is one.
+	// A shell command that carries out `advice`, if there is one.
 	Command       string `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3329,20 +3352,20 @@ func (x *LastResort) GetCommand() string {
 	return ""
 }
 
-// UserTopics says what a stop does to the topics that are not internal. Its numbers leave out
-// ignored topics, and topics that ACLs hide.
+// UserTopics says what a stop does to user topics, which are all topics except Kafka's internal
+// ones. The counts exclude ignored topics, and topics that ACLs hide.
 type UserTopics struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many topics have a replica on the stopping brokers.
 	CheckedTopics uint32 `protobuf:"varint,1,opt,name=checked_topics,json=checkedTopics,proto3" json:"checked_topics,omitempty"`
 	// How many partitions have a replica on the stopping brokers.
 	CheckedPartitions uint32 `protobuf:"varint,2,opt,name=checked_partitions,json=checkedPartitions,proto3" json:"checked_partitions,omitempty"`
-	// The numbers for each effect that occurs, worst first.
+	// The counts for each effect that occurs, worst first.
 	Totals []*EffectTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
 	// The 20 topics with the worst effects, worst first. If coordsvc has a policy, these are only
 	// topics whose names the caller may see.
 	Worst []*AffectedTopic `protobuf:"bytes,4,rep,name=worst,proto3" json:"worst,omitempty"`
-	// How many topics have any effect.
+	// How many topics are affected in any way.
 	AffectedTopics uint32 `protobuf:"varint,5,opt,name=affected_topics,json=affectedTopics,proto3" json:"affected_topics,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3477,7 +3500,7 @@ func (x *EffectTotal) GetPartitions() uint32 {
 	return 0
 }
 
-// AffectedTopic is a topic that speaks against a stop.
+// AffectedTopic is a topic that blocks a stop.
 type AffectedTopic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the topic. Example: `orders`.
@@ -3495,7 +3518,7 @@ type AffectedTopic struct {
 	// How many replicas of this partition must be in sync for a write. Absent if it is not known.
 	// Example: `2`.
 	RequiredInSync *int32 `protobuf:"varint,7,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
-	// Whether the effect can disappear once all brokers run and have caught up.
+	// Whether the effect can go away once all brokers are up and have caught up.
 	WaitingHelps  bool `protobuf:"varint,8,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3587,12 +3610,12 @@ func (x *AffectedTopic) GetWaitingHelps() bool {
 	return false
 }
 
-// Quorum is the state of the KRaft controllers.
+// Quorum is the state of the KRaft controller quorum.
 type Quorum struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node ids of the voters. Example: `[1, 8, 9]`.
 	Voters []int32 `protobuf:"varint,1,rep,packed,name=voters,proto3" json:"voters,omitempty"`
-	// The voters that are down, or more than 2 seconds behind their leader. Example: `[9]`.
+	// The voters that are down, or more than 2 seconds behind the quorum leader. Example: `[9]`.
 	Lagging       []int32 `protobuf:"varint,2,rep,packed,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3642,7 +3665,7 @@ func (x *Quorum) GetLagging() []int32 {
 	return nil
 }
 
-// Ignored lists what the exceptions of a request left out.
+// Ignored lists what the request's `ignore_*` fields excluded from the check.
 type Ignored struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The names of the first 20 ignored topics that the caller may see.
@@ -3653,9 +3676,9 @@ type Ignored struct {
 	Brokers []int32 `protobuf:"varint,3,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	// Whether the quorum was ignored.
 	Quorum bool `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
-	// The same for people. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
+	// A summary for people. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
 	Summary string `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
-	// Whether the number of partitions of internal topics was ignored.
+	// Whether the partition counts of the internal topics were ignored.
 	PartitionCount bool `protobuf:"varint,6,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3736,8 +3759,8 @@ func (x *Ignored) GetPartitionCount() bool {
 // IsWholeRequest selects a cluster. Each list has at most 256 entries.
 type IsWholeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node ids of nodes that must run. Kafka does not list a broker that is down, so coordsvc
-	// misses one without replicas unless the request names it. Example: `[1, 2, 3]`.
+	// The node ids of nodes that must be up. Kafka does not list a broker that is down, so if that
+	// broker has no replicas, coordsvc notices it only if you name it here. Example: `[1, 2, 3]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
@@ -3751,10 +3774,11 @@ type IsWholeRequest struct {
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// As in OkToStopRequest.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
-	// Nodes that must run, by host, as in OkToStopRequest. Example: `["kafka-2.example"]`.
+	// The hosts of nodes that must be up, written as in OkToStopRequest.
+	// Example: `["kafka-2.example"]`.
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
-	// The name of the Kafka cluster, in any letter case. Default: the cluster without a name, or
-	// the only one. ListClusters has the names. Example: `prod-eu`.
+	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
+	// cluster. ListClusters returns the names. Example: `prod-eu`.
 	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3853,32 +3877,32 @@ func (x *IsWholeRequest) GetCluster() string {
 	return ""
 }
 
-// IsWholeResponse says whether the cluster is whole.
+// IsWholeResponse says whether the cluster is healthy.
 type IsWholeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether there is no reason against it. False also if coordsvc cannot tell.
+	// Whether the cluster is healthy. It is also false if coordsvc cannot tell.
 	Whole bool `protobuf:"varint,1,opt,name=whole,proto3" json:"whole,omitempty"`
-	// The answer in one sentence.
+	// The result in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// What to wait for, or what to fix. Empty if the cluster is whole.
+	// What to wait for, or what to fix. Empty if the cluster is healthy.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// What keeps the cluster from being whole (verdict WAIT), or coordsvc from telling (UNKNOWN).
+	// Why the cluster is not healthy (verdict WAIT), or why coordsvc cannot tell (verdict UNKNOWN).
 	Reasons []*StopReason `protobuf:"bytes,4,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// Whether waiting helps against all reasons. False if the cluster is whole.
+	// Whether all reasons can go away if you wait. False if the cluster is healthy.
 	WaitingHelps bool `protobuf:"varint,5,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
-	// Facts that coordsvc could not see, with the permission that shows them.
+	// What coordsvc could not check, and which permission it would need.
 	NotSeen []string `protobuf:"bytes,6,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
-	// The entries of `not_seen` as fields, in the same order.
+	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,7,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// Facts that could change the answer, as in OkToStopResponse.
+	// What coordsvc could not check although it could change the result, as in OkToStopResponse.
 	NotChecked []*Gap `protobuf:"bytes,8,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
-	// What the exceptions of the request left out.
+	// What the request's `ignore_*` fields excluded from the check.
 	Ignored *Ignored `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
-	// Sentences for the operator that do not change the answer.
+	// Warnings that do not change the result.
 	Warnings []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The answer for people: the cause, the effects, and one action.
+	// The result for people: the cause, the effects, and one action.
 	Summary *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
-	// The brokers that are not simply up, by node id.
+	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
 	BrokerHealth  []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3998,10 +4022,10 @@ func (x *IsWholeResponse) GetBrokerHealth() []*BrokerHealth {
 	return nil
 }
 
-// StopReason is one objection to stopping brokers.
+// StopReason is one reason not to stop brokers, or one reason why the cluster is not healthy.
 type StopReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A stable name for programs. Later releases can add names, so decide by `verdict`.
+	// A stable name for programs. Later releases can add names, so base decisions on `verdict`.
 	// Example: `COMMITS_FAIL`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The verdict if this were the only reason. Never SAFE.
@@ -4012,7 +4036,7 @@ type StopReason struct {
 	Advice string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
 	// The node ids of the brokers to wait for or to check, if there are any.
 	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
-	// Whether the reason can disappear once all brokers run and have caught up.
+	// Whether the reason can go away once all brokers are up and have caught up.
 	WaitingHelps  bool `protobuf:"varint,6,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4090,7 +4114,7 @@ func (x *StopReason) GetWaitingHelps() bool {
 	return false
 }
 
-// StopOutcome has the partitions to which the same happens if brokers stop.
+// StopOutcome groups the partitions that a stop affects in the same way.
 type StopOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What happens to the partitions.
@@ -4100,14 +4124,14 @@ type StopOutcome struct {
 	// Why the partitions fail. Empty if they do not, or if their causes differ.
 	// Example: `only broker 2 is in sync`.
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The partitions, each as its topic, a dash and its number. Example: `["__consumer_offsets-43"]`.
+	// The partitions, each written as `topic-partition`. Example: `["__consumer_offsets-43"]`.
 	Partitions []string `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// How many groups the partitions hold.
 	Groups uint32 `protobuf:"varint,5,opt,name=groups,proto3" json:"groups,omitempty"`
 	// How many transactional ids the partitions hold.
 	TransactionalIds uint32 `protobuf:"varint,6,opt,name=transactional_ids,json=transactionalIds,proto3" json:"transactional_ids,omitempty"`
-	// The types of keys whose number may be too low. coordsvc counts no keys if the fate is STAYS.
-	// For other fates, `gaps` says why.
+	// The key types whose counts may be too low. If the fate is STAYS, coordsvc does not count keys
+	// at all. For other fates, `gaps` says why.
 	NotCounted    []KeyType `protobuf:"varint,7,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4192,36 +4216,38 @@ func (x *StopOutcome) GetNotCounted() []KeyType {
 	return nil
 }
 
-// Gap is a fact that coordsvc could not see.
+// Gap is something that coordsvc could not check.
 type Gap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable name for programs. Later releases can add names.
 	//
 	//   - `PARTITIONS`: the partitions of an internal topic.
 	//   - `MIN_IN_SYNC`: `min.insync.replicas` of an internal topic.
-	//   - `PARTITION_COUNT`: whether the number of partitions of an internal topic has changed.
+	//   - `PARTITION_COUNT`: whether the partition count of an internal topic has changed.
 	//   - `SERVING`: whether the leaders of an internal topic serve their partitions.
-	//   - `METADATA`: the current state, because no broker that responds is up to date.
+	//   - `METADATA`: the cluster's current state, because every broker that responds has stale
+	//     metadata.
 	//   - `NEXT_LEADERS`: which brokers would take over.
-	//   - `KEYS`: some keys, or their partitions. Lists and numbers of keys may be incomplete.
-	//   - `BROKER`: whether a broker works.
-	//   - `TOPICS`: topics of users.
-	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of topics of users.
-	//   - `REASSIGNMENTS`: whether a replica lags only because a reassignment adds it.
-	//   - `QUORUM`: the KRaft quorum, or some of its voters.
-	//   - `CLUSTER`: which cluster is meant, because the addresses in `kafka.brokers` mix several.
+	//   - `KEYS`: some keys, or their partitions. Lists and counts of keys may be incomplete.
+	//   - `BROKER`: whether a broker is healthy.
+	//   - `TOPICS`: user topics.
+	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of user topics.
+	//   - `REASSIGNMENTS`: whether a replica is out of sync only because a reassignment is adding it.
+	//   - `QUORUM`: the KRaft controller quorum, or some of its voters.
+	//   - `CLUSTER`: which cluster is meant, because `kafka.brokers` has addresses of several
+	//     clusters.
 	//   - `DESCRIPTION`: whether a key exists, its state, or whether a transaction blocks it.
-	//   - `POLICY`: the names of keys that the policy of coordsvc hides from this caller.
+	//   - `POLICY`: the names of keys that coordsvc's policy hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// The fact, for people. Example: `groups of broker 2`.
+	// What coordsvc could not check, in words. Example: `groups of broker 2`.
 	Fact string `protobuf:"bytes,2,opt,name=fact,proto3" json:"fact,omitempty"`
-	// Why coordsvc could not see it, or what shows it. Example: `still loading`.
+	// Why coordsvc could not check it, or what it would need. Example: `still loading`.
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The type of keys that the gap concerns. Not set if it concerns all types.
+	// The affected key type. Not set if all types are affected.
 	KeyType KeyType `protobuf:"varint,4,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
-	// The node ids of the brokers that the gap concerns. Empty if it is not limited to some.
+	// The node ids of the affected brokers. Empty if the gap is not limited to certain brokers.
 	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
-	// The permission that shows the fact. Absent if no permission in Kafka helps.
+	// The permission that coordsvc needs for this check. Absent if no Kafka ACL would help.
 	MissingAcl *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
 	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none.
 	Command       string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
@@ -4372,7 +4398,8 @@ func (x *Acl) GetResourceName() string {
 	return ""
 }
 
-// KeyPartition is a partition of an internal topic, in which Kafka stores keys.
+// KeyPartition is a coordinator partition: a partition of an internal topic such as
+// `__consumer_offsets`.
 type KeyPartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The type of the keys in the partition.
@@ -4390,8 +4417,8 @@ type KeyPartition struct {
 	Replicas []int32 `protobuf:"varint,6,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
 	// The replicas that are in sync with the leader. Only these can become leader.
 	InSync []int32 `protobuf:"varint,7,rep,packed,name=in_sync,json=inSync,proto3" json:"in_sync,omitempty"`
-	// The replicas that are down or on a failed disk. With KRaft, also those that lack the listener that
-	// coordsvc uses.
+	// The replicas that are down or on a failed disk. With KRaft, this includes replicas whose broker
+	// doesn't have the listener that coordsvc uses.
 	Offline []int32 `protobuf:"varint,8,rep,packed,name=offline,proto3" json:"offline,omitempty"`
 	// The topic's `min.insync.replicas`. Absent if it is not known. Example: `2`.
 	MinInSync *int32 `protobuf:"varint,9,opt,name=min_in_sync,json=minInSync,proto3,oneof" json:"min_in_sync,omitempty"`
@@ -4409,30 +4436,31 @@ type KeyPartition struct {
 	RequiredInSync *int32 `protobuf:"varint,13,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
 	// Whether `keys` may be too low, because coordsvc could not count all keys of the partition.
 	KeysNotCounted bool `protobuf:"varint,14,opt,name=keys_not_counted,json=keysNotCounted,proto3" json:"keys_not_counted,omitempty"`
-	// Whether the keys of the partition work now. A stable name for programs. If several are true,
-	// the first one in this list counts:
+	// Whether the partition can serve its keys right now, as a stable name for programs. If several
+	// apply, it is the first in this list:
 	//
-	//   - `LISTENER_MISSING`: the leader lacks the listener that coordsvc uses.
+	//   - `LISTENER_MISSING`: the leader doesn't have the listener that coordsvc uses.
 	//   - `NO_LEADER`: the partition has no leader.
-	//   - `LEADER_SILENT`: Kafka names a leader that does not respond.
+	//   - `LEADER_SILENT`: the partition has a leader, but the leader does not respond.
 	//   - `LOADING`: the leader is still loading the partition.
 	//   - `NOT_SERVED`: the leader refuses the keys, for example because it could not load them.
-	//   - `COMMITS_FAIL`: too few replicas are in sync, or one of them is dead and still counts.
-	//   - `NOT_CHECKED`: commits may fail. The quorum or an in-sync replica does not respond,
-	//     coordsvc could not ask the leader, or `min.insync.replicas` is not known.
-	//   - `HEALTHY`: coordsvc found nothing wrong. It cannot see `LOADING` and `NOT_SERVED` with the
-	//     gap `SERVING`: for SHARE before Kafka 4.2 or without CLUSTER_ACTION, for TRANSACTION before
-	//     3.0, and for GROUP before 0.10.2.
+	//   - `COMMITS_FAIL`: too few replicas are in sync, or a dead broker is still listed as in sync.
+	//   - `NOT_CHECKED`: coordsvc cannot tell whether commits work. The controller quorum or an
+	//     in-sync replica does not respond, coordsvc could not ask the leader, or
+	//     `min.insync.replicas` is not known.
+	//   - `HEALTHY`: coordsvc found nothing wrong. If `gaps` has the kind `SERVING`, coordsvc could
+	//     not check for `LOADING` and `NOT_SERVED`. That happens for SHARE before Kafka 4.2 or without
+	//     CLUSTER_ACTION, for TRANSACTION before Kafka 3.0, and for GROUP before Kafka 0.10.2.
 	Health string `protobuf:"bytes,15,opt,name=health,proto3" json:"health,omitempty"`
-	// What is wrong, without the name of the partition. Empty if nothing is. A HEALTHY partition
-	// has a problem if a replica is on a failed disk.
+	// What is wrong, without the partition's name. Empty if nothing is wrong. Even a HEALTHY
+	// partition has a problem if one of its replicas is on a failed disk.
 	Problem string `protobuf:"bytes,16,opt,name=problem,proto3" json:"problem,omitempty"`
 	// What to do about `problem`.
 	Advice string `protobuf:"bytes,17,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The replicas in `offline` whose broker runs. Their log directory has failed.
+	// The replicas in `offline` whose broker is running, but whose log directory has failed.
 	OnFailedDisk []int32 `protobuf:"varint,18,rep,packed,name=on_failed_disk,json=onFailedDisk,proto3" json:"on_failed_disk,omitempty"`
-	// A risk that has done no harm yet, with its repair: the partition has one replica, although the
-	// cluster has several brokers. It does not name the partition. Empty if there is none.
+	// A warning that the partition has only one replica although the cluster has several brokers, and
+	// how to fix that. It does not name the partition. Empty if there is no such risk.
 	Warning       string `protobuf:"bytes,19,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

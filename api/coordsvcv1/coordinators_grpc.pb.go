@@ -63,42 +63,43 @@ type CoordinatorServiceClient interface {
 	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
 	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(ctx context.Context, in *GetCoordinatorRequest, opts ...grpc.CallOption) (*GetCoordinatorResponse, error)
-	// ListBrokers lists the brokers that coordsvc knows, with the state and the last error
-	// of each, and what is wrong with their addresses. Call it first if a lookup fails. It
-	// responds quickly even while Kafka is down.
+	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
+	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
+	// while Kafka is down.
 	ListBrokers(ctx context.Context, in *ListBrokersRequest, opts ...grpc.CallOption) (*ListBrokersResponse, error)
-	// ListPartitions lists the partitions behind the keys. Every key lives in one
-	// partition of an internal topic, and the leader of this partition coordinates
-	// the key. For each partition, the response has the number of keys and the broker
-	// that takes over if the leader stops.
+	// ListPartitions lists the coordinator partitions, such as those of `__consumer_offsets`. Every
+	// key belongs to one partition of an internal topic, and the leader of that partition is the
+	// key's coordinator. For each partition, the response has the number of keys and the broker that
+	// takes over if the leader stops.
 	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(ctx context.Context, in *ListPartitionsRequest, opts ...grpc.CallOption) (*ListPartitionsResponse, error)
-	// OkToStop says whether brokers may stop. It judges every partition of every topic and the
-	// KRaft quorum, and predicts the next coordinator of each key. A verdict reserves nothing, so
-	// call it right before the stop. The call succeeds with every verdict: check `verdict`.
+	// OkToStop says whether it is safe to stop brokers. It checks every partition of every topic and
+	// the KRaft controller quorum, and predicts the next coordinator of each key. The result is a
+	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
+	// succeeds if the stop is not safe, so check `verdict`.
 	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
-	// already down, or if no other broker would remain. The message names the valid ones. If none
-	// would remain, the metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
+	// already down, or if no other broker would remain. The message lists the valid choices. If no
+	// broker would remain, the ErrorInfo has the `cause` NO_BROKER_REMAINS in its metadata.
 	//
-	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
+	// An internal topic that does not exist yet has no keys, so it never blocks a stop.
 	OkToStop(ctx context.Context, in *OkToStopRequest, opts ...grpc.CallOption) (*OkToStopResponse, error)
-	// IsWhole says whether the cluster has recovered from a restart: every broker with a replica
-	// runs, every replica is in sync, and every KRaft voter has caught up. Call it after the last
-	// broker of a rolling restart. The call succeeds with both answers: check `whole`.
+	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
+	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
+	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
 	IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
-	// and partitions. A caller gets only the names that the policy of coordsvc allows.
+	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
-	// The first page always asks Kafka. Later pages may come from the same read, so keys that
-	// appear or disappear in the meantime may be missing. The call succeeds even if a broker's
-	// list is missing: check `incomplete`.
+	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
+	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker's
+	// list is missing, so check `incomplete`.
 	ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error)
-	// ListClusters lists the Kafka clusters that this instance serves, and whether it reaches
-	// them. It asks no broker, so it responds quickly even while Kafka is down.
+	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
+	// It sends no request to Kafka, so it responds quickly even while Kafka is down.
 	ListClusters(ctx context.Context, in *ListClustersRequest, opts ...grpc.CallOption) (*ListClustersResponse, error)
 }
 
@@ -219,42 +220,43 @@ type CoordinatorServiceServer interface {
 	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
 	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(context.Context, *GetCoordinatorRequest) (*GetCoordinatorResponse, error)
-	// ListBrokers lists the brokers that coordsvc knows, with the state and the last error
-	// of each, and what is wrong with their addresses. Call it first if a lookup fails. It
-	// responds quickly even while Kafka is down.
+	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
+	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
+	// while Kafka is down.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
-	// ListPartitions lists the partitions behind the keys. Every key lives in one
-	// partition of an internal topic, and the leader of this partition coordinates
-	// the key. For each partition, the response has the number of keys and the broker
-	// that takes over if the leader stops.
+	// ListPartitions lists the coordinator partitions, such as those of `__consumer_offsets`. Every
+	// key belongs to one partition of an internal topic, and the leader of that partition is the
+	// key's coordinator. For each partition, the response has the number of keys and the broker that
+	// takes over if the leader stops.
 	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(context.Context, *ListPartitionsRequest) (*ListPartitionsResponse, error)
-	// OkToStop says whether brokers may stop. It judges every partition of every topic and the
-	// KRaft quorum, and predicts the next coordinator of each key. A verdict reserves nothing, so
-	// call it right before the stop. The call succeeds with every verdict: check `verdict`.
+	// OkToStop says whether it is safe to stop brokers. It checks every partition of every topic and
+	// the KRaft controller quorum, and predicts the next coordinator of each key. The result is a
+	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
+	// succeeds if the stop is not safe, so check `verdict`.
 	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
-	// already down, or if no other broker would remain. The message names the valid ones. If none
-	// would remain, the metadata of ErrorInfo has the `cause` NO_BROKER_REMAINS.
+	// already down, or if no other broker would remain. The message lists the valid choices. If no
+	// broker would remain, the ErrorInfo has the `cause` NO_BROKER_REMAINS in its metadata.
 	//
-	// An internal topic that does not exist yet has no keys, so it is no reason against a stop.
+	// An internal topic that does not exist yet has no keys, so it never blocks a stop.
 	OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error)
-	// IsWhole says whether the cluster has recovered from a restart: every broker with a replica
-	// runs, every replica is in sync, and every KRaft voter has caught up. Call it after the last
-	// broker of a rolling restart. The call succeeds with both answers: check `whole`.
+	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
+	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
+	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
 	IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
-	// and partitions. A caller gets only the names that the policy of coordsvc allows.
+	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
-	// The first page always asks Kafka. Later pages may come from the same read, so keys that
-	// appear or disappear in the meantime may be missing. The call succeeds even if a broker's
-	// list is missing: check `incomplete`.
+	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
+	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker's
+	// list is missing, so check `incomplete`.
 	ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error)
-	// ListClusters lists the Kafka clusters that this instance serves, and whether it reaches
-	// them. It asks no broker, so it responds quickly even while Kafka is down.
+	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
+	// It sends no request to Kafka, so it responds quickly even while Kafka is down.
 	ListClusters(context.Context, *ListClustersRequest) (*ListClustersResponse, error)
 	mustEmbedUnimplementedCoordinatorServiceServer()
 }

@@ -6,7 +6,7 @@ openapiOptions:
         info:
           title: coordsvc
           version: v1
-          description: "Which Kafka broker coordinates a consumer group, a transactional id or a share partition. coordsvc asks Kafka after each call arrives, and has no cache. Every error is a google.rpc.Status. Its details contain an ErrorInfo with a stable `reason`."
+          description: "coordsvc tells you which Kafka broker coordinates a consumer group, a transactional id or a share partition. It has no cache, so it asks Kafka on every call. Every error is a google.rpc.Status whose details contain an ErrorInfo with a stable `reason`."
           license:
             name: Apache-2.0
             url: https://www.apache.org/licenses/LICENSE-2.0
@@ -23,7 +23,7 @@ openapiOptions:
           - securityRequirement: {}
         responses:
           "400":
-            description: "The request is invalid: INVALID_ARGUMENT, UNKNOWN_FIELD, MISSING_FIELD and others. The details name the fields."
+            description: "The request is invalid, with a reason such as INVALID_ARGUMENT, UNKNOWN_FIELD or MISSING_FIELD. The details name the fields."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
             examples:
               application/json: '{"code":3,"message":"unknown query parameter \"kee\": did you mean key?","details":[{"@type":"type.googleapis.com/google.rpc.ErrorInfo","reason":"UNKNOWN_FIELD","domain":"coordsvc","metadata":{}}]}'
@@ -34,10 +34,10 @@ openapiOptions:
             description: "PERMISSION_DENIED: this caller may not look up the key. GROUP_AUTHORIZATION_FAILED and others: Kafka does not allow coordsvc to look it up."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
           "404":
-            description: "NOT_FOUND: the path does not exist. INTERNAL_TOPIC_MISSING: a read-only lookup does not create the internal topic."
+            description: "NOT_FOUND: the path does not exist. INTERNAL_TOPIC_MISSING: the internal topic does not exist yet, and a read-only lookup does not create it."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
           "405":
-            description: "METHOD_NOT_ALLOWED. The header Allow has the methods."
+            description: "METHOD_NOT_ALLOWED: the path does not support this method. The Allow header lists the methods that it supports."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
           "408":
             description: "REQUEST_TOO_SLOW: the body did not arrive completely within 20 seconds, or within 2 seconds while the instance is busy."
@@ -49,10 +49,10 @@ openapiOptions:
             description: "UNSUPPORTED_MEDIA_TYPE: the body is not application/json."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
           "429":
-            description: "OVERLOADED: too many calls, too much memory for them, or too many keys that wait for Kafka. If the call exceeds a limit, the message names the setting. Retry after the seconds in the header Retry-After."
+            description: "OVERLOADED: too many calls are in flight, they need too much memory, or too many keys are waiting for Kafka. If the call exceeds a limit, the message names the setting. The Retry-After header says how many seconds to wait before you retry."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
             examples:
-              application/json: '{"code":8,"message":"2000 calls are in flight, the limit of this instance (setting limits.max-calls-in-flight); retry in a second; if this persists, check whether Kafka responds slowly, or add instances","details":[{"@type":"type.googleapis.com/google.rpc.ErrorInfo","reason":"OVERLOADED","domain":"coordsvc","metadata":{"limit":"2000","retriable":"true","setting":"limits.max-calls-in-flight"}},{"@type":"type.googleapis.com/google.rpc.RetryInfo","retryDelay":"1s"}]}'
+              application/json: '{"code":8,"message":"2000 calls are in flight, which is the limit of this instance (setting limits.max-calls-in-flight); retry in a second; if this persists, check whether Kafka responds slowly, or add instances","details":[{"@type":"type.googleapis.com/google.rpc.ErrorInfo","reason":"OVERLOADED","domain":"coordsvc","metadata":{"limit":"2000","retriable":"true","setting":"limits.max-calls-in-flight"}},{"@type":"type.googleapis.com/google.rpc.RetryInfo","retryDelay":"1s"}]}'
           "431":
             description: "HEADERS_TOO_LARGE: the path, the query and the headers together exceed 128 KiB."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
@@ -63,10 +63,10 @@ openapiOptions:
             description: "UNSUPPORTED_KEY_TYPE or UNSUPPORTED_VERSION: the brokers do not support this key type."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
           "503":
-            description: "Kafka has no result now: COORDINATOR_NOT_AVAILABLE, BROKER_UNREACHABLE and others. The metadata `retriable` says whether a retry can help."
+            description: "Kafka can't provide a result right now, with a reason such as COORDINATOR_NOT_AVAILABLE or BROKER_UNREACHABLE. `retriable` in the ErrorInfo's metadata says whether a retry can help."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
             examples:
-              application/json: '{"code":14,"message":"the connection to a broker failed: kafka-1.example:9092: connection refused; check that the brokers run; check kafka.brokers, DNS and the network","details":[{"@type":"type.googleapis.com/google.rpc.ErrorInfo","reason":"BROKER_UNREACHABLE","domain":"coordsvc","metadata":{"retriable":"true"}},{"@type":"type.googleapis.com/google.rpc.RetryInfo","retryDelay":"1s"}]}'
+              application/json: '{"code":14,"message":"the connection to a broker failed: kafka-1.example:9092: connection refused; check that the brokers are running; check kafka.brokers, DNS and the network","details":[{"@type":"type.googleapis.com/google.rpc.ErrorInfo","reason":"BROKER_UNREACHABLE","domain":"coordsvc","metadata":{"retriable":"true"}},{"@type":"type.googleapis.com/google.rpc.RetryInfo","retryDelay":"1s"}]}'
           "504":
             description: "DEADLINE_EXCEEDED: no broker answered before the timeout."
             schema: {jsonSchema: {ref: .google.rpc.Status}}
