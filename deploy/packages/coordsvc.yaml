@@ -9,12 +9,12 @@
 
 # Kafka cluster.
 kafka:
-  # Brokers to connect to first, as host:port. Two or three are enough. Put an IPv6 address in
+  # Bootstrap brokers to connect to, as host:port. Two or three are enough. Put an IPv6 address in
   # brackets. A prefix such as SASL_SSL:// turns on kafka.tls.enabled. You must set it.
   #brokers: "kafka-1.example:9092,kafka-2.example:9092"
 
-  # Settings file of a Kafka client, as Kafka's tools take it with --command-config. Every other
-  # source overrides it.
+  # Properties file of a Kafka client, as you pass it to Kafka's tools with --command-config. Flags,
+  # environment variables and the settings file override it.
   #properties-file: "client.properties"
 
   # Client id to send with every request. Brokers apply quotas to it.
@@ -24,20 +24,21 @@ kafka:
   # kafka.brokers.
   #discover-brokers: true
 
-  # Addresses to dial in place of those of brokers, as host:port=host:port. Results and TLS checks
-  # keep the broker's own name.
+  # Addresses to dial instead of the brokers' own, as host:port=host:port. Results and TLS checks
+  # still use the broker's own name.
   #address-map: "kafka-0.kafka:9092=127.0.0.1:19092"
 
-  # SOCKS5 proxy for connections to brokers, such as the one of ssh -D. A URL may have a user and a
-  # password. The proxy resolves the names of brokers.
+  # SOCKS5 proxy for connections to brokers, such as the one that ssh -D opens. The URL may include
+  # a user name and a password. The proxy resolves the brokers' host names.
   #proxy: "socks5://127.0.0.1:1080"
 
   # Maximum size of one broker's list of groups or transactional ids. 64MiB is enough for 500,000
-  # groups with names of 90 bytes. limits.max-calls-memory must be three times the size of the list.
+  # groups with names of 90 bytes. limits.max-calls-memory must be at least three times the size of
+  # the list.
   #max-list-bytes: 64MiB
 
-  # Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for
-  # versions or authentication.
+  # Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each
+  # ApiVersions or SASL request.
   #dial-timeout: 5s
 
   # How long to wait for a response before closing the connection.
@@ -51,8 +52,8 @@ kafka:
     # Use TLS for connections to brokers.
     #enabled: false
 
-    # CA certificates to verify the brokers with, in PEM format. The default is the CAs of the
-    # operating system.
+    # CA certificates to verify the brokers with, in PEM format. By default, coordsvc trusts the
+    # system's CAs.
     #ca-file: "/etc/coordsvc/kafka-ca.pem"
 
     # Client certificate for brokers that require one, with its chain, in PEM format.
@@ -61,19 +62,20 @@ kafka:
     # Private key of kafka.tls.cert-file, in PEM format and not encrypted.
     #key-file: "/etc/coordsvc/kafka-client-key.pem"
 
-    # Lists of revoked certificates (CRLs) to check the brokers against. A complete and current list
-    # must cover each broker's certificate, as for openssl verify -crl_check.
+    # Certificate revocation lists (CRLs) to check the brokers' certificates against. Each broker's
+    # certificate must be covered by a complete, current CRL, as with openssl verify -crl_check.
     #crl-file: "/etc/coordsvc/kafka-crl.pem"
 
-    # The only TLS version to use with brokers. The default is both.
+    # The only TLS version to use with brokers. By default, coordsvc allows both TLS 1.2 and TLS
+    # 1.3.
     #version: "TLSv1.3"
 
     # Host name that every broker certificate must contain. The default is the host of the broker's
     # address.
     #server-name: "kafka.example"
 
-    # Accept broker certificates without the broker's host name. Everyone who has a certificate of a
-    # trusted CA can then pose as a broker.
+    # Accept broker certificates that don't match the broker's host name. Anyone who has a
+    # certificate from a trusted CA can then pose as a broker.
     #skip-host-name-check: false
 
     # Accept any broker certificate. An attacker on the network can then read and change all
@@ -81,8 +83,8 @@ kafka:
     #insecure-skip-verify: false
 
   sasl:
-    # SASL mechanism for connections to brokers. Without it, they do not authenticate. PLAIN and
-    # OAUTHBEARER send the secret itself, so use them with TLS.
+    # SASL mechanism for connections to brokers. If it is not set, coordsvc does not use SASL. PLAIN
+    # and OAUTHBEARER send the secret itself, so use them with TLS.
     #mechanism: "SCRAM-SHA-512"
 
     # User name for PLAIN and SCRAM.
@@ -92,15 +94,16 @@ kafka:
     # kafka.sasl.password-file.
     #password: "change-me"
 
-    # File with the password for PLAIN and SCRAM. coordsvc ignores a line end after it.
+    # File with the password for PLAIN and SCRAM. coordsvc ignores a trailing newline.
     #password-file: "/run/secrets/kafka-password"
 
     # File with the token for OAUTHBEARER. Replace the token before it expires.
     #token-file: "/run/secrets/kafka-token"
 
     oauth:
-      # URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. Without a user or
-      # a refresh token, coordsvc uses the client credentials grant.
+      # URL of the endpoint that issues tokens for OAUTHBEARER, as an alternative to
+      # kafka.sasl.token-file. Without a user or a refresh token, coordsvc uses the client
+      # credentials grant.
       #token-endpoint-url: "https://login.example/oauth2/token"
 
       # Client id for the token endpoint.
@@ -124,8 +127,8 @@ kafka:
       #password-file: "/run/secrets/oauth-password"
 
       # File with a refresh token to log in with at the token endpoint. A client secret is then
-      # optional. coordsvc keeps new refresh tokens only in memory. If each token works only once,
-      # every process and every start needs its own.
+      # optional. coordsvc keeps new refresh tokens only in memory. If refresh tokens are
+      # single-use, each process needs its own token, and a new one after every restart.
       #refresh-token-file: "/run/secrets/oauth-refresh-token"
 
       # Scopes to request from the token endpoint, separated by spaces.
@@ -134,16 +137,17 @@ kafka:
       # Audience to request from the token endpoint, as Auth0 requires.
       #audience: "kafka"
 
-      # PEM file with the CAs that sign the certificate of the token endpoint. The default is the
-      # CAs of the operating system.
+      # PEM file with the CAs that sign the certificate of the token endpoint. By default, coordsvc
+      # trusts the system's CAs.
       #ca-file: "/etc/coordsvc/login-ca.pem"
 
       # SASL extensions to send with the token (KIP-342), as name=value. Confluent Cloud requires
       # logicalCluster and identityPoolId.
       #extensions: "logicalCluster=lkc-abc123,identityPoolId=pool-1"
 
-    # JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. It implies GSSAPI.
-    # Every other source overrides it, and sasl.jaas.config in kafka.properties-file replaces it.
+    # JAAS file of a Java client, with Krb5LoginModule in its KafkaClient section. It implies
+    # GSSAPI. All other settings override this file, and it is ignored if kafka.properties-file has
+    # sasl.jaas.config.
     #jaas-file: "/etc/kafka/jaas.conf"
 
     kerberos:
@@ -154,20 +158,20 @@ kafka:
       # host of each broker.
       #domain-name: "hadoop.example.com"
 
-      # Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the
-      # principal of the ticket cache, or the only one in the keytab.
+      # Kerberos principal of coordsvc. If it has no realm, coordsvc adds default_realm from
+      # krb5.conf. The default is the principal of the ticket cache, or the only one in the keytab.
       #principal: "coordsvc@EXAMPLE.COM"
 
       # Keytab for GSSAPI.
       #keytab-file: "/run/secrets/coordsvc.keytab"
 
-      # Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. That is
-      # default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then
+      # Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. coordsvc
+      # looks for default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then
       # /etc/krb5.keytab.
       #use-default-keytab: false
 
-      # Ticket cache for GSSAPI, as kinit -c writes it. coordsvc does not renew its tickets. Without
-      # a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.
+      # Ticket cache file for GSSAPI, as written by kinit -c. coordsvc does not renew its tickets.
+      # Without a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.
       #ticket-cache-file: "/tmp/krb5cc_1000"
 
       # Try the default ticket cache before the keytab, as Java does with useTicketCache=true.
@@ -182,7 +186,7 @@ kafka:
       # name, then AWS_REGION, then the region of the AWS profile.
       #region: "eu-west-1"
 
-      # AWS profile with the credentials for AWS_MSK_IAM, from the files of the AWS CLI. It takes
+      # AWS profile with the credentials for AWS_MSK_IAM, from the AWS CLI's config files. It takes
       # precedence over keys in the environment.
       #profile: "kafka"
 
@@ -206,27 +210,28 @@ kafka:
       # File with the session token, if kafka.sasl.aws.role-access-key-id is a temporary key.
       #role-session-token-file: "/run/secrets/aws-session-token"
 
-      # AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region of
-      # the environment or profile, then that of the brokers.
+      # AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region from
+      # the environment or the profile, and otherwise the brokers' region.
       #sts-region: "eu-west-1"
 
 # Connections to brokers.
 pool:
-  # Maximum number of connections to one broker. A broker processes one request at a time on each.
-  # Before Kafka 3.0, up to 16 connections speed up large calls.
+  # Maximum number of connections to one broker. A broker processes one request at a time per
+  # connection. With brokers older than Kafka 3.0, raising this to as many as 16 speeds up large
+  # calls.
   #max-connections-per-broker: 4
 
-  # Close a connection that was not used for this long. Keep it below connections.max.idle.ms of the
-  # brokers and the idle timeout of firewalls.
+  # Close a connection that has been idle for this long. Keep it below the brokers'
+  # connections.max.idle.ms and the idle timeout of any firewall in between.
   #max-idle-time: 3m
 
-  # Replace a connection after this time.
+  # Replace a connection once it has been open for this long.
   #max-lifetime: 1h
 
   # How long a batch of keys waits for a free connection. coordsvc then retries the keys.
   #acquire-timeout: 2s
 
-  # Maximum number of batches in the queue for a connection, for all brokers together.
+  # Maximum number of batches that may wait for a connection, across all brokers.
   #max-waiters: 1024
 
 # Lookups.
@@ -235,7 +240,7 @@ lookup:
   #max-keys: 10000
 
   # Maximum number of keys in one request to Kafka 3.0 or later. coordsvc splits a large call, so
-  # that small calls do not wait for all of it.
+  # that small calls don't have to wait until it has finished.
   #chunk-keys: 500
 
   # Maximum number of requests in flight on one connection to a broker older than Kafka 3.0.
@@ -244,11 +249,11 @@ lookup:
   # Timeout of a call that does not set one.
   #default-timeout: 5s
 
-  # Maximum timeout of a call. coordsvc shortens a longer one.
+  # Maximum timeout of a call. If a call asks for more, coordsvc uses this value.
   #max-timeout: 30s
 
-  # Never create an internal topic of Kafka. A lookup that needs a missing one fails with
-  # INTERNAL_TOPIC_MISSING.
+  # Never let a lookup make Kafka create an internal topic. If the topic does not exist yet, the
+  # lookup fails with INTERNAL_TOPIC_MISSING.
   #read-only: false
 
 # gRPC port.
@@ -257,7 +262,7 @@ grpc:
   # 0 selects a free port.
   #address: ":9090"
 
-  # Serve gRPC reflection, which tells tools such as grpcurl the available methods.
+  # Serve gRPC reflection, which lets tools such as grpcurl discover the API.
   #reflection: true
 
 # REST port.
@@ -272,22 +277,24 @@ http:
   # (/docs) on the REST port. They contain nothing about your installation.
   #docs: true
 
-  # Close a REST connection after this time without a request. A load balancer must close its idle
-  # connections earlier (Envoy: after 60 minutes), or clients may get a 502.
+  # Close a REST connection that has been idle for this long. Keep it above the idle timeout of your
+  # load balancer (60 minutes for Envoy), or clients may get a 502.
   #idle-timeout: 1h5m
 
 # Admin port.
 admin:
-  # Address of the admin port, as host:port: health, metrics and the settings in force. It is plain
-  # HTTP without authentication, so keep it inside the cluster.
+  # Address of the admin port, as host:port. It serves health checks, metrics and the effective
+  # settings. The port uses plain HTTP without authentication, so don't expose it outside your
+  # internal network.
   #address: ":8081"
 
   # Serve Go profiles at /debug/pprof/ on the admin port.
   #pprof: false
 
-  # How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns
-  # this off. The same read gives coordsvc_quorum_up and coordsvc_broker_disk_failed. It needs the
-  # permissions of a verdict. After a denial, coordsvc waits at least 15 minutes.
+  # How often to check the coordinator partitions for the metric coordsvc_key_partitions; 0s turns
+  # this off. The same check updates coordsvc_quorum_up and coordsvc_broker_disk_failed. It needs
+  # the same Kafka permissions as ok-to-stop. If Kafka denies access, coordsvc waits at least 15
+  # minutes before it tries again.
   #key-partitions-interval: 30s
 
 # TLS on the gRPC and REST ports.
@@ -309,12 +316,12 @@ tls:
 
 # Authentication and authorization.
 auth:
-  # Names of the client certificates that may call. Each is a common name, a DNS name or a SPIFFE
-  # id, and a star at its end matches any rest. The default is all names.
+  # Client certificate names that are allowed to call coordsvc. Each is a common name, a DNS name or
+  # a SPIFFE id, and a trailing * matches any text. By default, all names are allowed.
   #allowed-subjects: "orders.example,spiffe://prod.example/payments/*"
 
   # File with bearer tokens, one name:token per line. Every call then needs a token. If
-  # auth.oidc.issuer is set too, either kind works.
+  # auth.oidc.issuer is set too, coordsvc accepts both these tokens and JWTs.
   #token-file: "/etc/coordsvc/tokens"
 
   oidc:
@@ -324,65 +331,66 @@ auth:
     # Accepted audiences (aud) of a JWT. It is required with auth.oidc.issuer.
     #audience: "coordsvc"
 
-    # CA certificates to verify the issuer's HTTPS server with, in PEM format. The default is the
-    # CAs of the operating system.
+    # CA certificates to verify the issuer's HTTPS server with, in PEM format. By default, coordsvc
+    # trusts the system's CAs.
     #ca-file: "/etc/coordsvc/issuer-ca.crt"
 
-    # Accepted difference between the clocks of the issuer and of this machine.
+    # Maximum clock skew between the issuer and this machine.
     #clock-skew: 1m
 
   # YAML file that says which callers may look up which keys. Without it, every caller may look up
-  # every key. See docs/security.md for the format.
+  # every key. The format is described at
+  # https://github.com/coordsvc/coordsvc/blob/main/docs/security.md#3-a-policy.
   #policy-file: "/etc/coordsvc/policy.yaml"
 
 # Limits.
 limits:
-  # Maximum number of calls in flight, for all callers and both protocols together.
+  # Maximum number of calls in flight, across all callers and both gRPC and REST.
   #max-calls-in-flight: 2000
 
-  # Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the
-  # process. Kafka's responses get as much again. 0B means half of GOMEMLIMIT, or 1GiB without it,
-  # but at least as much as the largest call needs.
+  # Maximum estimated memory for all calls in flight; 0B derives it from the process's memory limit.
+  # Kafka's responses have a separate limit of the same size. 0B means half of GOMEMLIMIT, or 1GiB
+  # if there is no such limit, but never less than the largest call needs.
   #max-calls-memory: 0B
 
   # Maximum size of a request on both ports: a gRPC message or a REST body. 8MiB is enough for
   # 10,000 keys of 800 bytes each.
   #max-message-bytes: 8MiB
 
-  # Ask a client to reconnect after this time, without losing a call.
+  # Ask a client to reconnect once its connection is this old. No call is lost.
   #max-connection-age: 5m
 
-  # Maximum number of keys that wait for Kafka, for all callers together. This limits the memory if
+  # Maximum number of keys that may wait for Kafka, across all callers. This limits memory use if
   # Kafka stops responding.
   #max-waiting-keys: 1000000
 
 # Logging.
 log:
-  # Lowest level to log. Keys appear only at debug.
+  # Lowest level to log. Keys are logged only at the debug level.
   #level: "info"
 
-  # Log format: lines for people (text) or one JSON object per line (json). coordsvc logs to
+  # Log format: human-readable lines (text) or one JSON object per line (json). coordsvc logs to
   # standard error.
   #format: "text"
 
 # Tracing.
 tracing:
-  # Base URL of an OpenTelemetry collector that accepts OTLP over HTTP. If it is slow or down,
-  # coordsvc drops the spans. OTEL_EXPORTER_OTLP_HEADERS, OTEL_EXPORTER_OTLP_CERTIFICATE and
-  # OTEL_RESOURCE_ATTRIBUTES apply.
+  # Base URL of an OpenTelemetry collector that accepts OTLP over HTTP. If the collector is slow or
+  # down, spans are dropped. coordsvc honors OTEL_EXPORTER_OTLP_HEADERS,
+  # OTEL_EXPORTER_OTLP_CERTIFICATE and OTEL_RESOURCE_ATTRIBUTES.
   #endpoint: "http://otel-collector.example:4318"
 
-  # Share of the calls to trace, from 0 (none) to 1 (all). If a call has a W3C traceparent header,
+  # Fraction of calls to trace, from 0 (none) to 1 (all). If a call has a W3C traceparent header,
   # that header decides.
   #sample-ratio: 0.01
 
 # Shutdown.
 shutdown:
-  # How long to serve calls after the signal to stop, while readiness fails. A second signal stops
-  # the process immediately.
+  # How long to keep serving calls after a shutdown signal, while the readiness check already fails.
+  # A second signal stops the process immediately.
   #drain-delay: 5s
 
   # How long calls in flight may take after the drain delay before coordsvc cancels them. Keep it
-  # above lookup.max-timeout, and the supervisor's grace period above both shutdown settings
-  # together.
+  # above lookup.max-timeout, and give the process a grace period that is longer than the sum of
+  # both shutdown settings.
   #drain-timeout: 35s

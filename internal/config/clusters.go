@@ -46,7 +46,7 @@ func (r *fileReader) clusters(node ast.Node) {
 	}
 	pairs, ok := plainyaml.Pairs(node)
 	if !ok {
-		r.mistake(clustersSection, plainyaml.Line(node), "is a group of clusters: write the name of each one and under it, indented, its settings, such as brokers:")
+		r.mistake(clustersSection, plainyaml.Line(node), "must map each cluster's name to its settings: write the name, and indent settings such as brokers: below it")
 		return
 	}
 	for _, pair := range pairs {
@@ -68,7 +68,7 @@ func (r *fileReader) cluster(pair *ast.MappingValueNode) {
 	}
 	for _, earlier := range r.named {
 		if strings.EqualFold(earlier.name, name) {
-			r.mistake(clustersSection+"."+name, line, "there is a cluster %s already (%s), and letter case does not matter", earlier.name, earlier.origin)
+			r.mistake(clustersSection+"."+name, line, "there is already a cluster %s (%s), and names are case-insensitive", earlier.name, earlier.origin)
 			return
 		}
 	}
@@ -243,7 +243,7 @@ func (l *Loaded) Select(name string) (*Loaded, error) {
 	}
 	switch {
 	case len(names) == 0:
-		return nil, fmt.Errorf("there is no cluster %q: the settings have none under clusters", name)
+		return nil, fmt.Errorf("there is no cluster %q: the settings have no named clusters", name)
 	case name == "":
 		return nil, fmt.Errorf("the settings have several clusters; choose one of them: %s", strings.Join(names, ", "))
 	default:

@@ -77,8 +77,8 @@ func TestClusterOfBrokersComesFirst(t *testing.T) {
 
 func TestWrongClusters(t *testing.T) {
 	for text, want := range map[string]string{
-		"clusters: [a]":                            "clusters (file f:1): is a group of clusters: write the name of each one and under it, indented, its settings, such as brokers:",
-		"clusters: {a: {brokers: 'x:1'}, A: {}}":   "clusters.A (file f:1): there is a cluster a already (file f:1), and letter case does not matter",
+		"clusters: [a]":                            "clusters (file f:1): must map each cluster's name to its settings: write the name, and indent settings such as brokers: below it",
+		"clusters: {a: {brokers: 'x:1'}, A: {}}":   "clusters.A (file f:1): there is already a cluster a (file f:1), and names are case-insensitive",
 		"clusters: {a b: {brokers: 'x:1'}}":        `clusters (file f:1): "a b" cannot be the name of a cluster, because it is part of URLs and metrics; use up to 63 letters, digits, -, _ and dots, and begin with a letter or a digit`,
 		"clusters:\n  a:\n    client-id: x":        "clusters.a.brokers (file f:2): must be set, for example kafka-1.example:9092,kafka-2.example:9092",
 		"clusters:\n  a:":                          "clusters.a.brokers (file f:2): must be set, for example kafka-1.example:9092,kafka-2.example:9092",

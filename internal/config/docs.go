@@ -39,7 +39,7 @@ func (s *Setting) writeMarkdown(b *strings.Builder) {
 	}
 	value := "none"
 	if s.Required {
-		value = "none, you must set it"
+		value = "none (required)"
 	}
 	if s.Default != "" {
 		value = "`" + s.Default + "`"

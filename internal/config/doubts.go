@@ -24,7 +24,7 @@ func (l *Loaded) warnAboutValue(s *Setting, v located) {
 	case s.isPath():
 		doubt = spelling.PathDoubt(*value)
 	case !s.Secret && s.Limit.Syntax != "URL" && redact.Needed(*value):
-		doubt = "the value seems to contain a secret; check the line ends, the quotes and the indentation"
+		doubt = "the value seems to contain a secret; check the line breaks, the quotes and the indentation"
 	default:
 		doubt = spelling.Doubt(*value)
 	}

@@ -98,7 +98,7 @@ func parseFile(table []*Setting, path, folder string, text []byte) *fileReader {
 		return r
 	}
 	if len(tree.Docs) > 1 {
-		r.mistake("", plainyaml.Line(tree.Docs[1]), "a second YAML document begins here; a settings file has one")
+		r.mistake("", plainyaml.Line(tree.Docs[1]), "a second YAML document begins here; a settings file may have only one")
 		return r
 	}
 	for _, doc := range tree.Docs {
@@ -116,18 +116,18 @@ func (r *fileReader) section(path string, node ast.Node) {
 	}
 	switch node.(type) {
 	case *ast.AnchorNode, *ast.AliasNode, *ast.TagNode:
-		r.mistake(path, plainyaml.Line(node), "is a plain group of settings; anchors, merges and tags are not read here")
+		r.mistake(path, plainyaml.Line(node), "must be a plain group of settings; anchors, merges and tags are not supported")
 		return
 	}
 	pairs, ok := plainyaml.Pairs(node)
 	if !ok {
 		if path == "" {
-			r.mistake("", plainyaml.Line(node), "the file holds no settings; write for example kafka: and under it, indented, brokers: kafka-1.example:9092; pass the settings of a Kafka client with --command-config")
+			r.mistake("", plainyaml.Line(node), "the file contains no settings; write, for example, kafka: {brokers: kafka-1.example:9092}, or pass a Kafka client's properties file with --command-config")
 			return
 		}
 		text := "is a group of settings, not a value"
 		if find(r.table, path+".enabled") != nil {
-			text += "; what switches it on is " + path + ".enabled"
+			text += "; to turn it on, set " + path + ".enabled"
 		}
 		r.mistake(path, plainyaml.Line(node), "%s", text)
 		return
@@ -148,7 +148,7 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 	line := plainyaml.Line(pair.Key)
 	key, ok := plainyaml.KeyText(pair.Key)
 	if !ok {
-		r.mistake("", line, "a key must be a plain name; anchors, merges and tags are not read here")
+		r.mistake("", line, "a key must be a plain name; anchors, merges and tags are not supported")
 		return
 	}
 	path := key
@@ -160,7 +160,7 @@ func (r *fileReader) pair(parent string, pair *ast.MappingValueNode, seen map[st
 		return
 	}
 	if first, again := seen[key]; again {
-		r.mistake(path, line, "is set twice; the first time in line %d", first)
+		r.mistake(path, line, "is set twice, first on line %d", first)
 		return
 	}
 	seen[key] = line
@@ -203,7 +203,7 @@ func (r *fileReader) value(s *Setting, line int, node ast.Node) {
 	default:
 		text, ok := plainyaml.Text(node)
 		if !ok {
-			r.mistake(s.Path, line, "is one setting; a plain %s is expected, not a group, an anchor or a tag", s.Type())
+			r.mistake(s.Path, line, "must be a plain %s value, not a group, an anchor or a tag", s.Type())
 			return
 		}
 		r.give(s, line, raw{text: text, firstLine: plainyaml.FirstOfLines(node)})
@@ -226,10 +226,10 @@ func (r *fileReader) give(s *Setting, line int, value raw) {
 func (r *fileReader) dotted(path, key string, line int) {
 	section, name, _ := strings.Cut(key, ".")
 	if strings.HasPrefix(path, section+"."+section+".") { // kafka.brokers inside kafka, or inside a cluster
-		r.mistake(path, line, "a key has no dot; write %s: here", name)
+		r.mistake(path, line, "a key cannot contain a dot; write %s: here", name)
 		return
 	}
-	r.mistake(path, line, "a key has no dot; write %s: and under it, indented, %s:", section, name)
+	r.mistake(path, line, "a key cannot contain a dot; write %s: and indent %s: below it", section, name)
 }
 
 func (r *fileReader) unknown(path, parent string, line int) {

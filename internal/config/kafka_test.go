@@ -29,28 +29,28 @@ func TestKafkaSecurityMistakes(t *testing.T) {
 		"--kafka-sasl-mechanism=SCRAM-SHA-512 --kafka-sasl-username=a --kafka-sasl-password-file=f":                       "",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f":                                                    "",
 		"--kafka-sasl-mechanism=OAUTHBEARER":                                                                              "kafka.sasl.mechanism (flag --kafka-sasl-mechanism): OAUTHBEARER needs kafka.sasl.token-file or kafka.sasl.oauth.token-endpoint-url",
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-username=a":                            "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism OAUTHBEARER, which has a token in place of a user and a password",
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-username=a":                            "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism OAUTHBEARER, which uses a token instead of a user and a password",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-client-id=a":                     "kafka.sasl.oauth.client-id (flag --kafka-sasl-oauth-client-id): it has no effect without kafka.sasl.oauth.token-endpoint-url",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-audience=a":                      "kafka.sasl.oauth.audience (flag --kafka-sasl-oauth-audience): it has no effect without kafka.sasl.oauth.token-endpoint-url",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-ca-file=a":                       "kafka.sasl.oauth.ca-file (flag --kafka-sasl-oauth-ca-file): it has no effect without kafka.sasl.oauth.token-endpoint-url",
-		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-password-file=f": "kafka.sasl.password-file (flag --kafka-sasl-password-file): kafka.sasl.password is given as well (flag --kafka-sasl-password); give one of them",
+		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-password-file=f": "kafka.sasl.password-file (flag --kafka-sasl-password-file): kafka.sasl.password is also set (flag --kafka-sasl-password); set only one of them",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-token-file=f":    "kafka.sasl.token-file (flag --kafka-sasl-token-file): it is for the mechanism OAUTHBEARER, but kafka.sasl.mechanism is PLAIN",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2\n":                            "",
-		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2\nhunter3":                     "kafka.sasl.password (flag --kafka-sasl-password): it has more than one line; give the secret alone",
+		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2\nhunter3":                     "kafka.sasl.password (flag --kafka-sasl-password): it has more than one line; it must contain only the secret",
 
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://a/t --kafka-sasl-oauth-client-secret=hunter2":                                "kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): it needs kafka.sasl.oauth.client-id",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://a/t --kafka-sasl-oauth-client-id=a":                                          "kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): a token endpoint needs kafka.sasl.oauth.client-secret or kafka.sasl.oauth.client-secret-file",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://a/t --kafka-sasl-oauth-client-id=a --kafka-sasl-oauth-client-secret=hunter2": "",
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=login.example/t":                                                                     `kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): "login.example/t" is no URL that begins with https:// or http:// and has a host`,
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://a:hunter2@b/t":                                                               `kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): the URL holds a user or a password; give them by settings of their own`,
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=login.example/t":                                                                     `kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): "login.example/t" is not a URL that begins with https:// or http:// and has a host`,
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://a:hunter2@b/t":                                                               `kafka.sasl.oauth.token-endpoint-url (flag --kafka-sasl-oauth-token-endpoint-url): the URL contains a user or a password; put them in their own settings`,
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-extensions=a=1,b":                                                             `kafka.sasl.oauth.extensions (flag --kafka-sasl-oauth-extensions): "b" is not name=value`,
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-extensions=auth=1":                                                            `kafka.sasl.oauth.extensions (flag --kafka-sasl-oauth-extensions): "auth" cannot be the name of an extension: it has letters only, and auth is taken`,
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-extensions=auth=1":                                                            `kafka.sasl.oauth.extensions (flag --kafka-sasl-oauth-extensions): "auth" cannot be the name of an extension: a name may contain only letters, and auth is reserved`,
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-extensions=a=1,a=2":                                                           `kafka.sasl.oauth.extensions (flag --kafka-sasl-oauth-extensions): the extension a is given twice`,
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-extensions=a=1,b=x=y":                                                         "",
 
 		"--kafka-sasl-mechanism=aws-msk-iam": "",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-region=a --kafka-sasl-aws-profile=b --kafka-sasl-aws-role-arn=c --kafka-sasl-aws-role-session-name=d --kafka-sasl-aws-role-external-id=e": "",
-		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-username=a":                                                    "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism AWS_MSK_IAM, which has AWS credentials in place of a user and a password",
+		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-username=a":                                                    "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism AWS_MSK_IAM, which uses AWS credentials instead of a user and a password",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-token-file=a":                                                  "kafka.sasl.token-file (flag --kafka-sasl-token-file): it is for the mechanism OAUTHBEARER, but kafka.sasl.mechanism is AWS_MSK_IAM",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-role-external-id=a":                                        "kafka.sasl.aws.role-external-id (flag --kafka-sasl-aws-role-external-id): it has no effect without kafka.sasl.aws.role-arn",
 		"--kafka-sasl-aws-region=a":                                                                                     "kafka.sasl.aws.region (flag --kafka-sasl-aws-region): it has no effect without kafka.sasl.mechanism",
@@ -85,7 +85,7 @@ func TestSecretsFromTheEnvironment(t *testing.T) {
 		require.Equal(t, c.want, loaded.Kafka.SASL.Password, "%q", c.value)
 	}
 	for value, says := range map[string]string{
-		"\n": "it is empty", "hunter2\nhunter3": "it has more than one line", "hunter2\xfc": "line 1 holds a character that is not UTF-8",
+		"\n": "it is empty", "hunter2\nhunter3": "it has more than one line", "hunter2\xfc": "line 1 contains a character that is not UTF-8",
 	} {
 		_, err := Load(Sources{Environ: []string{"COORDSVC_KAFKA_SASL_PASSWORD=" + value}})
 		require.ErrorContains(t, err, "kafka.sasl.password (environment COORDSVC_KAFKA_SASL_PASSWORD): "+says, "%q", value)

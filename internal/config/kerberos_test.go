@@ -53,10 +53,10 @@ func TestKerberosFiles(t *testing.T) {
 
 		"password prompt":   {client: krb5Client + "principal=app;", mistake: "would ask for a password"},
 		"two names":         {client: krb5Client + "useKeyTab=true serviceName=a;\nsasl.kerberos.service.name=b", mistake: "differs from serviceName"},
-		"no mechanism":      {client: saslClient + "sasl.jaas.config=a.PlainLoginModule required password=hunter2;", mistake: "does not fit the login"},
+		"no mechanism":      {client: saslClient + "sasl.jaas.config=a.PlainLoginModule required password=hunter2;", mistake: "does not match the login"},
 		"no block":          {jaas: "Client { a.B required; };", mistake: "has no block KafkaClient"},
 		"another module":    {jaas: "\nKafkaClient { a.B required password=hunter2; };", mistake: ":2): the login module a.B is not supported"},
-		"no semicolon":      {jaas: "KafkaClient {\na.B required password=hunter2\n};", mistake: ":3: the semicolon at its end is missing"},
+		"no semicolon":      {jaas: "KafkaClient {\na.B required password=hunter2\n};", mistake: ":3: the final semicolon is missing"},
 		"two modules":       {jaas: keytabJAAS + keytabJAAS, mistake: "more than one Krb5LoginModule"},
 		"large JAAS file":   {jaas: strings.Repeat(" ", maxProperties+1), mistake: "is larger than"},
 		"client without it": {client: "security.protocol=SSL", jaas: keytabJAAS, mistake: "no effect without kafka.sasl.mechanism"},

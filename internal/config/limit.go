@@ -95,11 +95,11 @@ func collectorURL() Limit {
 			case value == "":
 				return nil
 			case holdsUser(value.(string)):
-				return errors.New("the URL holds a user or a password, which would be shown; give credentials in OTEL_EXPORTER_OTLP_HEADERS")
+				return errors.New("the URL contains a user or a password, which would be visible in output; give credentials in OTEL_EXPORTER_OTLP_HEADERS")
 			case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
-				return errors.New("the value is no URL that begins with http:// or https:// and a host, for example http://otel-collector.example:4318")
+				return errors.New("the value is not a URL that begins with http:// or https:// and a host, for example http://otel-collector.example:4318")
 			case u.RawQuery != "" || u.Fragment != "":
-				return errors.New("the URL has a query or a fragment; give only scheme, host, port and, if need be, a path")
+				return errors.New("the URL has a query or a fragment; give only scheme, host, port and an optional path")
 			}
 			return nil
 		},
@@ -156,7 +156,7 @@ func printable(maxBytes int) Limit {
 			case len(text) > maxBytes:
 				return fmt.Errorf("the value has %d bytes; at most %d are allowed", len(text), maxBytes)
 			case strings.ContainsFunc(text, func(r rune) bool { return r == unicode.ReplacementChar || !unicode.IsPrint(r) }):
-				return fmt.Errorf("%q holds a character that cannot be printed", text)
+				return fmt.Errorf("%q contains a non-printable character", text)
 			}
 			return nil
 		},
@@ -167,7 +167,7 @@ func printable(maxBytes int) Limit {
 func oneLine() Limit {
 	return Limit{spell: asWritten, check: func(value any) error {
 		if strings.ContainsFunc(value.(string), unicode.IsControl) {
-			return errors.New("the value holds a control character")
+			return errors.New("the value contains a control character")
 		}
 		return nil
 	}}
@@ -189,7 +189,7 @@ func withoutUser() Limit {
 		Syntax: "URL",
 		check: func(value any) error {
 			if holdsUser(value.(string)) {
-				return errors.New("the URL holds a user or a password, which would be shown")
+				return errors.New("the URL contains a user or a password, which would be visible in output")
 			}
 			return nil
 		},
@@ -205,9 +205,9 @@ func httpURL() Limit {
 			u, err := url.Parse(text)
 			switch {
 			case holdsUser(text):
-				return errors.New("the URL holds a user or a password; give them by settings of their own")
+				return errors.New("the URL contains a user or a password; put them in their own settings")
 			case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.Fragment != "":
-				return fmt.Errorf("%q is no URL that begins with https:// or http:// and has a host", text)
+				return fmt.Errorf("%q is not a URL that begins with https:// or http:// and has a host", text)
 			}
 			return nil
 		},
@@ -228,7 +228,7 @@ func saslExtensions() Limit {
 				case !found || text == "":
 					return fmt.Errorf("%q is not name=value", item)
 				case !letters || name == "" || name == "auth":
-					return fmt.Errorf("%q cannot be the name of an extension: it has letters only, and auth is taken", name)
+					return fmt.Errorf("%q cannot be the name of an extension: a name may contain only letters, and auth is reserved", name)
 				case strings.ContainsFunc(text, func(r rune) bool { return r > '~' || r < ' ' }):
 					return fmt.Errorf("the value of the extension %s has a character that is not printable ASCII", name)
 				case seen[name]:
@@ -344,7 +344,7 @@ func checkHost(address, host string) error {
 	if strings.ContainsFunc(host, func(r rune) bool {
 		return r == unicode.ReplacementChar || unicode.IsSpace(r) || !unicode.IsPrint(r) || strings.ContainsRune(`/\@,;"'()<>[]{}?#=`, r)
 	}) {
-		return fmt.Errorf("%q holds a character that no host name has", address)
+		return fmt.Errorf("%q contains a character that is not allowed in a host name", address)
 	}
 	if strings.Contains(host, ":") && net.ParseIP(strings.Split(host, "%")[0]) == nil {
 		return fmt.Errorf("%q is not a valid IPv6 address with a port, such as [2001:db8::1]:9092", address)

@@ -126,7 +126,7 @@ func (l *Loaded) variablesFor(file *clientfile.File, given map[string][]located,
 		return variables
 	}
 	for _, v := range variables {
-		l.Warnings = append(l.Warnings, (&Error{Setting: v.Name, Origin: Origin{Source: SourceEnv}, Reason: "Strimzi's client obeys this variable, but coordsvc ignores it, " +
+		l.Warnings = append(l.Warnings, (&Error{Setting: v.Name, Origin: Origin{Source: SourceEnv}, Reason: "Strimzi's client uses this variable, but coordsvc ignores it, " +
 			"because the login is complete without it; put its value into " + l.Kafka.PropertiesFile + ", or unset it"}).Error())
 	}
 	return nil

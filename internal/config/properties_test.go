@@ -114,8 +114,8 @@ clusters:
 	const oauth = "--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-token-endpoint-url=https://login.example --kafka-sasl-oauth-client-id=a --kafka-sasl-oauth-"
 	for args, want := range map[string]string{
 		oauth + "username=a": "it needs kafka.sasl.oauth.password-file",
-		oauth + "username=a --kafka-sasl-oauth-password-file=/p --kafka-sasl-oauth-refresh-token-file=/r":      "kafka.sasl.oauth.username is given as well",
-		oauth + "client-secret=a --kafka-sasl-oauth-client-assertion-file=/a":                                  "kafka.sasl.oauth.client-secret is given as well",
+		oauth + "username=a --kafka-sasl-oauth-password-file=/p --kafka-sasl-oauth-refresh-token-file=/r":      "kafka.sasl.oauth.username is also set",
+		oauth + "client-secret=a --kafka-sasl-oauth-client-assertion-file=/a":                                  "kafka.sasl.oauth.client-secret is also set",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-sts-region=a":                                     "it has no effect without kafka.sasl.aws.role-arn",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-role-arn=a --kafka-sasl-aws-role-access-key-id=a": "it needs kafka.sasl.aws.role-secret-access-key-file",
 	} {

@@ -37,9 +37,9 @@ func (l *Loaded) adopt(s *Setting, given map[string][]located) []error {
 	last := old[len(old)-1]
 	if now := given[s.Path]; now != nil {
 		return []error{&Error{Setting: s.Formerly, Origin: last.origin,
-			Reason: fmt.Sprintf("is the old name of %s, which is given too (%s): take the old one out", s.Path, now[len(now)-1].origin)}}
+			Reason: fmt.Sprintf("is the old name of %s, which is also set (%s): remove the old one", s.Path, now[len(now)-1].origin)}}
 	}
 	given[s.Path] = old
-	l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is called %s now: the old name will go", s.Formerly, last.origin, s.Path))
+	l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) has been renamed to %s, and the old name will be removed", s.Formerly, last.origin, s.Path))
 	return nil
 }

@@ -27,10 +27,10 @@ func TestOldNamesWork(t *testing.T) {
 		want    time.Duration
 		warned  string
 	}{
-		"file":                                 {Sources{File: file}, 5 * time.Minute, "pool.idle (file " + file + ":4) is called pool.max-idle-time now: the old name will go"},
-		"environment":                          {Sources{Environ: []string{"COORDSVC_POOL_IDLE=6m"}}, 6 * time.Minute, "pool.idle (environment COORDSVC_POOL_IDLE) is called pool.max-idle-time now: the old name will go"},
-		"flag":                                 {Sources{Flags: parseFlags(t, renamed, "--pool-idle=7m")}, 7 * time.Minute, "pool.idle (flag --pool-idle) is called pool.max-idle-time now: the old name will go"},
-		"the flag beats the file, one warning": {Sources{File: file, Flags: parseFlags(t, renamed, "--pool-idle=7m")}, 7 * time.Minute, "pool.idle (flag --pool-idle) is called pool.max-idle-time now: the old name will go"},
+		"file":                                 {Sources{File: file}, 5 * time.Minute, "pool.idle (file " + file + ":4) has been renamed to pool.max-idle-time, and the old name will be removed"},
+		"environment":                          {Sources{Environ: []string{"COORDSVC_POOL_IDLE=6m"}}, 6 * time.Minute, "pool.idle (environment COORDSVC_POOL_IDLE) has been renamed to pool.max-idle-time, and the old name will be removed"},
+		"flag":                                 {Sources{Flags: parseFlags(t, renamed, "--pool-idle=7m")}, 7 * time.Minute, "pool.idle (flag --pool-idle) has been renamed to pool.max-idle-time, and the old name will be removed"},
+		"the flag beats the file, one warning": {Sources{File: file, Flags: parseFlags(t, renamed, "--pool-idle=7m")}, 7 * time.Minute, "pool.idle (flag --pool-idle) has been renamed to pool.max-idle-time, and the old name will be removed"},
 		"the new name":                         {Sources{Flags: parseFlags(t, renamed, "--pool-max-idle-time=8m")}, 8 * time.Minute, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestOldNamesAreChecked(t *testing.T) {
 		want    string
 	}{
 		"both": {[]string{"COORDSVC_POOL_IDLE=6m"}, []string{"--pool-max-idle-time=6m"},
-			"pool.idle (environment COORDSVC_POOL_IDLE): is the old name of pool.max-idle-time, which is given too (flag --pool-max-idle-time): take the old one out"},
+			"pool.idle (environment COORDSVC_POOL_IDLE): is the old name of pool.max-idle-time, which is also set (flag --pool-max-idle-time): remove the old one"},
 		"out of range": {[]string{"COORDSVC_POOL_IDLE=6x"}, nil,
 			`pool.max-idle-time (environment COORDSVC_POOL_IDLE): "6x" is not a duration; write for example 500ms, 5s, 3m or 1h30m`},
 	} {

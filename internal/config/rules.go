@@ -43,7 +43,7 @@ func (l *Loaded) checkRules(listens bool) []error {
 		}
 		for _, earlier := range listeners[:i] {
 			if clash(earlier.address, later.address) {
-				broken(later.path, "%s is taken by %s, which is %s (%s)",
+				broken(later.path, "%s is already used by %s, which is %s (%s)",
 					later.address, earlier.path, earlier.address, l.origins[earlier.path])
 			}
 		}

@@ -106,11 +106,11 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 	}
 	switch mechanism {
 	case "OAUTHBEARER":
-		unused(passwordSettings, "it is not for the mechanism OAUTHBEARER, which has a token in place of a user and a password")
+		unused(passwordSettings, "it is not for the mechanism OAUTHBEARER, which uses a token instead of a user and a password")
 		l.oneOf(broken, path, mechanism, "kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url")
 		l.checkTokenEndpoint(broken, unused)
 	case "AWS_MSK_IAM":
-		unused(passwordSettings, "it is not for the mechanism AWS_MSK_IAM, which has AWS credentials in place of a user and a password")
+		unused(passwordSettings, "it is not for the mechanism AWS_MSK_IAM, which uses AWS credentials instead of a user and a password")
 		if !l.given("kafka.sasl.aws.role-arn") {
 			unused(roleSettings, "it has no effect without kafka.sasl.aws.role-arn")
 			return
@@ -119,7 +119,7 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 		l.needs(broken, awsSecretKey, awsKeyID)
 		l.needs(broken, awsSessionToken, awsKeyID)
 	case "GSSAPI":
-		unused(passwordSettings, "it is not for the mechanism GSSAPI, which has a keytab or a ticket cache in place of a user and a password")
+		unused(passwordSettings, "it is not for the mechanism GSSAPI, which uses a keytab or a ticket cache instead of a user and a password")
 	default:
 		if !l.given("kafka.sasl.username") {
 			broken(path, "%s needs kafka.sasl.username", mechanism)
@@ -161,7 +161,7 @@ func (l *Loaded) needs(broken brokenRule, path, other string) {
 func (l *Loaded) oneOf(broken brokenRule, path, what, first, second string) {
 	switch one, other := l.given(first), l.given(second); {
 	case one && other:
-		broken(second, "%s is given as well (%s); give one of them", first, l.origins[first])
+		broken(second, "%s is also set (%s); set only one of them", first, l.origins[first])
 	case !one && !other:
 		broken(path, "%s needs %s or %s", what, first, second)
 	}

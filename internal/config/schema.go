@@ -23,7 +23,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 	root := object{
 		"$schema":              "https://json-schema.org/draft/2020-12/schema",
 		"title":                "Settings of coordsvc",
-		"$comment":             "Made from the table in internal/config. To change it: make generate",
+		"$comment":             "Generated from the table in internal/config by make generate. Do not edit.",
 		"type":                 "object",
 		"additionalProperties": false,
 		"properties":           object{},
@@ -44,7 +44,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 	}
 	for _, s := range terminal {
 		property := object{
-			"description":   "Only for the commands at the terminal. See docs/cli.md.",
+			"description":   "Used only by the command-line client, not by the service. See https://github.com/coordsvc/coordsvc/blob/main/docs/cli.md#connect.",
 			"type":          []string{"string", "null"},
 			"x-environment": s.Env(),
 		}
@@ -58,7 +58,7 @@ func jsonSchema(table []*Setting, terminal ...*Setting) string {
 	}
 	if isSection(table, "kafka") {
 		root["properties"].(object)[clustersSection] = object{
-			"description":          "More Kafka clusters, by name. Each has the settings of kafka, and takes those from there that it does not set itself.",
+			"description":          "Additional Kafka clusters, by name. Each accepts the same settings as the kafka section, and inherits those that it does not set.",
 			"type":                 []string{"object", "null"},
 			"patternProperties":    object{clusterName.String(): object{"$ref": "#/properties/kafka"}},
 			"additionalProperties": false,

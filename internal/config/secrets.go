@@ -35,7 +35,7 @@ func (s *Setting) withoutSecret(err error, value raw) error {
 	case s.Path != brokersSetting:
 		return errors.New("the value is not a valid " + s.Type() + hidden)
 	case strings.Contains(text, "@"):
-		return errors.New("a broker has a user name in front of it; write host:port, and set kafka.sasl.username")
+		return errors.New("a broker address begins with a user name; write host:port, and set kafka.sasl.username")
 	default:
 		return errors.New("the value looks like a connection string, and is not shown; write only host:port here, and give the login in kafka.sasl.*")
 	}
@@ -85,7 +85,7 @@ func (s *Setting) isPath() bool { return strings.HasSuffix(s.Path, "-file") }
 // hasKerberosType reports whether the value may begin with a type, such as FILE: or KEYRING:.
 func (s *Setting) hasKerberosType() bool { return s.Path == kerberosKeytab || s.Path == kerberosCache }
 
-const goesOn = "the value goes on in the next line, which is not shown; check the indentation, or put the value in quotes"
+const goesOn = "the value continues on the next line, which is not shown; check the indentation, or put the value in quotes"
 
 // hideSecret keeps a valid text that may be a secret out of all output. v is the place that has just set it.
 //

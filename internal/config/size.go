@@ -55,7 +55,7 @@ func parseSize(text string) (Size, error) {
 		return Size(bytes), nil
 	}
 	if unit := strings.ToUpper(strings.TrimSuffix(strings.ToLower(parts[2]), "b")); unit == "K" || unit == "M" || unit == "G" {
-		return 0, fmt.Errorf("%q has a unit with two meanings, powers of 1000 and of 1024; write %s%siB", text, parts[1], unit)
+		return 0, fmt.Errorf("%q has an ambiguous unit, which can mean powers of 1000 or of 1024; write %s%siB", text, parts[1], unit)
 	}
 	return 0, wrong
 }

@@ -19,7 +19,7 @@ func TestSizes(t *testing.T) {
 		require.Equal(t, want, again)
 	}
 	for text, says := range map[string]string{
-		"8MB": "two meanings, powers of 1000 and of 1024; write 8MiB", "8 m": "write 8MiB", "512k": "write 512KiB",
+		"8MB": "an ambiguous unit, which can mean powers of 1000 or of 1024; write 8MiB", "8 m": "write 8MiB", "512k": "write 512KiB",
 		"-1MiB": "is not a size", "0.3B": "is not a size", "MiB": "is not a size", "": "is not a size", "9999999999GiB": "is not a size",
 		"8 apples": "is not a size",
 	} {

@@ -92,7 +92,7 @@ var table = []*Setting{
 		Aliases:  []string{"bootstrap-server", "bootstrap-servers", "broker-list", "brokers"},
 		Required: true,
 		Example:  "kafka-1.example:9092,kafka-2.example:9092",
-		Doc: "Brokers to connect to first, as host:port. " +
+		Doc: "Bootstrap brokers to connect to, as host:port. " +
 			"Two or three are enough. Put an IPv6 address in brackets. A prefix such as SASL_SSL:// turns on kafka.tls.enabled.",
 		Limit: brokerAddresses(),
 		field: func(s *Settings) any { return &s.Kafka.Brokers },
@@ -101,7 +101,7 @@ var table = []*Setting{
 		Path:    "kafka.properties-file",
 		Aliases: []string{"command-config"},
 		Example: "client.properties",
-		Doc:     "Settings file of a Kafka client, as Kafka's tools take it with --command-config. Every other source overrides it.",
+		Doc:     "Properties file of a Kafka client, as you pass it to Kafka's tools with --command-config. Flags, environment variables and the settings file override it.",
 		field:   func(s *Settings) any { return &s.Kafka.PropertiesFile },
 	},
 	{
@@ -120,15 +120,15 @@ var table = []*Setting{
 	{
 		Path:    "kafka.address-map",
 		Example: "kafka-0.kafka:9092=127.0.0.1:19092",
-		Doc:     "Addresses to dial in place of those of brokers, as host:port=host:port. Results and TLS checks keep the broker's own name.",
+		Doc:     "Addresses to dial instead of the brokers' own, as host:port=host:port. Results and TLS checks still use the broker's own name.",
 		Limit:   addressMap(),
 		field:   func(s *Settings) any { return &s.Kafka.AddressMap },
 	},
 	{
 		Path:    "kafka.proxy",
 		Example: "socks5://127.0.0.1:1080",
-		Doc: "SOCKS5 proxy for connections to brokers, such as the one of ssh -D. " +
-			"A URL may have a user and a password. The proxy resolves the names of brokers.",
+		Doc: "SOCKS5 proxy for connections to brokers, such as the one that ssh -D opens. " +
+			"The URL may include a user name and a password. The proxy resolves the brokers' host names.",
 		Limit: socksProxy(),
 		field: func(s *Settings) any { return &s.Kafka.Proxy },
 	},
@@ -136,14 +136,14 @@ var table = []*Setting{
 		Path:    "kafka.max-list-bytes",
 		Default: "64MiB",
 		Doc: "Maximum size of one broker's list of groups or transactional ids. " +
-			"64MiB is enough for 500,000 groups with names of 90 bytes. limits.max-calls-memory must be three times the size of the list.",
+			"64MiB is enough for 500,000 groups with names of 90 bytes. limits.max-calls-memory must be at least three times the size of the list.",
 		Limit: sizes(64<<10, 1<<30),
 		field: func(s *Settings) any { return &s.Kafka.MaxListBytes },
 	},
 	{
 		Path:    "kafka.dial-timeout",
 		Default: "5s",
-		Doc:     "Timeout of each step of a new connection: the TCP dial, the TLS handshake, and each request for versions or authentication.",
+		Doc:     "Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each ApiVersions or SASL request.",
 		Limit:   between(10*time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Kafka.DialTimeout },
 	},
@@ -171,7 +171,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.tls.ca-file",
 		Example: "/etc/coordsvc/kafka-ca.pem",
-		Doc:     "CA certificates to verify the brokers with, in PEM format. The default is the CAs of the operating system.",
+		Doc:     "CA certificates to verify the brokers with, in PEM format. By default, coordsvc trusts the system's CAs.",
 		field:   func(s *Settings) any { return &s.Kafka.TLS.CAFile },
 	},
 	{
@@ -189,14 +189,14 @@ var table = []*Setting{
 	{
 		Path:    "kafka.tls.crl-file",
 		Example: "/etc/coordsvc/kafka-crl.pem",
-		Doc: "Lists of revoked certificates (CRLs) to check the brokers against. " +
-			"A complete and current list must cover each broker's certificate, as for openssl verify -crl_check.",
+		Doc: "Certificate revocation lists (CRLs) to check the brokers' certificates against. " +
+			"Each broker's certificate must be covered by a complete, current CRL, as with openssl verify -crl_check.",
 		field: func(s *Settings) any { return &s.Kafka.TLS.CRLFile },
 	},
 	{
 		Path:    "kafka.tls.version",
 		Example: "TLSv1.3",
-		Doc:     "The only TLS version to use with brokers. The default is both.",
+		Doc:     "The only TLS version to use with brokers. By default, coordsvc allows both TLS 1.2 and TLS 1.3.",
 		Limit:   oneOf("TLSv1.2", "TLSv1.3"),
 		field:   func(s *Settings) any { return &s.Kafka.TLS.Version },
 	},
@@ -209,8 +209,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.tls.skip-host-name-check",
 		Default: "false",
-		Doc: "Accept broker certificates without the broker's host name. " +
-			"Everyone who has a certificate of a trusted CA can then pose as a broker.",
+		Doc: "Accept broker certificates that don't match the broker's host name. " +
+			"Anyone who has a certificate from a trusted CA can then pose as a broker.",
 		field: func(s *Settings) any { return &s.Kafka.TLS.SkipHostNameCheck },
 	},
 	{
@@ -222,7 +222,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.mechanism",
 		Example: "SCRAM-SHA-512",
-		Doc: "SASL mechanism for connections to brokers. Without it, they do not authenticate. " +
+		Doc: "SASL mechanism for connections to brokers. If it is not set, coordsvc does not use SASL. " +
 			"PLAIN and OAUTHBEARER send the secret itself, so use them with TLS.",
 		Limit: oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM", "GSSAPI"),
 		field: func(s *Settings) any { return &s.Kafka.SASL.Mechanism },
@@ -244,7 +244,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.password-file",
 		Example: "/run/secrets/kafka-password",
-		Doc:     "File with the password for PLAIN and SCRAM. coordsvc ignores a line end after it.",
+		Doc:     "File with the password for PLAIN and SCRAM. coordsvc ignores a trailing newline.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.PasswordFile },
 	},
 	{
@@ -256,7 +256,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.oauth.token-endpoint-url",
 		Example: "https://login.example/oauth2/token",
-		Doc: "URL that issues tokens for OAUTHBEARER, in place of kafka.sasl.token-file. " +
+		Doc: "URL of the endpoint that issues tokens for OAUTHBEARER, as an alternative to kafka.sasl.token-file. " +
 			"Without a user or a refresh token, coordsvc uses the client credentials grant.",
 		Limit: httpURL(),
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.TokenEndpointURL },
@@ -304,7 +304,7 @@ var table = []*Setting{
 		Path:    "kafka.sasl.oauth.refresh-token-file",
 		Example: "/run/secrets/oauth-refresh-token",
 		Doc: "File with a refresh token to log in with at the token endpoint. " +
-			"A client secret is then optional. coordsvc keeps new refresh tokens only in memory. If each token works only once, every process and every start needs its own.",
+			"A client secret is then optional. coordsvc keeps new refresh tokens only in memory. If refresh tokens are single-use, each process needs its own token, and a new one after every restart.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.OAuth.RefreshTokenFile },
 	},
 	{
@@ -324,7 +324,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.oauth.ca-file",
 		Example: "/etc/coordsvc/login-ca.pem",
-		Doc:     "PEM file with the CAs that sign the certificate of the token endpoint. The default is the CAs of the operating system.",
+		Doc:     "PEM file with the CAs that sign the certificate of the token endpoint. By default, coordsvc trusts the system's CAs.",
 		field:   func(s *Settings) any { return &s.Kafka.SASL.OAuth.CAFile },
 	},
 	{
@@ -337,8 +337,8 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.jaas-file",
 		Example: "/etc/kafka/jaas.conf",
-		Doc: "JAAS file of a Java client, with Krb5LoginModule in the block KafkaClient. " +
-			"It implies GSSAPI. Every other source overrides it, and sasl.jaas.config in kafka.properties-file replaces it.",
+		Doc: "JAAS file of a Java client, with Krb5LoginModule in its KafkaClient section. " +
+			"It implies GSSAPI. All other settings override this file, and it is ignored if kafka.properties-file has sasl.jaas.config.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.JAASFile },
 	},
 	{
@@ -358,7 +358,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.kerberos.principal",
 		Example: "coordsvc@EXAMPLE.COM",
-		Doc:     "Kerberos principal of coordsvc. Without a realm, it gets default_realm. The default is the principal of the ticket cache, or the only one in the keytab.",
+		Doc:     "Kerberos principal of coordsvc. If it has no realm, coordsvc adds default_realm from krb5.conf. The default is the principal of the ticket cache, or the only one in the keytab.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.Kerberos.Principal },
 	},
@@ -372,13 +372,13 @@ var table = []*Setting{
 		Path:    "kafka.sasl.kerberos.use-default-keytab",
 		Default: "false",
 		Doc: "Use the default keytab if keytab-file is not set, as Java does with useKeyTab=true. " +
-			"That is default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then /etc/krb5.keytab.",
+			"coordsvc looks for default_keytab_name in krb5.conf, then krb5.keytab in the home directory, then /etc/krb5.keytab.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.UseDefaultKeytab },
 	},
 	{
 		Path:    "kafka.sasl.kerberos.ticket-cache-file",
 		Example: "/tmp/krb5cc_1000",
-		Doc: "Ticket cache for GSSAPI, as kinit -c writes it. " +
+		Doc: "Ticket cache file for GSSAPI, as written by kinit -c. " +
 			"coordsvc does not renew its tickets. Without a keytab, the default is KRB5CCNAME, then default_ccache_name, then /tmp/krb5cc_UID.",
 		field: func(s *Settings) any { return &s.Kafka.SASL.Kerberos.TicketCacheFile },
 	},
@@ -405,7 +405,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.aws.profile",
 		Example: "kafka",
-		Doc:     "AWS profile with the credentials for AWS_MSK_IAM, from the files of the AWS CLI. It takes precedence over keys in the environment.",
+		Doc:     "AWS profile with the credentials for AWS_MSK_IAM, from the AWS CLI's config files. It takes precedence over keys in the environment.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.Profile },
 	},
@@ -453,7 +453,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.sasl.aws.sts-region",
 		Example: "eu-west-1",
-		Doc:     "AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region of the environment or profile, then that of the brokers.",
+		Doc:     "AWS region in which coordsvc assumes kafka.sasl.aws.role-arn. The default is the region from the environment or the profile, and otherwise the brokers' region.",
 		Limit:   oneLine(),
 		field:   func(s *Settings) any { return &s.Kafka.SASL.AWS.STSRegion },
 	},
@@ -462,22 +462,22 @@ var table = []*Setting{
 		Path:    "pool.max-connections-per-broker",
 		Default: "4",
 		Doc: "Maximum number of connections to one broker. " +
-			"A broker processes one request at a time on each. Before Kafka 3.0, up to 16 connections speed up large calls.",
+			"A broker processes one request at a time per connection. With brokers older than Kafka 3.0, raising this to as many as 16 speeds up large calls.",
 		Limit: from(1, 1000),
 		field: func(s *Settings) any { return &s.Pool.MaxConnectionsPerBroker },
 	},
 	{
 		Path:    "pool.max-idle-time",
 		Default: "3m",
-		Doc: "Close a connection that was not used for this long. " +
-			"Keep it below connections.max.idle.ms of the brokers and the idle timeout of firewalls.",
+		Doc: "Close a connection that has been idle for this long. " +
+			"Keep it below the brokers' connections.max.idle.ms and the idle timeout of any firewall in between.",
 		Limit: between(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.Pool.MaxIdleTime },
 	},
 	{
 		Path:    "pool.max-lifetime",
 		Default: "1h",
-		Doc:     "Replace a connection after this time.",
+		Doc:     "Replace a connection once it has been open for this long.",
 		Limit:   between(time.Second, 7*24*time.Hour),
 		field:   func(s *Settings) any { return &s.Pool.MaxLifetime },
 	},
@@ -491,7 +491,7 @@ var table = []*Setting{
 	{
 		Path:    "pool.max-waiters",
 		Default: "1024",
-		Doc:     "Maximum number of batches in the queue for a connection, for all brokers together.",
+		Doc:     "Maximum number of batches that may wait for a connection, across all brokers.",
 		Limit:   from(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Pool.MaxWaiters },
 	},
@@ -507,7 +507,7 @@ var table = []*Setting{
 		Path:    "lookup.chunk-keys",
 		Default: "500",
 		Doc: "Maximum number of keys in one request to Kafka 3.0 or later. " +
-			"coordsvc splits a large call, so that small calls do not wait for all of it.",
+			"coordsvc splits a large call, so that small calls don't have to wait until it has finished.",
 		Limit: from(1, 10_000),
 		field: func(s *Settings) any { return &s.Lookup.ChunkKeys },
 	},
@@ -528,14 +528,14 @@ var table = []*Setting{
 	{
 		Path:    "lookup.max-timeout",
 		Default: "30s",
-		Doc:     "Maximum timeout of a call. coordsvc shortens a longer one.",
+		Doc:     "Maximum timeout of a call. If a call asks for more, coordsvc uses this value.",
 		Limit:   between(time.Millisecond, time.Hour),
 		field:   func(s *Settings) any { return &s.Lookup.MaxTimeout },
 	},
 	{
 		Path:    "lookup.read-only",
 		Default: "false",
-		Doc:     "Never create an internal topic of Kafka. A lookup that needs a missing one fails with INTERNAL_TOPIC_MISSING.",
+		Doc:     "Never let a lookup make Kafka create an internal topic. If the topic does not exist yet, the lookup fails with INTERNAL_TOPIC_MISSING.",
 		field:   func(s *Settings) any { return &s.Lookup.ReadOnly },
 	},
 
@@ -549,7 +549,7 @@ var table = []*Setting{
 	{
 		Path:    "grpc.reflection",
 		Default: "true",
-		Doc:     "Serve gRPC reflection, which tells tools such as grpcurl the available methods.",
+		Doc:     "Serve gRPC reflection, which lets tools such as grpcurl discover the API.",
 		field:   func(s *Settings) any { return &s.GRPC.Reflection },
 	},
 	{
@@ -575,16 +575,16 @@ var table = []*Setting{
 	{
 		Path:    "http.idle-timeout",
 		Default: "1h5m",
-		Doc: "Close a REST connection after this time without a request. " +
-			"A load balancer must close its idle connections earlier (Envoy: after 60 minutes), or clients may get a 502.",
+		Doc: "Close a REST connection that has been idle for this long. " +
+			"Keep it above the idle timeout of your load balancer (60 minutes for Envoy), or clients may get a 502.",
 		Limit: between(time.Second, 24*time.Hour),
 		field: func(s *Settings) any { return &s.HTTP.IdleTimeout },
 	},
 	{
 		Path:    "admin.address",
 		Default: ":8081",
-		Doc: "Address of the admin port, as host:port: health, metrics and the settings in force. " +
-			"It is plain HTTP without authentication, so keep it inside the cluster.",
+		Doc: "Address of the admin port, as host:port. It serves health checks, metrics and the effective settings. " +
+			"The port uses plain HTTP without authentication, so don't expose it outside your internal network.",
 		Limit: listenAddress(),
 		field: func(s *Settings) any { return &s.Admin.Address },
 	},
@@ -597,9 +597,9 @@ var table = []*Setting{
 	{
 		Path:    "admin.key-partitions-interval",
 		Default: "30s",
-		Doc: "How often to read the partitions behind keys for the metric coordsvc_key_partitions; 0s turns this off. " +
-			"The same read gives coordsvc_quorum_up and coordsvc_broker_disk_failed. " +
-			"It needs the permissions of a verdict. After a denial, coordsvc waits at least 15 minutes.",
+		Doc: "How often to check the coordinator partitions for the metric coordsvc_key_partitions; 0s turns this off. " +
+			"The same check updates coordsvc_quorum_up and coordsvc_broker_disk_failed. " +
+			"It needs the same Kafka permissions as ok-to-stop. If Kafka denies access, coordsvc waits at least 15 minutes before it tries again.",
 		Limit: between(0, time.Hour),
 		field: func(s *Settings) any { return &s.Admin.KeyPartitionsInterval },
 	},
@@ -640,8 +640,8 @@ var table = []*Setting{
 	{
 		Path:    "auth.allowed-subjects",
 		Example: "orders.example,spiffe://prod.example/payments/*",
-		Doc: "Names of the client certificates that may call. " +
-			"Each is a common name, a DNS name or a SPIFFE id, and a star at its end matches any rest. The default is all names.",
+		Doc: "Client certificate names that are allowed to call coordsvc. " +
+			"Each is a common name, a DNS name or a SPIFFE id, and a trailing * matches any text. By default, all names are allowed.",
 		Limit: anyText(),
 		field: func(s *Settings) any { return &s.Auth.AllowedSubjects },
 	},
@@ -649,7 +649,7 @@ var table = []*Setting{
 		Path:    "auth.token-file",
 		Example: "/etc/coordsvc/tokens",
 		Doc: "File with bearer tokens, one name:token per line. " +
-			"Every call then needs a token. If auth.oidc.issuer is set too, either kind works.",
+			"Every call then needs a token. If auth.oidc.issuer is set too, coordsvc accepts both these tokens and JWTs.",
 		field: func(s *Settings) any { return &s.Auth.TokenFile },
 	},
 	{
@@ -669,13 +669,13 @@ var table = []*Setting{
 	{
 		Path:    "auth.oidc.ca-file",
 		Example: "/etc/coordsvc/issuer-ca.crt",
-		Doc:     "CA certificates to verify the issuer's HTTPS server with, in PEM format. The default is the CAs of the operating system.",
+		Doc:     "CA certificates to verify the issuer's HTTPS server with, in PEM format. By default, coordsvc trusts the system's CAs.",
 		field:   func(s *Settings) any { return &s.Auth.OIDC.CAFile },
 	},
 	{
 		Path:    "auth.oidc.clock-skew",
 		Default: "1m",
-		Doc:     "Accepted difference between the clocks of the issuer and of this machine.",
+		Doc:     "Maximum clock skew between the issuer and this machine.",
 		Limit:   between(0, 10*time.Minute),
 		field:   func(s *Settings) any { return &s.Auth.OIDC.ClockSkew },
 	},
@@ -683,22 +683,22 @@ var table = []*Setting{
 		Path:    "auth.policy-file",
 		Example: "/etc/coordsvc/policy.yaml",
 		Doc: "YAML file that says which callers may look up which keys. " +
-			"Without it, every caller may look up every key. See docs/security.md for the format.",
+			"Without it, every caller may look up every key. The format is described at https://github.com/coordsvc/coordsvc/blob/main/docs/security.md#3-a-policy.",
 		field: func(s *Settings) any { return &s.Auth.PolicyFile },
 	},
 
 	{
 		Path:    "limits.max-calls-in-flight",
 		Default: "2000",
-		Doc:     "Maximum number of calls in flight, for all callers and both protocols together.",
+		Doc:     "Maximum number of calls in flight, across all callers and both gRPC and REST.",
 		Limit:   from(1, 1_000_000),
 		field:   func(s *Settings) any { return &s.Limits.MaxCallsInFlight },
 	},
 	{
 		Path:    "limits.max-calls-memory",
 		Default: "0B",
-		Doc: "Maximum memory for all calls in flight, as an estimate; 0B derives it from the memory of the process. " +
-			"Kafka's responses get as much again. 0B means half of GOMEMLIMIT, or 1GiB without it, but at least as much as the largest call needs.",
+		Doc: "Maximum estimated memory for all calls in flight; 0B derives it from the process's memory limit. " +
+			"Kafka's responses have a separate limit of the same size. 0B means half of GOMEMLIMIT, or 1GiB if there is no such limit, but never less than the largest call needs.",
 		Limit: sizes(0, 1<<40),
 		field: func(s *Settings) any { return &s.Limits.MaxCallsMemory },
 	},
@@ -712,14 +712,14 @@ var table = []*Setting{
 	{
 		Path:    "limits.max-connection-age",
 		Default: "5m",
-		Doc:     "Ask a client to reconnect after this time, without losing a call.",
+		Doc:     "Ask a client to reconnect once its connection is this old. No call is lost.",
 		Limit:   between(time.Second, 24*time.Hour),
 		field:   func(s *Settings) any { return &s.Limits.MaxConnectionAge },
 	},
 	{
 		Path:    "limits.max-waiting-keys",
 		Default: "1000000",
-		Doc:     "Maximum number of keys that wait for Kafka, for all callers together. This limits the memory if Kafka stops responding.",
+		Doc:     "Maximum number of keys that may wait for Kafka, across all callers. This limits memory use if Kafka stops responding.",
 		Limit:   from(1, 100_000_000),
 		field:   func(s *Settings) any { return &s.Limits.MaxWaitingKeys },
 	},
@@ -727,14 +727,14 @@ var table = []*Setting{
 	{
 		Path:    "log.level",
 		Default: "info",
-		Doc:     "Lowest level to log. Keys appear only at debug.",
+		Doc:     "Lowest level to log. Keys are logged only at the debug level.",
 		Limit:   oneOf("debug", "info", "warn", "error").or(map[string]string{"warning": "warn"}),
 		field:   func(s *Settings) any { return &s.Log.Level },
 	},
 	{
 		Path:    "log.format",
 		Default: "text",
-		Doc:     "Log format: lines for people (text) or one JSON object per line (json). coordsvc logs to standard error.",
+		Doc:     "Log format: human-readable lines (text) or one JSON object per line (json). coordsvc logs to standard error.",
 		Limit:   oneOf("text", "json"),
 		field:   func(s *Settings) any { return &s.Log.Format },
 	},
@@ -743,14 +743,14 @@ var table = []*Setting{
 		Path:    "tracing.endpoint",
 		Example: "http://otel-collector.example:4318",
 		Doc: "Base URL of an OpenTelemetry collector that accepts OTLP over HTTP. " +
-			"If it is slow or down, coordsvc drops the spans. OTEL_EXPORTER_OTLP_HEADERS, OTEL_EXPORTER_OTLP_CERTIFICATE and OTEL_RESOURCE_ATTRIBUTES apply.",
+			"If the collector is slow or down, spans are dropped. coordsvc honors OTEL_EXPORTER_OTLP_HEADERS, OTEL_EXPORTER_OTLP_CERTIFICATE and OTEL_RESOURCE_ATTRIBUTES.",
 		Limit: collectorURL(),
 		field: func(s *Settings) any { return &s.Tracing.Endpoint },
 	},
 	{
 		Path:    "tracing.sample-ratio",
 		Default: "0.01",
-		Doc:     "Share of the calls to trace, from 0 (none) to 1 (all). If a call has a W3C traceparent header, that header decides.",
+		Doc:     "Fraction of calls to trace, from 0 (none) to 1 (all). If a call has a W3C traceparent header, that header decides.",
 		Limit:   share(),
 		field:   func(s *Settings) any { return &s.Tracing.SampleRatio },
 	},
@@ -758,7 +758,7 @@ var table = []*Setting{
 	{
 		Path:    "shutdown.drain-delay",
 		Default: "5s",
-		Doc:     "How long to serve calls after the signal to stop, while readiness fails. A second signal stops the process immediately.",
+		Doc:     "How long to keep serving calls after a shutdown signal, while the readiness check already fails. A second signal stops the process immediately.",
 		Limit:   between(0, 10*time.Minute),
 		field:   func(s *Settings) any { return &s.Shutdown.DrainDelay },
 	},
@@ -766,7 +766,7 @@ var table = []*Setting{
 		Path:    "shutdown.drain-timeout",
 		Default: "35s",
 		Doc: "How long calls in flight may take after the drain delay before coordsvc cancels them. " +
-			"Keep it above lookup.max-timeout, and the supervisor's grace period above both shutdown settings together.",
+			"Keep it above lookup.max-timeout, and give the process a grace period that is longer than the sum of both shutdown settings.",
 		Limit: between(100*time.Millisecond, time.Hour),
 		field: func(s *Settings) any { return &s.Shutdown.DrainTimeout },
 	},

@@ -69,7 +69,7 @@ func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistake
 	for _, s := range terminalTable {
 		for _, v := range given[s.Path] {
 			if v.value.items != nil {
-				mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: "is one value, not a list"})
+				mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: "must be a single value, not a list"})
 			} else if twin := serviceTwins[s.Path]; listens && twin != "" && given["server"] == nil && (s.Path != "token" || v.origin.Source == SourceFile) {
 				l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is only for commands with --server; the service reads %s", s.Path, v.origin, twin))
 			}
@@ -136,7 +136,7 @@ func (l *Loaded) weighBrokers(t *Terminal) error {
 	case server.Source == SourceFlag && brokers.Source == SourceFlag:
 		return &Error{Origin: server, Reason: "asks a service, but " + brokers.Name + " asks Kafka directly; give one of them"}
 	case server.Source == SourceFlag && t.Server.Value == "":
-		return &Error{Origin: server, Reason: "names no URL; was a variable not set?"}
+		return &Error{Origin: server, Reason: "names no URL; is a shell variable unset?"}
 	case server.Source == SourceEnv && brokers.Source == SourceEnv:
 		t.Warnings = append(t.Warnings, fmt.Sprintf("coordsvc asks the service of %s, and ignores %s; unset one of them", server.Name, brokers.Name))
 	case brokers.Source > server.Source:

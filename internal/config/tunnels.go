@@ -64,7 +64,7 @@ func socksProxy() Limit {
 			case err == nil && u.Scheme != "socks5" && u.Scheme != "socks5h":
 				return errors.New("coordsvc supports only SOCKS5 proxies; write socks5://host:port")
 			case err != nil || checkBrokerAddress(u.Host) != nil || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "":
-				return errors.New("the value is not socks5://host:port; escape special characters of a user or a password as in a URL")
+				return errors.New("the value is not socks5://host:port; percent-encode special characters in the user name and the password")
 			}
 			return nil
 		},

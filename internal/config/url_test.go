@@ -18,7 +18,7 @@ func TestURLsWithPasswordsAreNotShown(t *testing.T) {
 		s := find(table, path)
 		for _, value := range []string{"https://me:hunter2@login.example", "https://me:hunter2@login.example:port/", "me:hunter2@login.example", "https://me:hunter2%@login"} {
 			loaded, err := Load(Sources{Flags: parseFlags(t, table, append(slices.Clone(others), "--"+s.Flag()+"="+value)...)})
-			require.ErrorContains(t, err, path+" (flag --"+s.Flag()+"): the URL holds a user or a password", value)
+			require.ErrorContains(t, err, path+" (flag --"+s.Flag()+"): the URL contains a user or a password", value)
 			require.NotContains(t, err.Error(), "hunter2", value)
 			require.NotContains(t, err.Error(), "\n", "it is one mistake")
 			require.NotContains(t, s.format(&loaded.Settings), "hunter2", value)

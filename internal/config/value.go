@@ -60,7 +60,7 @@ func (s *Setting) assign(dst *Settings, value raw) error {
 		}
 		err = s.withoutSecret(err, value)
 		if spelling.IsPlaceholder(value.text + strings.Join(value.items, ",")) {
-			err = fmt.Errorf("%w; coordsvc does not replace variables", err)
+			err = fmt.Errorf("%w; coordsvc does not expand variables", err)
 		}
 		return err
 	}

@@ -24,7 +24,7 @@ func doubtAbout(e entry) string {
 	case e.lostBackslash:
 		return "the value has lost a backslash; write each backslash twice, and four times inside " + jaasConfig + ", or / in a path"
 	case nextSetting.MatchString(e.value):
-		return "the value contains another setting; check the line ends, and the backslashes at the ends of lines"
+		return "the value contains another setting; check the line breaks, and the backslashes at the ends of lines"
 	case commentAtEnd.MatchString(e.value) && !strings.HasPrefix(e.key, optionPrefix) && !strings.Contains(e.value, "-----"):
 		return "the text after # is part of the value; put a comment on its own line"
 	case isPath:

@@ -29,7 +29,7 @@ func parseJAAS(text string) (*login, error) {
 	}
 	found, err := s.module()
 	if err == nil && s.next() != 0 {
-		return nil, errors.New("text follows after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
+		return nil, errors.New("there is text after the semicolon; put a value that contains a semicolon in quotes, and give only one login module")
 	}
 	return found, err
 }
@@ -64,9 +64,9 @@ func (s *jaasScanner) module() (*login, error) {
 			s.rest = s.rest[1:]
 			return found, nil
 		case 0, '}':
-			return nil, errors.New("the semicolon at its end is missing")
+			return nil, errors.New("the final semicolon is missing")
 		case ',':
-			return nil, errors.New("separate the options by blanks, not by commas")
+			return nil, errors.New("separate the options with spaces, not with commas")
 		}
 		name, value, err := s.option()
 		if err != nil {
@@ -125,11 +125,11 @@ func (s *jaasScanner) word() (string, error) {
 func (s *jaasScanner) option() (name, value string, err error) {
 	end := strings.IndexAny(s.rest, "=; \t\r\n\f\"'")
 	if end <= 0 {
-		return "", "", errors.New("an option is not name=value; put a value that contains blanks or quotes in quotes")
+		return "", "", errors.New("an option is not name=value; put a value that contains spaces or quotes in quotes")
 	}
 	name, s.rest = s.rest[:end], s.rest[end:]
 	if s.next() != '=' {
-		return "", "", errors.New("an option is not name=value; put a value that contains blanks in quotes")
+		return "", "", errors.New("an option is not name=value; put a value that contains spaces in quotes")
 	}
 	s.rest = s.rest[1:]
 	s.next()
@@ -153,7 +153,7 @@ func (s *jaasScanner) quoted(quote byte) (string, error) {
 			s.rest = s.rest[i+1:]
 			return text.String(), nil
 		case c == '\n' || c == '\r':
-			return "", errors.New("the quotes are not closed in the same line")
+			return "", errors.New("the quotes are not closed on the same line")
 		case c != '\\' || i+1 == len(s.rest):
 			text.WriteByte(c)
 			continue

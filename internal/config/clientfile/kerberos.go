@@ -45,7 +45,7 @@ func (t *translator) kerberosModule(module entry) {
 		t.give(kerberos+"use-ticket-cache", "true", module)
 	}
 	if !useKeytab && !useCache {
-		t.fail(module, "Krb5LoginModule would ask for a password, which coordsvc does not take; add useKeyTab=true and keyTab, or useTicketCache=true")
+		t.fail(module, "Krb5LoginModule would ask for a password, which coordsvc does not support; add useKeyTab=true and keyTab, or useTicketCache=true")
 	}
 	t.warnWithout("keyTab", "useKeyTab")
 	t.warnWithout("ticketCache", "useTicketCache")

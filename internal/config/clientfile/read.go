@@ -119,7 +119,7 @@ func (t *translator) guess() string {
 	for key := range t.entries {
 		switch {
 		case strings.HasPrefix(key, "spring."):
-			return "; it is a file of Spring, so copy its settings of Kafka without the prefix spring.kafka.properties"
+			return "; it is a Spring file, so copy its Kafka properties without the prefix spring.kafka.properties"
 		case key == "kafka":
 			return "; if it is coordsvc's own settings file, use --config"
 		}

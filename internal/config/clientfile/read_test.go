@@ -131,10 +131,10 @@ func TestMistakes(t *testing.T) {
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
 		"":                                     "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol",
-		"spring.kafka.bootstrap-servers=a:1\n": "it is a file of Spring",
+		"spring.kafka.bootstrap-servers=a:1\n": "it is a Spring file",
 		"kafka:\n  brokers: a:1\n":             "use --config",
 		"security.protocol=TLS\n":              `line 1: security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,
-		"\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=a":                "line 2: sasl.mechanism: it is not set, and its default GSSAPI (Kerberos) does not fit the login",
+		"\nsecurity.protocol=SASL_PLAINTEXT\nsasl.username=a":                "line 2: sasl.mechanism: it is not set, and its default GSSAPI (Kerberos) does not match the login",
 		sasl + "sasl.mechanism=NTLM\n":                                       "line 3: sasl.mechanism: NTLM is not supported",
 		sasl + "sasl.login.class=com.example.A":                              "line 3: sasl.login.class: the class com.example.A is not supported",
 		"client.id=C:\\users\n":                                              `line 1: client.id: it has a \u without four hexadecimal digits`,
@@ -143,11 +143,11 @@ func TestMistakes(t *testing.T) {
 
 		sasl + "sasl.jaas.config=com.example.Login required password=hunter2;":                              "line 3: sasl.jaas.config: the login module com.example.Login is not supported for this mechanism",
 		sasl + `sasl.jaas.config=password="hunter2" required username="a";`:                                 "it does not begin with the class of a login module",
-		sasl + "sasl.jaas.config=" + module + ` required username="a" password="hunter2"`:                   "the semicolon at its end is missing",
+		sasl + "sasl.jaas.config=" + module + ` required username="a" password="hunter2"`:                   "the final semicolon is missing",
 		sasl + "sasl.jaas.config=" + module + ` username="a" password="hunter2";`:                           `the word "required" is missing`,
-		sasl + "sasl.jaas.config=" + module + ` required username="a", password="hunter2";`:                 "not by commas",
+		sasl + "sasl.jaas.config=" + module + ` required username="a", password="hunter2";`:                 "not with commas",
 		sasl + "sasl.jaas.config=" + module + ` required username="a" password="hunter2;`:                   "the quotes are not closed",
-		sasl + "sasl.jaas.config=" + module + ` required username=a password=x;hunter2;`:                    "text follows after the semicolon",
+		sasl + "sasl.jaas.config=" + module + ` required username=a password=x;hunter2;`:                    "there is text after the semicolon",
 		sasl + "sasl.jaas.config=" + module + ` required username=a password=x hunter2;`:                    "an option is not name=value",
 		sasl + `sasl.jaas.config="` + module + ` required username='a' password='hunter2';"`:                "remove the quotes around the whole value",
 		sasl + "sasl.jaas.config=KafkaClient { " + module + ` required username="a" password="hunter2";};`:  "without the name and the braces",

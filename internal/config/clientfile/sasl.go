@@ -22,7 +22,7 @@ func (t *translator) sasl(protocol entry) {
 		mechanism = entry{key: "sasl.mechanism", line: protocol.line, value: "GSSAPI"}
 	}
 	if !ok && t.hasOtherLogin() {
-		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) does not fit the login in the file; set it to "+mechanisms)
+		t.fail(mechanism, "it is not set, and its default GSSAPI (Kerberos) does not match the login in the file; set it to "+mechanisms)
 		return
 	}
 	name := strings.ToUpper(mechanism.value)
@@ -90,7 +90,7 @@ func (t *translator) jaas(classes ...string) bool {
 	found, err := parseJAAS(e.value)
 	switch {
 	case err != nil && strings.Contains(e.value, "\u00a0"):
-		t.fail(e, "%s; the value holds a no-break space (U+00A0), so type a normal one", err)
+		t.fail(e, "%s; the value contains a no-break space (U+00A0), so replace it with a normal space", err)
 	case err != nil:
 		t.fail(e, "%s", err)
 	case !endsInOne(found.class, classes):

@@ -67,7 +67,7 @@ var asWeDo = map[string][]string{
 	"awsAddDefaultProviders":                        {"true"},
 }
 
-const notObeyed = "coordsvc does not obey this setting, and connects without it"
+const notObeyed = "coordsvc does not support this setting, and connects without it"
 
 func (t *translator) warnAboutUnused() {
 	if t.mistakes != nil {

@@ -160,12 +160,12 @@ func TestLikelyMistakes(t *testing.T) {
 		{withPlain + "sasl.password=hunter2 # of the team", "the text after # is part of the value", "hunter2 # of the team"},
 		{withPlain + "sasl.password=hunter2 client.id=a", "the value contains another setting", "hunter2 client.id=a"},
 		{"client.id=a sasl.password=hunter2", "client.id: coordsvc ignores it, because the value runs on into a setting with a secret", ""},
-		{plainLogin + "password=a hunter2=b;", "an option of sasl.jaas.config: coordsvc does not obey", "a"},
+		{plainLogin + "password=a hunter2=b;", "an option of sasl.jaas.config: coordsvc does not support this setting", "a"},
 		{"bootstrap.servers=a:1\nsecurty.protocol=SSL", "line 2: securty.protocol: it has no effect, because no client knows this name; did you mean security.protocol?", ""},
 		{withTLS + "SSL_CA_LOCATION=ca.pem", "did you mean ssl.ca.location?", ""},
 		{withTLS + "ssl.ca.location=-----BEGIN CERTIFICATE-----hunter2", "the value is PEM text", ""},
-		{plainLogin + `password="a" hunter2="b";`, "an option of sasl.jaas.config: coordsvc does not obey", "a"},
-		{withPlain + "sasl.passwordhunter2=b", "sasl.password…: coordsvc does not obey", ""},
+		{plainLogin + `password="a" hunter2="b";`, "an option of sasl.jaas.config: coordsvc does not support this setting", "a"},
+		{withPlain + "sasl.passwordhunter2=b", "sasl.password…: coordsvc does not support this setting", ""},
 	} {
 		_, warnings := load(t, tc.text)
 		require.Contains(t, warnings, tc.warning, tc.text)
