@@ -16,7 +16,7 @@ func TestBadBodies(t *testing.T) {
 		text    string
 	}{
 		"null key v0": {&FindCoordinatorRequest{}, 0, "ffff", ErrNull,
-			"kafkawire: cannot decode FindCoordinatorRequest v0, Key at byte 2: null where the protocol allows none"},
+			"kafkawire: cannot decode FindCoordinatorRequest v0, Key at byte 2: null in a field that is not nullable"},
 		"null key v3":         {&FindCoordinatorRequest{}, 3, "00 00 00", ErrNull, ""},
 		"null element":        {&FindCoordinatorRequest{}, 4, "00 02 00 00", ErrNull, ""},
 		"null keys":           {&FindCoordinatorRequest{}, 4, "00 00 00", ErrNull, ""},
@@ -29,7 +29,7 @@ func TestBadBodies(t *testing.T) {
 		"host longer than all": {&FindCoordinatorResponse{}, 4, "00000000 03 0261 00000001 036231 00002384 0000 01 00 0262 00000002 7f 61626364", ErrTruncated,
 			"kafkawire: cannot decode FindCoordinatorResponse v4, Coordinators[1].Host at byte 28: message is truncated: length is 126, 4 bytes left"},
 		"null row key": {&FindCoordinatorResponse{}, 4, "00000000 02 00 00000001 01 00002384 0000 01 00 00", ErrNull,
-			"kafkawire: cannot decode FindCoordinatorResponse v4, Coordinators[0].Key at byte 6: null where the protocol allows none"},
+			"kafkawire: cannot decode FindCoordinatorResponse v4, Coordinators[0].Key at byte 6: null in a field that is not nullable"},
 		"null rows":                 {&FindCoordinatorResponse{}, 4, "00000000 00 00", ErrNull, ""},
 		"varint of six bytes":       {&FindCoordinatorResponse{}, 4, "00000000 808080808001 00", ErrInvalidVarint, ""},
 		"varint of 33 bits":         {&FindCoordinatorResponse{}, 4, "00000000 ffffffff1f 00", ErrInvalidVarint, ""},
@@ -56,7 +56,7 @@ func TestBadBodies(t *testing.T) {
 		"voter cut short": {&DescribeQuorumResponse{}, 1, "0000 02 0261 02 00000000 0000 00000001 00000001 0000000000000009 02 00000001 0000000000000009 00", ErrTruncated,
 			"kafkawire: cannot decode DescribeQuorumResponse v1, Topics[0].Partitions[0].CurrentVoters[0].LastFetchTimestamp at byte 41: message is truncated: 8 bytes needed, 1 left"},
 		"null member metadata": {&DescribeGroupsResponse{}, 5, "00000000 02 0000 0267 01 01 01 02 026d 00 01 01 00 01 00 80000000 00 00", ErrNull,
-			"kafkawire: cannot decode DescribeGroupsResponse v5, Groups[0].Members[0].MemberMetadata at byte 19: null where the protocol allows none"},
+			"kafkawire: cannot decode DescribeGroupsResponse v5, Groups[0].Members[0].MemberMetadata at byte 19: null in a field that is not nullable"},
 		"null member id": {&DescribeGroupsResponse{}, 5, "00000000 02 0000 0267 01 01 01 02 00 00 01 01 01 01 00 80000000 00 00", ErrNull, ""},
 		"replica list cut short": {&MetadataResponse{}, 0, "00000000 00000001 0000 0001 61 00000001 0000 00000000 00000001 00000002 00000001 0000", ErrTruncated,
 			"kafkawire: cannot decode MetadataResponse v0, Topics[0].Partitions[0].ReplicaNodes at byte 27: message is truncated: 2 elements of at least 4 bytes, 6 bytes left"},
@@ -120,9 +120,9 @@ func TestErrorTexts(t *testing.T) {
 	_, _, err = DecodeResponseHeader([]byte{1}, APIKeyMetadata, 0)
 	require.EqualError(t, err, "kafkawire: cannot decode ResponseHeader, correlation_id at byte 0: message is truncated: 4 bytes needed, 1 left")
 	_, err = new(SaslHandshakeRequest).Encode(nil, 2)
-	require.EqualError(t, err, "kafkawire: cannot encode SaslHandshakeRequest v2: version is not spoken here: SaslHandshake is written in versions 0-1")
+	require.EqualError(t, err, "kafkawire: cannot encode SaslHandshakeRequest v2: version is not supported: SaslHandshake is written in versions 0-1")
 	require.EqualError(t, new(SaslHandshakeRequest).Decode(nil, 2),
-		"kafkawire: cannot decode SaslHandshakeRequest v2 at byte 0: version is not spoken here: SaslHandshake is read in versions 0-1")
+		"kafkawire: cannot decode SaslHandshakeRequest v2 at byte 0: version is not supported: SaslHandshake is read in versions 0-1")
 	_, _, _, err = DecodeRequestHeader([]byte{0, 42, 0, 0, 0, 0, 0, 0, 0, 0})
-	require.EqualError(t, err, "kafkawire: cannot decode RequestHeader v1, request_api_key at byte 0: API is not spoken here: 42")
+	require.EqualError(t, err, "kafkawire: cannot decode RequestHeader v1, request_api_key at byte 0: API is not supported: 42")
 }

@@ -11,7 +11,7 @@ var (
 	ErrTrailingBytes = errors.New("bytes are left after the message")
 	ErrInvalidLength = errors.New("invalid length")
 	ErrInvalidVarint = errors.New("varint does not fit 32 bits")
-	ErrNull          = errors.New("null where the protocol allows none")
+	ErrNull          = errors.New("null in a field that is not nullable")
 )
 
 // What an encoder refuses, for errors.Is on an [EncodeError].
@@ -21,7 +21,7 @@ var (
 	// ErrKeyCount: FindCoordinator below v4 carries exactly one key.
 	ErrKeyCount = errors.New("wrong number of keys")
 	// ErrKeyType: the version has no way to ask for this type of key.
-	ErrKeyType = errors.New("key type cannot be asked for")
+	ErrKeyType = errors.New("key type is not supported")
 	// ErrTooLong: a string over 32,767 bytes, or a frame over 2 GiB.
 	ErrTooLong = errors.New("too long")
 	// ErrNotExpressible: the version has no way to say this, and leaving it out
@@ -32,9 +32,9 @@ var (
 // What either can meet.
 var (
 	// ErrVersion: the version lies outside what [Supported] gives.
-	ErrVersion = errors.New("version is not spoken here")
+	ErrVersion = errors.New("version is not supported")
 	// ErrUnknownAPI: the package has no messages for the API key.
-	ErrUnknownAPI = errors.New("API is not spoken here")
+	ErrUnknownAPI = errors.New("API is not supported")
 	// ErrNoCommonVersion is the failure of [Negotiate].
 	ErrNoCommonVersion = errors.New("no common version")
 )

@@ -135,7 +135,7 @@ func sharedAddress(b *broker) AddressProblem {
 	return AddressProblem{
 		Kind: SharedAddress, Nodes: nodes,
 		Message: fmt.Sprintf("brokers %s advertise the same address, %s, so a client cannot choose one of them", someNodes(nodes), b.addr),
-		Advice:  "Give each broker a host or a port of its own in advertised.listeners. Only the bootstrap address may be that of a load balancer.",
+		Advice:  "Give each broker its own host or port in advertised.listeners. Only the bootstrap address may point to a load balancer.",
 	}
 }
 
@@ -264,7 +264,7 @@ func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *Addres
 	return &AddressProblem{
 		Kind: AdvertisedUnreachable, Nodes: []int32{node},
 		Message: c.connections.Named(fmt.Sprintf("the bootstrap address %s works, but broker %d has %s in advertised.listeners, which coordsvc does not dial "+
-			"while the discovery of brokers is off", c.brokers[e].addr, node, addr)),
+			"while broker discovery is off", c.brokers[e].addr, node, addr)),
 		Advice: c.connections.Named("Turn on kafka.discover-brokers. If the advertised address does not work from here, also set kafka.address-map: " +
 			"--kafka-address-map " + shell.Quote(addr+"="+target)),
 	}

@@ -158,7 +158,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 
 // replace moves the socket of fresh into cn, whose lease stays valid.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
-	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls on the way")
+	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()
 	c.count.closed[closedBroken].Add(1)
 	c.mu.Lock()

@@ -24,7 +24,7 @@ func TestStartsWithKafkaDown(t *testing.T) {
 		require.False(t, c.Brokers()[0].Reachable)
 		require.Greater(t, network.Dials(stub.Addr()), 40, "it keeps trying")
 		require.Less(t, network.Dials(stub.Addr()), 80, "about once a second")
-		require.Equal(t, "broker cannot be connected to", <-log.messages)
+		require.Equal(t, "cannot connect to the broker", <-log.messages)
 		require.Empty(t, log.messages, "what goes on is not logged again and again")
 
 		stub.Up()

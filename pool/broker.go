@@ -62,7 +62,7 @@ type broker struct {
 	previous         brokerChange
 	lastError        *BrokerError
 	recovered        bool   // a dial has succeeded since
-	logged           bool   // a warning that the broker cannot be connected to, without a recovery since
+	logged           bool   // a warning that the cannot connect to the broker, without a recovery since
 	loggedError      string // of the last warning
 	loggedAt         int64
 	throttleLoggedAt int64
@@ -96,7 +96,7 @@ func (b *broker) dialFailed(err error, now int64) {
 		kind = Unreachable
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
-	b.logTrouble("broker cannot be connected to", err, now)
+	b.logTrouble("cannot connect to the broker", err, now)
 }
 
 // released learns from a connection that a caller has used.
@@ -154,7 +154,7 @@ func (b *broker) trouble() error {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("still connecting")}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // those say as much
-		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the last time that failed: %w", b.lastError.err)}
+		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err
 	default:

@@ -145,7 +145,7 @@ func TestOldErrorIsNotThatOfTheDialUnderWay(t *testing.T) {
 		time.Sleep(time.Minute)
 		stub.On(apiVersions, kafkatest.After(400*time.Millisecond, kafkatest.Default))
 		_, err = c.Acquire(t.Context(), 0)
-		requireKind(t, err, Unreachable, "still connecting", "the last time that failed", "HTTP")
+		requireKind(t, err, Unreachable, "still connecting", "the previous attempt failed", "HTTP")
 		time.Sleep(200 * time.Millisecond)
 		acquire(t, c).Release()
 	})
@@ -235,12 +235,12 @@ func TestExhausted(t *testing.T) {
 		for range 2 {
 			waiters.Go(func() {
 				_, err := c.Acquire(t.Context(), 0)
-				requireKind(t, err, Exhausted, "no connection came free within 2s", "1 connections in use, 0 idle, 0 being made")
+				requireKind(t, err, Exhausted, "no connection became free within 2s", "1 connections in use, 0 idle, 0 being opened")
 			})
 		}
 		synctest.Wait()
 		_, err := c.Acquire(t.Context(), 0)
-		requireKind(t, err, Exhausted, "too many wait", "2 callers waiting")
+		requireKind(t, err, Exhausted, "too many requests are waiting", "2 callers waiting")
 		require.Zero(t, time.Since(begin), "refused at once")
 		waiters.Wait()
 		require.Equal(t, 2*time.Second, time.Since(begin))

@@ -246,7 +246,7 @@ func splitAddr(addr string) (host string, port int32, err error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 16)
 	if err != nil || n == 0 {
-		return "", 0, fmt.Errorf("port %q is no number from 1 to 65535", text)
+		return "", 0, fmt.Errorf("port %q is not a number from 1 to 65535", text)
 	}
 	return host, int32(n), nil
 }

@@ -192,7 +192,7 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 		"reset":              {handler: kafkatest.After(time.Millisecond, kafkatest.Reset), kind: Unreachable, parts: []string{"reset"}},
 		"silence":            {handler: kafkatest.Silent, kind: Timeout, parts: []string{"no answer within 10s"}},
 		"silence inside an answer": {handler: kafkatest.Raw([]byte{0, 0, 0, 9, 0}), kind: Timeout,
-			parts: []string{"5 bytes of it came"}},
+			parts: []string{"5 bytes of the response arrived"}},
 		"late answer": {handler: kafkatest.After(11*time.Second, kafkatest.Default), kind: Timeout},
 		"a byte now and then": {handler: func(r *kafkatest.Request) {
 			for range 100 {
@@ -201,7 +201,7 @@ func TestExchangeThatBreaksTheConnection(t *testing.T) {
 					return
 				}
 			}
-		}, kind: Timeout, parts: []string{"3 bytes of it came"}},
+		}, kind: Timeout, parts: []string{"3 bytes of the response arrived"}},
 		"the caller's deadline": {handler: kafkatest.Silent, timeout: 3 * time.Second, kind: Timeout,
 			parts: []string{"the caller's deadline"}},
 	} {
@@ -391,7 +391,7 @@ func TestUnaskedBytesBeforeTheFirstLookup(t *testing.T) {
 		c := newCluster(t, network, kafkatest.Addrs(stub))
 		for begin := time.Now(); time.Since(begin) < 10*time.Second; {
 			_, err := use(t.Context(), c, "group")
-			requireKind(t, err, InvalidAnswer, "not asked for")
+			requireKind(t, err, InvalidAnswer, "unexpected bytes")
 			time.Sleep(10 * time.Millisecond)
 		}
 		require.Less(t, network.Dials(stub.Addr()), 20)
@@ -506,7 +506,7 @@ func TestBrokerThatDoesNotRead(t *testing.T) {
 		began := time.Now()
 		err := lease.Do(t.Context(), &kafkawire.FindCoordinatorRequest{Keys: keys}, &kafkawire.FindCoordinatorResponse{})
 		require.Equal(t, Timeout, KindOf(err))
-		require.ErrorContains(t, err, "the broker does not read what it is sent")
+		require.ErrorContains(t, err, "the broker is not reading from the connection")
 		require.Equal(t, 1500*time.Millisecond, time.Since(began))
 		require.NotNil(t, c.Brokers()[0].LastError)
 	})

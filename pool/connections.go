@@ -73,7 +73,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			c.discovery.refreshSoon(now)
 		}
 		if kafkaconn.WantsRebootstrap(err) {
-			c.discovery.startOver = "a broker says so: " + err.Error()
+			c.discovery.startOver = "a broker asked for it: " + err.Error()
 		}
 	}
 	c.serveQueueAt(b.node.Load())
@@ -274,7 +274,7 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	if kind == Unreachable {
 		c.reset(b, cn)
 		if b.health.rejected() {
-			b.logTrouble("broker ends connections with the first request", err, now)
+			b.logTrouble("broker closes connections at the first request", err, now)
 		}
 	} else {
 		b.health.requestFailed(now)

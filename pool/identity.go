@@ -39,7 +39,7 @@ func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) e
 		return nil
 	}
 	return c.Break(Unreachable, "Metadata",
-		fmt.Errorf("the broker belongs to another cluster, %q and not %q: whose address is this now?", Excerpt(resp.ClusterID), Excerpt(*known)))
+		fmt.Errorf("the broker belongs to another cluster, %q and not %q; check whether another cluster has taken over this address", Excerpt(resp.ClusterID), Excerpt(*known)))
 }
 
 // check verifies a new connection. The server at the address may have changed, and behind a load balancer it may

@@ -21,7 +21,7 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
 	if l.broker.lanes[kind.api] == nil {
-		l.broker.lanes[kind.api] = newLane(fmt.Sprintf("coordsvc is not asking, because the broker has not responded to an earlier request (%s)", kind.api))
+		l.broker.lanes[kind.api] = newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", kind.api))
 	}
 	return l.broker.lanes[kind.api]
 }

@@ -113,7 +113,7 @@ func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 // ErrLeft was the error of [Lease.Ask] for a caller that left early.
 //
 // Deprecated: no method returns it.
-var ErrLeft = errors.New("pool: the caller left before the answer came")
+var ErrLeft = errors.New("pool: the caller gave up before the response arrived")
 
 // Ask is [Lease.Exchange]. It ignores leave.
 //

@@ -149,9 +149,9 @@ func TestNegotiationFails(t *testing.T) {
 			kind: Unreachable, dials: 3, parts: []string{"the server closes each connection", "requires TLS", "load balancer"}},
 		"never answers": {handler: kafkatest.Silent, prepare: func(s *kafkatest.Stub) { s.On(metadata, kafkatest.Silent) },
 			kind: Timeout, dials: 3, parts: []string{"accepts connections but does not respond", "not a Kafka broker", "kafka.brokers"}},
-		"part of an answer": {handler: kafkatest.Raw([]byte{0, 0, 0, 9, 0, 0}), kind: Timeout, dials: 1, parts: []string{"6 bytes of it came"}},
+		"part of an answer": {handler: kafkatest.Raw([]byte{0, 0, 0, 9, 0, 0}), kind: Timeout, dials: 1, parts: []string{"6 bytes of the response arrived"}},
 		"close inside an answer": {handler: func(r *kafkatest.Request) { r.Conn.Write([]byte{0, 0, 0, 9}); r.Conn.Close() }, kind: Unreachable, dials: 1,
-			parts: []string{"4 bytes of it came"}},
+			parts: []string{"4 bytes of the response arrived"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {

@@ -115,7 +115,7 @@ func (ln *lane) startTimer(b *broker) {
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
 		if ln.sent.Equal(sent) {
-			b.log.Warn("a request is overdue, so coordsvc sends no other of its kind", "cause", ln.stuck)
+			b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck)
 			ln.isOverdue = true
 			close(ln.overdue)
 		}
@@ -126,7 +126,7 @@ func (ln *lane) startTimer(b *broker) {
 func (ln *lane) refusal(once bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.stuck + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
-		e.text = "coordsvc is not asking, because a connection was lost during a request that needs ZooKeeper"
+		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper"
 	}
 	until := ln.retryAt
 	if once { // after a quick loss, the broker has most likely stopped, and forget will follow
@@ -136,7 +136,7 @@ func (ln *lane) refusal(once bool) error {
 	case once && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
-		e.text += "; coordsvc asks again after " + until.UTC().Format(time.DateTime) + " UTC"
+		e.text += "; coordsvc tries again after " + until.UTC().Format(time.DateTime) + " UTC"
 	default:
 		return nil
 	}

@@ -161,7 +161,7 @@ func TestBackgroundWaitsForACallerAfterALoss(t *testing.T) {
 		background := OneHandler(t.Context())
 		requireOverdue(t, o.settings(background, 0), "ZooKeeper is probably down")
 		o.cut()
-		requireOverdue(t, o.settings(t.Context(), 1), "coordsvc asks again after 2000-01-01 00:00:33 UTC")
+		requireOverdue(t, o.settings(t.Context(), 1), "coordsvc tries again after 2000-01-01 00:00:33 UTC")
 		o.end.Open()
 		time.Sleep(firstPause)
 		require.True(t, requireOverdue(t, o.settings(background, 1), "its connection was lost").Final)

@@ -160,7 +160,7 @@ func (c *Cluster) waitTimedOut(want *Want) error {
 		owing := b.activity.silentFor(now)
 		if owing <= b.health.lateAfter {
 			c.count.exhausted.Add(1)
-			return c.exhausted(fmt.Errorf("no connection came free within %s", c.acquireTimeout(want).Round(time.Millisecond)))
+			return c.exhausted(fmt.Errorf("no connection became free within %s", c.acquireTimeout(want).Round(time.Millisecond)))
 		}
 		silent = append(silent, fmt.Errorf("%s has not answered for %s", b.addr, owing.Round(100*time.Millisecond)))
 	}
@@ -175,7 +175,7 @@ func canceledWait(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return &Error{Kind: Timeout, Op: "acquire", Err: fmt.Errorf("no connection before the caller's deadline: %w", err)}
 	}
-	return fmt.Errorf("acquire: the caller left: %w", err)
+	return fmt.Errorf("acquire: the caller gave up: %w", err)
 }
 
 func errClosed() error {
@@ -183,7 +183,7 @@ func errClosed() error {
 }
 
 // ErrTooManyWait says that MaxWaiters callers wait for a connection already.
-var ErrTooManyWait = errors.New("too many wait for a connection")
+var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
 // exhausted adds the use of the pool to an error. c.mu is held.
 func (c *Cluster) exhausted(what error) error {
@@ -191,7 +191,7 @@ func (c *Cluster) exhausted(what error) error {
 	for _, b := range c.brokers {
 		inUse += b.inUse
 	}
-	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being made, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
+	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being opened, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
 	if c.resting > 0 {
 		err = kafkaconn.Advise(fmt.Errorf("a quota of the brokers throttles coordsvc (%w)", what),
 			fmt.Sprintf("raise the quota of its user or of client id %q only if the brokers have spare capacity, or send fewer calls", c.cfg.ClientID))
@@ -433,7 +433,7 @@ func (c *Cluster) noneServes(want *Want) error {
 func tooOld(highest *conn, least kafkawire.Version) error {
 	return &Error{Kind: Unsupported, Op: "acquire", Have: highest.Versions().Offered(kafkawire.APIKeyFindCoordinator),
 		Want: kafkawire.VersionRange{Min: least, Max: kafkawire.Supported(kafkawire.APIKeyFindCoordinator).Max},
-		Err: fmt.Errorf("FindCoordinator v%d or later is needed; the highest that a reachable broker offers is v%d (%s)",
+		Err: fmt.Errorf("FindCoordinator v%d or later is needed; the highest version that a reachable broker offers is v%d (%s)",
 			least, highest.Versions().FindCoordinator, highest.Addr())}
 }
 
@@ -448,7 +448,7 @@ func (c *Cluster) notListed(want *Want) error {
 	}
 	why := "the cluster does not list it"
 	if !c.cfg.DiscoverBrokers {
-		why = "it has no bootstrap address, and the discovery of brokers is off"
+		why = "it has no bootstrap address, and broker discovery is off"
 	}
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }

@@ -112,12 +112,12 @@ func TestRefusals(t *testing.T) {
 			cfg.SASL = &SASL{Mechanism: MechanismAWSMSKIAM, Sign: func(context.Context, string) (string, error) { return "{}s3cret", nil }}
 		}, says: []string{"refused the credentials (AWS_MSK_IAM)", "Access denied", "kafka-cluster:Connect"}},
 		"few iterations": {sasl: &kafkatest.SASL{Iterations: 4095}, client: good("SCRAM-SHA-256"),
-			says: []string{`asks for "4095" iterations; 4096 to 1000000 are taken`}},
+			says: []string{`asks for "4095" iterations; coordsvc accepts 4096 to 1000000`}},
 		"many iterations": {sasl: &kafkatest.SASL{Alter: first("i=4096", "i=1000001")}, client: good("SCRAM-SHA-256"),
 			says: []string{`asks for "1000001" iterations`}},
 		"no iterations": {sasl: &kafkatest.SASL{Alter: first("i=4096", "i=x")}, client: good("SCRAM-SHA-512"), says: []string{`asks for "x" iterations`}},
 		"a nonce that is not ours": {sasl: &kafkatest.SASL{Alter: first("r=", "r=x")}, client: good("SCRAM-SHA-256"),
-			says: []string{"nonce does not extend ours"}},
+			says: []string{"nonce does not extend coordsvc's nonce"}},
 		"a broker that does not know the password": {sasl: &kafkatest.SASL{Alter: func(round int, answer string) string {
 			if round == 2 {
 				return "v=" + strings.Repeat("A", 43) + "="
@@ -129,7 +129,7 @@ func TestRefusals(t *testing.T) {
 				return ""
 			}
 			return answer
-		}}, client: good("SCRAM-SHA-256"), says: []string{"the broker's message is not right"}},
+		}}, client: good("SCRAM-SHA-256"), says: []string{"the broker's SCRAM message is invalid"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -146,7 +146,7 @@ func TestRefusals(t *testing.T) {
 				requireKind(t, err, SASLFailed, append(test.says, stub.Addr())...)
 				require.NoError(t, c.Close(t.Context()))
 				require.NotContains(t, log.String()+err.Error(), "s3cret")
-				require.Contains(t, log.String(), "cannot be connected to")
+				require.Contains(t, log.String(), "cannot connect to the broker")
 			})
 		})
 	}
@@ -242,7 +242,7 @@ func TestListenersWithoutSASL(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
 		_, err := newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
-		requireKind(t, err, SASLFailed, "does not authenticate by SASL", "unset kafka.sasl.mechanism")
+		requireKind(t, err, SASLFailed, "does not use SASL", "unset kafka.sasl.mechanism")
 		stub.RemoveAPI(kafkawire.APIKeySaslHandshake)
 		_, err = newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
 		requireKind(t, err, SASLFailed, "offers no SaslHandshake", "offers no SaslHandshake")

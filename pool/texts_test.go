@@ -36,7 +36,7 @@ func TestWhatLibrariesRepeatIsMadeFit(t *testing.T) {
 				}})
 				c := newCluster(t, network, kafkatest.Addrs(stub), good("SCRAM-SHA-256"))
 				_, err := c.Acquire(t.Context(), 0)
-				requireKind(t, err, SASLFailed, "the broker's message is not right")
+				requireKind(t, err, SASLFailed, "the broker's SCRAM message is invalid")
 				requireFit(t, err.Error())
 				requireFit(t, c.Brokers()[0].LastError.Message)
 			})

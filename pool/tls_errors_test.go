@@ -36,11 +36,11 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 		never          string
 	}{
 		"expired CA": {server(expired.Issue("broker", "127.0.0.1").Pair(t)), trusting(expired),
-			[]string{`the CA certificate "CN=kafka ca v0"`, "has expired on", "kafka.tls.ca-file"}, "the broker's certificate has expired"},
+			[]string{`the CA certificate "CN=kafka ca v0"`, "expired on", "kafka.tls.ca-file"}, "the broker's certificate has expired"},
 		"expired CA between": {server(root.SubordinateUntil(past, "issuing").Issue("broker", "127.0.0.1").Pair(t)), trusting(root),
-			[]string{`the CA certificate "CN=issuing"`, "has expired on", "the broker's keystore"}, "the broker's certificate has expired"},
+			[]string{`the CA certificate "CN=issuing"`, "expired on", "the broker's keystore"}, "the broker's certificate has expired"},
 		"expired certificate": {server(root.IssueUntil(past, "broker", "127.0.0.1").Pair(t)), trusting(root),
-			[]string{"the broker's certificate has expired on", "renew it on the broker"}, "ca-file"},
+			[]string{"the broker's certificate expired on", "renew it on the broker"}, "ca-file"},
 		"self-signed": {server(good), trusting(clients),
 			[]string{`self-signed certificate that is not trusted here ("CN=root")`, "confirms this certificate, add it to kafka.tls.ca-file"}, ""},
 		"another name": {server(root.Issue("broker", "elsewhere").Pair(t)), trusting(root),
@@ -49,11 +49,11 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			c := subordinate.Issue("broker", "127.0.0.1").Pair(t)
 			c.Certificate = c.Certificate[:1]
 			return c
-		}()), trusting(root), []string{`a CA that is not trusted here ("CN=between")`, "let the broker send the certificates between"}, ""},
+		}()), trusting(root), []string{`a CA that is not trusted here ("CN=between")`, "let the broker send its intermediate CA certificates"}, ""},
 		"no SAN": {server(root.Issue("broker.example").Pair(t)), trusting(root),
 			[]string{"has no host name as subject alternative name (SAN)", `common name "broker.example"`, `the SAN "127.0.0.1"`}, "kafka.tls.server-name"},
-		"not for servers": {server(root.IssueWith(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }, "b", "127.0.0.1").Pair(t)), trusting(root),
-			[]string{"the broker's certificate is not for servers"}, ""},
+		"not valid for server authentication": {server(root.IssueWith(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth} }, "b", "127.0.0.1").Pair(t)), trusting(root),
+			[]string{"the broker's certificate is not valid for server authentication"}, ""},
 		"no common cipher": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}}, trusting(root),
 			[]string{"no cipher in common", "ssl.cipher.suites"}, "certificate"},
 		"old TLS": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, trusting(root), //nolint:gosec // old on purpose
@@ -62,14 +62,14 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			[]string{"does not support TLS 1.3", "kafka.tls.version", "allow TLSv1.3"}, "older"},
 		"only TLS 1.2 here": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS13}, &tls.Config{RootCAs: root.Pool(), MaxVersion: tls.VersionTLS12},
 			[]string{"does not support TLS 1.2", "kafka.tls.version", "allow TLSv1.2"}, "older"},
-		"no client certificate, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root), []string{"the broker wants a client certificate; set kafka.tls.cert-file"}, ""},
-		"no client certificate, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root), []string{"the broker wants a client certificate; set kafka.tls.cert-file"}, ""},
+		"no client certificate, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root), []string{"the broker requires a client certificate; set kafka.tls.cert-file"}, ""},
+		"no client certificate, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root), []string{"the broker requires a client certificate; set kafka.tls.cert-file"}, ""},
 		"issuer not accepted, TLS 1.2": {demanding(tls.VersionTLS12), trusting(root, alone),
-			[]string{`we sent no client certificate, because the broker accepts none of its issuers ("CN=issuing"), only "CN=clients"`}, "refused"},
+			[]string{`coordsvc sent no client certificate, because the broker accepts none of its issuers ("CN=issuing"), only "CN=clients"`}, "refused"},
 		"issuer not accepted, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root, alone),
-			[]string{`we sent no client certificate, because the broker accepts none of its issuers ("CN=issuing"), only "CN=clients"`}, "refused"},
+			[]string{`coordsvc sent no client certificate, because the broker accepts none of its issuers ("CN=issuing"), only "CN=clients"`}, "refused"},
 		"client certificate refused": {demanding(tls.VersionTLS13), trusting(root, issuing.IssueUntil(past, "coordsvc").Pair(t)),
-			[]string{"the broker refused our client certificate, that of kafka.tls.cert-file"}, "sent no"},
+			[]string{"the broker refused the client certificate in kafka.tls.cert-file"}, "sent no"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: test.broker})

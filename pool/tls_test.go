@@ -52,14 +52,14 @@ func TestTLSRefusals(t *testing.T) {
 		says   []string
 	}{
 		"expired": {&tls.Config{Certificates: []tls.Certificate{authority.IssueUntil(time.Now().Add(-time.Minute), "b", "127.0.0.1").Pair(t)}}, trusting,
-			TLSFailed, []string{"has expired on"}},
+			TLSFailed, []string{"expired on"}},
 		"not yet valid": {&tls.Config{Certificates: []tls.Certificate{authority.IssueUntil(time.Now().Add(10*time.Hour), "b", "127.0.0.1").Pair(t)}}, trusting,
 			TLSFailed, []string{"not valid before", "clock"}},
 		"unknown authority": {&tls.Config{Certificates: []tls.Certificate{good.Pair(t)}}, &tls.Config{RootCAs: kafkatest.NewAuthority(t, "other").Pool()},
 			TLSFailed, []string{`not trusted here ("CN=ca")`, "kafka.tls.ca-file"}},
 		"wrong name": {&tls.Config{Certificates: []tls.Certificate{authority.Issue("b", "elsewhere").Pair(t)}}, trusting,
 			TLSFailed, []string{`not for the name "127.0.0.1"`, "it is for elsewhere", "kafka.tls.server-name"}},
-		"no client certificate":      {wants(good), trusting, TLSFailed, []string{"wants a client certificate", "kafka.tls.cert-file"}},
+		"no client certificate":      {wants(good), trusting, TLSFailed, []string{"requires a client certificate", "kafka.tls.cert-file"}},
 		"client certificate refused": {wants(good), &tls.Config{RootCAs: authority.Pool(), Certificates: []tls.Certificate{stranger}}, TLSFailed, []string{"certificate"}},
 		"old version": {&tls.Config{Certificates: []tls.Certificate{good.Pair(t)}, MaxVersion: tls.VersionTLS12}, &tls.Config{RootCAs: authority.Pool(), MinVersion: tls.VersionTLS13},
 			TLSFailed, []string{"protocol version"}},

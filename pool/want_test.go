@@ -141,7 +141,7 @@ func TestAcquireOneBrokerWithoutDiscovery(t *testing.T) {
 		three := int32(3)
 		_, err := c.AcquireFor(t.Context(), Want{Node: &three})
 		require.ErrorIs(t, err, ErrUnknownBroker)
-		require.ErrorContains(t, err, "the discovery of brokers is off")
+		require.ErrorContains(t, err, "broker discovery is off")
 		require.Len(t, c.Brokers(), 2)
 	})
 }

@@ -81,7 +81,7 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 	return first, count
 }
 
-var errRecalled = kafkaconn.Advise(errors.New("lookups needed the connection"), "raise pool.max-connections-per-broker")
+var errRecalled = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
 // recallFor takes one connection from a yielding caller, if such callers and the pool's own requests have all
 // connections of a broker. c.mu is held.

@@ -74,7 +74,7 @@ func TestALookupRecallsTheOnlyConnection(t *testing.T) {
 		go func() { recalled <- allTopics(t, lease) }()
 		_, err = use(t.Context(), c, "key")
 		require.NoError(t, err)
-		requireKind(t, <-recalled, Exhausted, "lookups needed the connection; raise pool.max-connections-per-broker")
+		requireKind(t, <-recalled, Exhausted, "the connection was taken over for lookups, which have priority; raise pool.max-connections-per-broker")
 		require.Nil(t, c.Brokers()[0].LastError)
 	})
 }

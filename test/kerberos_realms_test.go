@@ -29,7 +29,7 @@ func TestKafkaKerberosReferrals(t *testing.T) {
 		"mapping to a third realm":    {host: "one.far.test", mapping: ".far.test = " + kafkatest.FarRealm, realm: kafkatest.FarRealm},
 		"unknown after the referral":  {host: "two.brokers.test", says: "kafka/two.brokers.test@" + kafkatest.Realm},
 		"nobody knows the realm":      {host: "one.unknown.test", says: "[domain_realm]"},
-		"mapping to an unknown realm": {host: "one.far.test", mapping: ".far.test = NONE.EXAMPLE", says: "no trust leads from the realm PEOPLE.TEST to NONE.EXAMPLE"},
+		"mapping to an unknown realm": {host: "one.far.test", mapping: ".far.test = NONE.EXAMPLE", says: "there is no cross-realm trust from the realm PEOPLE.TEST to NONE.EXAMPLE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			conf := filepath.Join(t.TempDir(), "krb5.conf")

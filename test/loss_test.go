@@ -369,7 +369,7 @@ func (l *loss) watchConnections(ctx context.Context) {
 func (l *loss) countDials(t *testing.T) {
 	t.Helper()
 	made := strings.Count(l.service.logged(), `"msg":"connected"`)
-	refused := strings.Count(l.service.logged(), `"msg":"broker cannot be connected to"`)
+	refused := strings.Count(l.service.logged(), `"msg":"cannot connect to the broker"`)
 	t.Logf("%d connections made, %d dials failed; brokers were away for %.0f s in sum and came back %d times", made, refused, l.down.Seconds(), l.returns)
 	// All places to each broker may be filled once at the beginning, and once more
 	// for each return; each may lose one in between to whatever ends connections.

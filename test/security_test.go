@@ -306,14 +306,14 @@ func refusedLookups(t *testing.T, s *secured) {
 		flags          []string
 		says           []string
 	}{
-		{"expired certificate", "EXPIRED", tls, []string{"the broker's certificate has expired on 20"}},
+		{"expired certificate", "EXPIRED", tls, []string{"the broker's certificate expired on 20"}},
 		{"unknown authority", "TLS", []string{"--kafka-tls-enabled", "--kafka-tls-ca-file", other},
 			[]string{"certificate that is not trusted here", "coordsvc test authority", "kafka.tls.ca-file"}},
 		{"wrong name", "ELSEWHERE", tls, []string{`not for the name "127.0.0.1"`, "it is for elsewhere.test", "kafka.tls.server-name"}},
-		{"no client certificate", "MTLS", tls, []string{"the broker wants a client certificate; set kafka.tls.cert-file"}},
+		{"no client certificate", "MTLS", tls, []string{"the broker requires a client certificate; set kafka.tls.cert-file"}},
 		{"client certificate of another CA", "MTLS", with(tls, "--kafka-tls-cert-file", s.write(t, "stranger.pem", stranger.CertPEM),
 			"--kafka-tls-key-file", s.write(t, "stranger-key.pem", stranger.KeyPEM)),
-			[]string{"we sent no client certificate", "another authority", "only", "coordsvc test authority"}},
+			[]string{"coordsvc sent no client certificate", "another authority", "only", "coordsvc test authority"}},
 		{"plaintext to TLS", "TLS", nil, []string{"TLS"}},
 		{"TLS to plaintext", "PLAINTEXT", tls, []string{"plaintext listener", "has the port of a TLS listener"}},
 		{"wrong password, PLAIN", "SASL", as("PLAIN", "alice", wrongPassword), []string{"refused the credentials (PLAIN)"}},
@@ -321,7 +321,7 @@ func refusedLookups(t *testing.T, s *secured) {
 		{"unknown user", "SASL", as("SCRAM-SHA-512", "mallory", wrongPassword), []string{"refused the credentials (SCRAM-SHA-512)"}},
 		{"mechanism not offered", "SECURE", with(tls, as("SCRAM-SHA-256", "alice", alicePassword)...),
 			[]string{"does not offer the mechanism SCRAM-SHA-256; set kafka.sasl.mechanism to one that it offers", "PLAIN", "SCRAM-SHA-512"}},
-		{"no SASL wanted", "PLAINTEXT", as("PLAIN", "alice", alicePassword), []string{"does not authenticate by SASL", "kafka.sasl.mechanism"}},
+		{"no SASL wanted", "PLAINTEXT", as("PLAIN", "alice", alicePassword), []string{"does not use SASL", "kafka.sasl.mechanism"}},
 		{"SASL wanted", "SASL", nil, []string{"SASL"}},
 		{"expired token", "SASL", []string{"--kafka-sasl-mechanism", "OAUTHBEARER", "--kafka-sasl-token-file", s.write(t, "old-token", token(-time.Hour))},
 			[]string{"refused"}},
@@ -363,7 +363,7 @@ func certificateReplaced(t *testing.T, s *secured) {
 	p.ready(t)
 	status, _, body = getOne(t, p, groups("orders"))
 	require.Equal(t, http.StatusOK, status, body)
-	require.Contains(t, p.logged(), "changed files are in use")
+	require.Contains(t, p.logged(), "reloaded the changed files")
 }
 
 // reauthentication looks up under load while each connection authenticates anew every

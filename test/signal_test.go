@@ -39,7 +39,7 @@ func testSecondSignal(t *testing.T, end syscall.Signal) {
 		switch text := lines.Text(); {
 		case strings.Contains(text, "protocol=admin"):
 			require.NoError(t, cmd.Process.Signal(end))
-		case strings.Contains(text, "not ready from now on"):
+		case strings.Contains(text, "the readiness check now fails"):
 			go func() { // one that comes while the first is still being handled counts for nothing
 				for cmd.Process.Signal(end) == nil {
 					time.Sleep(200 * time.Millisecond)

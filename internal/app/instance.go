@@ -145,7 +145,7 @@ func (i *instance) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	if err := i.finder.Close(ctx); err != nil {
-		i.logger.Warn("stopping: lookups did not end in time", "error", err)
+		i.logger.Warn("stopping: lookups did not finish in time", "error", err)
 	}
 	if err := i.cluster.Close(ctx); err != nil {
 		i.logger.Warn("stopping: connections did not close in time", "error", err)

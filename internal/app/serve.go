@@ -23,7 +23,7 @@ func Serve(ctx context.Context, loaded *config.Loaded, build Build, log io.Write
 		logger.Info("starting", attributes...)
 	}
 	if limit := setMemoryLimit(); limit > 0 {
-		logger.Info("keeping the heap below nine tenths of the container's memory; set GOMEMLIMIT to change this", "bytes", limit)
+		logger.Info("keeping the heap below 90% of the container's memory limit; set GOMEMLIMIT to change this", "bytes", limit)
 	}
 	open, err := Open(loaded, build, logger)
 	if err != nil {
@@ -34,6 +34,6 @@ func Serve(ctx context.Context, loaded *config.Loaded, build Build, log io.Write
 	for _, i := range open.instances {
 		go i.logWhenReached(ctx)
 	}
-	defer context.AfterFunc(ctx, func() { logger.Info("received the signal to stop; a second signal stops immediately") })()
+	defer context.AfterFunc(ctx, func() { logger.Info("received a shutdown signal; a second signal stops immediately") })()
 	return open.Run(ctx)
 }

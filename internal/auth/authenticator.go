@@ -62,11 +62,11 @@ func New(cfg Config) (*Authenticator, error) {
 		return nil, &SettingError{"auth.allowed-subjects", err}
 	}
 	if cfg.PolicyFile != "" && cfg.Open() {
-		return nil, &SettingError{"auth.policy-file", errors.New("is given, but callers are not authenticated; " +
+		return nil, &SettingError{"auth.policy-file", errors.New("is set, but callers are not authenticated; " +
 			"set auth.token-file, auth.oidc.issuer or tls.client-auth too")}
 	}
 	if len(cfg.AllowedSubjects) > 0 && !cfg.Certificates {
-		return nil, &SettingError{"auth.allowed-subjects", errors.New("is given, but client certificates are not required; set tls.client-auth to require")}
+		return nil, &SettingError{"auth.allowed-subjects", errors.New("is set, but client certificates are not required; set tls.client-auth to require")}
 	}
 	if a.tokens, err = load(a, "auth.token-file", cfg.TokenFile, parseTokens); err != nil {
 		return nil, err
@@ -124,8 +124,8 @@ func (a *Authenticator) newVerifier(cfg OIDC) (*verifier, error) {
 		return nil, &SettingError{"auth.oidc.issuer", err}
 	}
 	if len(cfg.Audiences) == 0 {
-		return nil, &SettingError{"auth.oidc.audience", errors.New("must be given with auth.oidc.issuer; " +
-			"without it, coordsvc would accept every token of the issuer, also those for other services")}
+		return nil, &SettingError{"auth.oidc.audience", errors.New("must be set together with auth.oidc.issuer; " +
+			"without it, coordsvc would accept every token of the issuer, including tokens for other services")}
 	}
 	var roots func() *x509.CertPool
 	if cfg.CAFile != "" {
@@ -199,10 +199,10 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 	scheme, token, _ := strings.Cut(authorization[0], " ")
 	token = strings.Trim(token, " ")
 	if len(token) > maxTokenLength {
-		return "", refuse(Unauthenticated, CauseMalformed, "the bearer token has more than %d bytes", maxTokenLength)
+		return "", refuse(Unauthenticated, CauseMalformed, "the bearer token is longer than %d bytes", maxTokenLength)
 	}
 	if !strings.EqualFold(scheme, "Bearer") || !isBearerToken(token) {
-		return "", refuse(Unauthenticated, CauseMalformed, "the authorization header must have the form: Bearer, a space, the token")
+		return "", refuse(Unauthenticated, CauseMalformed, "the authorization header must have the form Bearer TOKEN")
 	}
 	if a.tokens != nil {
 		if name, ok := a.tokens.Get().find(token); ok {
@@ -213,7 +213,7 @@ func (a *Authenticator) bearer(ctx context.Context, authorization []string) (nam
 		subject, refusal := a.jwts.subject(ctx, token)
 		return "jwt:" + subject, refusal
 	}
-	return "", refuse(Unauthenticated, CauseUnknownToken, "the bearer token is not valid here")
+	return "", refuse(Unauthenticated, CauseUnknownToken, "the bearer token is not valid for this service")
 }
 
 // Authorize checks whether the caller may look up the keys in a cluster. The error is a

@@ -85,7 +85,7 @@ func (keys publicKeys) choose(header jose.Header) (key jose.JSONWebKey, known bo
 			"the token needs a key id (kid) in its header: the issuer has %d keys for %s", len(fitting), header.Algorithm)
 	case len(fitting) > 1:
 		return key, true, refuse(Unauthenticated, CauseUnknownToken,
-			"the issuer has %d keys for %s with the token's key id (kid) %s; each needs its own", len(fitting), header.Algorithm, clip(header.KeyID))
+			"the issuer has %d keys for %s with the token's key id (kid) %s; each key needs a unique id", len(fitting), header.Algorithm, clip(header.KeyID))
 	case len(named) > 0 && header.KeyID != "":
 		return key, true, refuse(Unauthenticated, CauseUnknownToken, "the token is signed with %s, but its key is for another algorithm", clip(header.Algorithm))
 	default:

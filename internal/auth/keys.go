@@ -71,7 +71,7 @@ func (s *keySet) find(ctx context.Context, header jose.Header) (jose.JSONWebKey,
 	if known {
 		return key, refusal
 	}
-	unreachable := refuse(Unavailable, CauseIssuerUnreachable, "cannot fetch the keys of the token's issuer now; try again")
+	unreachable := refuse(Unavailable, CauseIssuerUnreachable, "cannot fetch the signing keys of the token's issuer right now; try again")
 	if fetched := s.requestFetch(); fetched != nil {
 		if s.waiting.Add(1) > maxWaiting {
 			s.waiting.Add(-1)
@@ -212,7 +212,7 @@ func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 		return nil, err
 	}
 	if discovery.Issuer != s.issuer {
-		return nil, fmt.Errorf("the issuer calls itself %s, not %s; write it in auth.oidc.issuer exactly as the issuer does", clip(discovery.Issuer), clip(s.issuer))
+		return nil, fmt.Errorf("the issuer calls itself %s, not %s; set auth.oidc.issuer to exactly the issuer's spelling", clip(discovery.Issuer), clip(s.issuer))
 	}
 	u, err := url.Parse(discovery.JWKSURI)
 	if err != nil || u.Host == "" {

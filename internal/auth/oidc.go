@@ -116,11 +116,11 @@ func (v *verifier) check(claims jwt.Claims) *RefusalError {
 	case errors.Is(err, jwt.ErrNotValidYet), errors.Is(err, jwt.ErrIssuedInTheFuture):
 		return refuse(Unauthenticated, CauseExpiredToken, "the token is not valid yet; check the clocks of the issuer and of this service")
 	case errors.Is(err, jwt.ErrInvalidIssuer):
-		return refuse(Unauthenticated, CauseWrongToken, "the token's issuer (iss) is not the one that is accepted here")
+		return refuse(Unauthenticated, CauseWrongToken, "the token's issuer (iss) is not the one that this service accepts")
 	case errors.Is(err, jwt.ErrInvalidAudience):
-		return refuse(Unauthenticated, CauseWrongToken, "the token is not for this service; its audience (aud) is another one")
+		return refuse(Unauthenticated, CauseWrongToken, "the token is not for this service; its audience (aud) does not match")
 	case err != nil:
-		return refuse(Unauthenticated, CauseWrongToken, "the token's claims are not accepted here")
+		return refuse(Unauthenticated, CauseWrongToken, "this service does not accept the token's claims")
 	case claims.Subject == "":
 		return refuse(Unauthenticated, CauseWrongToken, "the token has no subject (sub)")
 	}

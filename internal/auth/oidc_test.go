@@ -299,7 +299,7 @@ func TestOIDCSettings(t *testing.T) {
 		oidc OIDC
 		says string
 	}{
-		{OIDC{Issuer: "https://login.example"}, "auth.oidc.audience: must be given"},
+		{OIDC{Issuer: "https://login.example"}, "auth.oidc.audience: must be set"},
 		{OIDC{Issuer: "http://login.example", Audiences: []string{"a"}}, "must begin with https://"},
 		{OIDC{Issuer: "login.example", Audiences: []string{"a"}}, "is not the URL of an issuer"},
 		{OIDC{Issuer: "https://u:p@login.example", Audiences: []string{"a"}}, "is not the URL of an issuer"},

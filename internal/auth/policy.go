@@ -92,14 +92,14 @@ func parsePolicy(content []byte, clusters []string) (*policy, error) {
 	reader := &policyReader{policy: &policy{}, clusters: clusters}
 	for i, doc := range tree.Docs {
 		if i > 0 {
-			return nil, mistakeAt(doc, "a second YAML document begins here; a policy file has one")
+			return nil, mistakeAt(doc, "a second YAML document begins here; a policy file may have only one")
 		}
 		if err := reader.mapping(doc.Body, map[string]func(ast.Node) error{"rules": reader.rules, "hide-other-clusters": reader.hideOtherClusters}); err != nil {
 			return nil, err
 		}
 	}
 	if len(reader.policy.rules) == 0 {
-		return nil, fmt.Errorf("it has no rule, so it would deny every key to every caller; write rules: and under it - callers: …")
+		return nil, fmt.Errorf("it has no rule, so it would deny every key to every caller; add a list named rules, such as rules: [{callers: […], prefixes: […]}]")
 	}
 	return reader.policy, nil
 }
@@ -139,7 +139,7 @@ func (r *policyReader) mapping(node ast.Node, fields map[string]func(ast.Node) e
 		read, known := fields[name]
 		switch {
 		case !known:
-			return mistakeAt(pair.Key, "%s is not known here: there is %s", withoutSecret(name), oneOf(fields))
+			return mistakeAt(pair.Key, "%s is not a known field; the fields are %s", withoutSecret(name), oneOf(fields))
 		case seen[name]:
 			return mistakeAt(pair.Key, "%s is given twice", name)
 		}
@@ -164,7 +164,7 @@ func (r *policyReader) hideOtherClusters(node ast.Node) error {
 	text, _ := plainyaml.Text(node)
 	hide, ok := spelling.Bool(text)
 	if !ok {
-		return mistakeAt(node, "hide-other-clusters is true or false")
+		return mistakeAt(node, "hide-other-clusters must be true or false")
 	}
 	r.policy.hideOtherClusters = hide
 	return nil
@@ -173,7 +173,7 @@ func (r *policyReader) hideOtherClusters(node ast.Node) error {
 func (r *policyReader) rules(node ast.Node) error {
 	list, ok := node.(*ast.SequenceNode)
 	if !ok {
-		return mistakeAt(node, "rules is a list: each rule begins with a dash")
+		return mistakeAt(node, "rules must be a list: each rule begins with a dash")
 	}
 	for _, entry := range list.Values {
 		if err := r.rule(entry); err != nil {
@@ -204,7 +204,7 @@ func (r *policyReader) rule(node ast.Node) error {
 			typeNames = append(typeNames, text)
 			value, ok := coordsvcv1.KeyType_value[strings.ToUpper(text)]
 			if !ok || value == 0 {
-				return fmt.Errorf("%s is no key type: there is GROUP, TRANSACTION, SHARE", withoutSecret(text))
+				return fmt.Errorf("%s is not a key type; use GROUP, TRANSACTION or SHARE", withoutSecret(text))
 			}
 			made.keyTypes = append(made.keyTypes, coordsvcv1.KeyType(value))
 			return nil
@@ -215,7 +215,7 @@ func (r *policyReader) rule(node ast.Node) error {
 		}),
 		"topic-prefixes": texts("topic-prefixes", func(text string) error {
 			if strings.Contains(text, "*") {
-				return fmt.Errorf(`no topic name has a star; write %q, or "" for every topic`, strings.ReplaceAll(text, "*", ""))
+				return fmt.Errorf(`a topic prefix cannot contain *; write %q, or "" for every topic`, strings.ReplaceAll(text, "*", ""))
 			}
 			made.topics = append(made.topics, text)
 			return nil
@@ -225,9 +225,9 @@ func (r *policyReader) rule(node ast.Node) error {
 	case err != nil:
 		return err
 	case len(made.callers) == 0:
-		return mistakeAt(node, `a rule has callers, for example ["token:payments"]`)
+		return mistakeAt(node, `a rule needs callers, for example ["token:payments"]`)
 	case len(made.prefixes) == 0 && len(made.topics) == 0:
-		return mistakeAt(node, `a rule has prefixes, for example ["payments-"], or [""] for every key`)
+		return mistakeAt(node, `a rule needs prefixes, for example ["payments-"], or [""] for every key`)
 	}
 	r.policy.rules = append(r.policy.rules, made)
 	return nil
@@ -238,12 +238,12 @@ func texts(name string, take func(string) error) func(ast.Node) error {
 	return func(node ast.Node) error {
 		list, ok := node.(*ast.SequenceNode)
 		if !ok || len(list.Values) == 0 {
-			return mistakeAt(node, "%s is a list with at least one entry", name)
+			return mistakeAt(node, "%s must be a list with at least one entry", name)
 		}
 		for _, entry := range list.Values {
 			text, ok := plainyaml.Text(plainyaml.WithoutComment(entry))
 			if !ok {
-				return mistakeAt(entry, "an entry of %s is a plain text, without anchors and tags", name)
+				return mistakeAt(entry, "an entry of %s must be a plain string, without anchors or tags", name)
 			}
 			if err := take(text); err != nil {
 				return mistakeAt(entry, "%s", err)
@@ -271,7 +271,7 @@ func parseCaller(text string) (pattern, error) {
 	}
 	name, _ := strings.CutSuffix(text, "*")
 	if !slices.ContainsFunc(callerKinds, func(kind string) bool { return strings.HasPrefix(name, kind) }) {
-		return "", fmt.Errorf("%s does not begin with token:, jwt: or cert:; \"*\" is every caller", withoutSecret(text))
+		return "", fmt.Errorf("%s does not begin with token:, jwt: or cert:; use \"*\" for every caller", withoutSecret(text))
 	}
 	return pattern(text), nil
 }

@@ -112,28 +112,28 @@ func TestPolicyMistakes(t *testing.T) {
 	for content, says := range map[string]string{
 		"":                           "it has no rule",
 		"# nothing":                  "it has no rule",
-		"rules:":                     "line 1: rules is a list",
+		"rules:":                     "line 1: rules must be a list",
 		"rules: []":                  "it has no rule",
-		"rules: {}":                  "rules is a list",
-		"rule:\n":                    `line 1: "rule" is not known here: there is hide-other-clusters, rules`,
+		"rules: {}":                  "rules must be a list",
+		"rule:\n":                    `line 1: "rule" is not a known field; the fields are hide-other-clusters, rules`,
 		"text":                       "line 1: hide-other-clusters, rules is expected here",
 		"rules:\n  - a":              "line 2: callers, clusters, key-types, prefixes, topic-prefixes is expected here",
-		"rules:\n  - prefixes: [a]":  "line 2: a rule has callers",
-		"rules:\n  - callers: ['*']": "line 2: a rule has prefixes",
-		"rules:\n  - callers: '*'\n    prefixes: [a]":                                          "line 2: callers is a list",
-		"rules:\n  - callers: []\n    prefixes: [a]":                                           "line 2: callers is a list with at least one",
+		"rules:\n  - prefixes: [a]":  "line 2: a rule needs callers",
+		"rules:\n  - callers: ['*']": "line 2: a rule needs prefixes",
+		"rules:\n  - callers: '*'\n    prefixes: [a]":                                          "line 2: callers must be a list",
+		"rules:\n  - callers: []\n    prefixes: [a]":                                           "line 2: callers must be a list with at least one",
 		"rules:\n  - callers: [payments]\n    prefixes: [a]":                                   `"payments" does not begin with token:, jwt: or cert:`,
 		"rules:\n  - callers: [t*]\n    prefixes: [a]":                                         "does not begin with",
-		"rules:\n  - callers: ['cert:spiffe://prod*']\n    prefixes: [a]":                      "line 2: \"spiffe://prod*\": a SPIFFE id has a trust domain and a path",
-		"rules:\n  - callers: ['cert:CN=orders']\n    prefixes: [a]":                           "of CN=orders,O=Example write orders",
-		"rules:\n  - callers: ['*']\n    prefix: [a]":                                          `line 3: "prefix" is not known here`,
+		"rules:\n  - callers: ['cert:spiffe://prod*']\n    prefixes: [a]":                      "line 2: \"spiffe://prod*\": a SPIFFE id needs a trust domain and a path",
+		"rules:\n  - callers: ['cert:CN=orders']\n    prefixes: [a]":                           "for CN=orders,O=Example, write orders",
+		"rules:\n  - callers: ['*']\n    prefix: [a]":                                          `line 3: "prefix" is not a known field`,
 		"rules:\n  - callers: ['*']\n    prefixes: [a]\n    prefixes: [b]":                     "line 4: prefixes is given twice",
-		"rules:\n  - callers: ['*']\n    key-types: [TOPIC]\n    prefixes: [b]":                `line 3: "TOPIC" is no key type`,
-		"rules:\n  - callers: ['*']\n    key-types: [KEY_TYPE_UNSPECIFIED]\n    prefixes: [b]": "is no key type",
+		"rules:\n  - callers: ['*']\n    key-types: [TOPIC]\n    prefixes: [b]":                `line 3: "TOPIC" is not a key type`,
+		"rules:\n  - callers: ['*']\n    key-types: [KEY_TYPE_UNSPECIFIED]\n    prefixes: [b]": "is not a key type",
 		"rules:\n  - &a {callers: ['*'], prefixes: [a]}\n  - *a":                               "line 2",
-		"rules:\n  - callers: ['*']\n    prefixes: [&x a, *x]":                                 "plain text",
+		"rules:\n  - callers: ['*']\n    prefixes: [&x a, *x]":                                 "plain string",
 		"rules: [\n":                "not valid YAML",
-		"a: b\n---\nc: d":           "not known",
+		"a: b\n---\nc: d":           "not a known field",
 		"\xff":                      "not UTF-8",
 		strings.Repeat("[", 2000):   "brackets",
 		strings.Repeat("#", 65<<10): "larger than 64 KiB",
@@ -228,7 +228,7 @@ func TestRulesGrantNamesOfTopics(t *testing.T) {
 	require.Empty(t, p.topics(Caller{Names: []string{"token:app"}}, "eu"), "a rule for keys grants no topic")
 
 	_, err = parsePolicy([]byte(`rules: [{callers: ["*"], topic-prefixes: ["pay*"]}]`), nil)
-	require.ErrorContains(t, err, `no topic name has a star; write "pay"`)
+	require.ErrorContains(t, err, `a topic prefix cannot contain *; write "pay"`)
 }
 
 func TestHideOtherClusters(t *testing.T) {
@@ -240,6 +240,6 @@ func TestHideOtherClusters(t *testing.T) {
 	}
 	for _, value := range []string{"", "[prod]", "maybe"} {
 		_, err := parsePolicy([]byte("hide-other-clusters: "+value+"\n"+rules), nil)
-		require.ErrorContains(t, err, "line 1: hide-other-clusters is true or false")
+		require.ErrorContains(t, err, "line 1: hide-other-clusters must be true or false")
 	}
 }

@@ -12,13 +12,13 @@ func (p *policy) warnings() []string {
 	for i, r := range p.rules {
 		for _, prefix := range r.prefixes {
 			if before, _, ok := strings.Cut(prefix, "*"); ok {
-				found = append(found, fmt.Sprintf("rule %d: the star in the prefix %s is an ordinary character; to allow all keys that begin with the text before it, write %s",
+				found = append(found, fmt.Sprintf("rule %d: the * in the prefix %s is not a wildcard; to allow all keys that begin with the text before it, write %s",
 					i+1, clip(prefix), clip(before)))
 			}
 		}
 		for _, caller := range r.callers {
 			if strings.Contains(strings.TrimSuffix(string(caller), "*"), "*") {
-				found = append(found, fmt.Sprintf("rule %d: a star inside the caller %s is an ordinary character; only a star at the end stands for any text",
+				found = append(found, fmt.Sprintf("rule %d: the * inside the caller %s is not a wildcard; only a trailing * matches any text",
 					i+1, clip(string(caller))))
 			}
 		}

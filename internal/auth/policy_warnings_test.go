@@ -14,9 +14,9 @@ func TestStarsGrantNoMore(t *testing.T) {
   - {callers: ["token:a", "token:*-service"], prefixes: ["orders-*", "*"]}`), nil)
 	require.NoError(t, err)
 	require.Equal(t, []string{
-		`rule 2: the star in the prefix "orders-*" is an ordinary character; to allow all keys that begin with the text before it, write "orders-"`,
-		`rule 2: the star in the prefix "*" is an ordinary character; to allow all keys that begin with the text before it, write ""`,
-		`rule 2: a star inside the caller "token:*-service" is an ordinary character; only a star at the end stands for any text`,
+		`rule 2: the * in the prefix "orders-*" is not a wildcard; to allow all keys that begin with the text before it, write "orders-"`,
+		`rule 2: the * in the prefix "*" is not a wildcard; to allow all keys that begin with the text before it, write ""`,
+		`rule 2: the * inside the caller "token:*-service" is not a wildcard; only a trailing * matches any text`,
 	}, p.warnings())
 	require.Equal(t, []int{0}, p.authorize(Caller{Names: []string{"token:a"}}, "", coordsvcv1.KeyType_GROUP, []string{"orders-1", "orders-*1"}))
 }

@@ -22,16 +22,16 @@ func parseSubjects(entries []string) (subjects, error) {
 		name, _ := strings.CutSuffix(entry, "*")
 		switch {
 		case name == "":
-			return nil, fmt.Errorf("%q allows every certificate; leave the setting out for that", entry)
+			return nil, fmt.Errorf("%q allows every certificate; if you want that, remove the setting", entry)
 		case strings.Contains(name, "*"):
-			return nil, fmt.Errorf("%q has a star that is not at its end", entry)
+			return nil, fmt.Errorf("%q has a * that is not at the end", entry)
 		case strings.HasPrefix(name, "spiffe://"):
 			if err := checkSPIFFE(name); err != nil {
 				return nil, fmt.Errorf("%q: %w", entry, err)
 			}
 		case strings.ContainsAny(name, "=,/"):
 			return nil, fmt.Errorf("%q is neither a common name, a DNS name nor a SPIFFE id (spiffe://trust-domain/path); "+
-				"of CN=orders,O=Example write orders", entry)
+				"for CN=orders,O=Example, write orders", entry)
 		}
 		list = append(list, pattern(normalName(entry)))
 	}
@@ -46,9 +46,9 @@ func checkSPIFFE(id string) error {
 	case err != nil:
 		return errors.New("is not a valid SPIFFE id")
 	case u.Host == "" || u.Path == "":
-		return errors.New("a SPIFFE id has a trust domain and a path, for example spiffe://prod.example/orders or spiffe://prod.example/*")
+		return errors.New("a SPIFFE id needs a trust domain and a path, for example spiffe://prod.example/orders or spiffe://prod.example/*")
 	case u.RawQuery != "" || u.Fragment != "" || u.User != nil || u.Port() != "":
-		return errors.New("a SPIFFE id has no query, fragment, user or port")
+		return errors.New("a SPIFFE id cannot have a query, fragment, user or port")
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (s subjects) names(state *tls.ConnectionState) ([]string, *RefusalError) {
 	names := namesOf(leaf)
 	if len(s) > 0 && !slices.ContainsFunc(s, func(p pattern) bool { return slices.ContainsFunc(names, p.matches) }) {
 		return nil, refuse(Denied, CauseSubjectNotAllowed,
-			"no name of the client certificate (%s) may call; see the setting auth.allowed-subjects", shown(names))
+			"none of the names in the client certificate (%s) is allowed; see the setting auth.allowed-subjects", shown(names))
 	}
 	for i, name := range names {
 		names[i] = "cert:" + name

@@ -56,14 +56,14 @@ func parseTokens(content []byte) (*tokens, error) {
 		}
 		digest := sha256.Sum256([]byte(token))
 		if first, again := lineOf[digest]; again {
-			return nil, fmt.Errorf("line %d: the token is in line %d already", number, first)
+			return nil, fmt.Errorf("line %d: the same token is already on line %d", number, first)
 		}
 		lineOf[digest] = number
 		set.digests = append(set.digests, digest)
 		set.names = append(set.names, "token:"+name)
 	}
 	if len(set.digests) == 0 {
-		return nil, errors.New("it has no token; write lines of name:token")
+		return nil, errors.New("it has no token; write one name:token per line")
 	}
 	return set, nil
 }
@@ -79,7 +79,7 @@ func checkTokenLine(name, token string, found bool) error {
 	case len(token) > maxTokenLength:
 		return fmt.Errorf("the token has more than %d characters", maxTokenLength)
 	case !isBearerToken(token):
-		return errors.New("the token holds a character that no bearer token can have (RFC 6750: letters, digits, - . _ ~ + / and = at the end)")
+		return errors.New("the token contains a character that is not allowed in a bearer token (RFC 6750: letters, digits, - . _ ~ + / and = at the end)")
 	}
 	return nil
 }

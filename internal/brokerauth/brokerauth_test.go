@@ -53,13 +53,13 @@ func TestTLSFiles(t *testing.T) {
 		"all":                     {settings: config.KafkaTLS{CAFile: ca, CertFile: cert, KeyFile: key}},
 		"ca missing":              {config.KafkaTLS{CAFile: f.dir + "/nothing"}, "/nothing: cannot be read: no such file", "kafka.tls.ca-file"},
 		"ca a folder":             {config.KafkaTLS{CAFile: f.dir}, "is not a file", "kafka.tls.ca-file"},
-		"ca without any":          {config.KafkaTLS{CAFile: key}, "holds no certificate in PEM form", "kafka.tls.ca-file"},
+		"ca without any":          {config.KafkaTLS{CAFile: key}, "contains no certificate in PEM format", "kafka.tls.ca-file"},
 		"certificate garbled":     {config.KafkaTLS{CertFile: f.write("garbled", garbled), KeyFile: key}, "line 1: the CERTIFICATE that begins here cannot be read", "kafka.tls.cert-file"},
-		"key in its place":        {config.KafkaTLS{CertFile: key, KeyFile: key}, "holds no certificate in PEM form", "kafka.tls.cert-file"},
+		"key in its place":        {config.KafkaTLS{CertFile: key, KeyFile: key}, "contains no certificate in PEM format", "kafka.tls.cert-file"},
 		"key of another":          {config.KafkaTLS{CertFile: cert, KeyFile: f.write("other", other.KeyPEM)}, "it is not the key of the certificate in " + cert, "kafka.tls.key-file"},
 		"key encrypted":           {config.KafkaTLS{CertFile: cert, KeyFile: f.write("enc", encrypted)}, "the key is encrypted", "kafka.tls.key-file"},
 		"key encrypted as of old": {config.KafkaTLS{CertFile: cert, KeyFile: f.write("old", encryptedOfOld)}, "the key is encrypted", "kafka.tls.key-file"},
-		"key empty":               {config.KafkaTLS{CertFile: cert, KeyFile: f.write("empty", nil)}, "it holds no private key in PEM form", "kafka.tls.key-file"},
+		"key empty":               {config.KafkaTLS{CertFile: cert, KeyFile: f.write("empty", nil)}, "it contains no private key in PEM format", "kafka.tls.key-file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.settings.Enabled = true
@@ -105,7 +105,7 @@ func TestCertificatesAreReplaced(t *testing.T) {
 
 	f.write("key", two.KeyPEM)
 	require.NotEqual(t, first, certificate())
-	require.Equal(t, 1, strings.Count(log.String(), "changed files are in use"))
+	require.Equal(t, 1, strings.Count(log.String(), "reloaded the changed files"))
 	require.NoError(t, os.Remove(settings.CertFile))
 	require.NotEqual(t, first, certificate())
 	require.Equal(t, 2, strings.Count(log.String(), "changed files cannot be used"))

@@ -77,8 +77,8 @@ func TestRevokedBrokers(t *testing.T) {
 			{list, revoked, `the certificate of "CN=revoked" is revoked`},
 			{binary.Bytes, revoked, `the certificate of "CN=revoked" is revoked`},
 			{[]byte("damaged"), revoked, `the certificate of "CN=revoked" is revoked`}, // the last list stays
-			{ca.Revoke(time.Now().Add(-time.Hour)), good, `the list of revoked certificates from "CN=ca" has expired`},
-			{namesake.Revoke(tomorrow), good, `there is no list of revoked certificates from "CN=ca"`},
+			{ca.Revoke(time.Now().Add(-time.Hour)), good, `the certificate revocation list from "CN=ca" has expired`},
+			{namesake.Revoke(tomorrow), good, `there is no certificate revocation list from "CN=ca"`},
 			{append(namesake.Revoke(tomorrow, good.Leaf), list...), good, ""},
 		} {
 			f.write("crl", step.list)
@@ -86,7 +86,7 @@ func TestRevokedBrokers(t *testing.T) {
 			if step.want == "" {
 				require.NoError(t, err)
 			} else {
-				require.EqualError(t, err, "kafka.tls.crl-file refuses the broker: "+step.want)
+				require.EqualError(t, err, "the broker's certificate fails the check against kafka.tls.crl-file: "+step.want)
 			}
 		}
 	}

@@ -93,7 +93,7 @@ func (f secretFile) secret(kafka *config.Kafka, fixed string, logger *slog.Logge
 	}
 	current, err := follow(kafka, []reload.File{f.File}, logger, func(found contents) (*string, error) {
 		if inClient && found.client.Value(f.ownerSetting) != f.owner {
-			return nil, &reload.Error{File: f.File, Err: fmt.Errorf("the file has another %s now; restart coordsvc to use it", f.ownerSetting)}
+			return nil, &reload.Error{File: f.File, Err: fmt.Errorf("the file now has a different %s; restart coordsvc to use it", f.ownerSetting)}
 		}
 		secret, err := f.read(found.bySetting[f.Setting])
 		if err != nil {

@@ -40,9 +40,9 @@ func TestPasswordInProperties(t *testing.T) {
 	require.Equal(t, "alice", sasl.Username)
 	for _, step := range []struct{ user, password, want, says string }{
 		{"alice", "hunter2", "hunter2", ""},
-		{"alice", "hunter3", "hunter3", "changed files are in use"},
+		{"alice", "hunter3", "hunter3", "reloaded the changed files"},
 		{"bob", "hunter4", "hunter3", "restart coordsvc to use it"},
-		{"alice", "hunter5", "hunter5", "changed files are in use"},
+		{"alice", "hunter5", "hunter5", "reloaded the changed files"},
 	} {
 		log.Reset()
 		f.write("client.properties", fmt.Appendf(nil, plainLogin, step.user, step.password))

@@ -57,7 +57,7 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	case settings.InsecureSkipVerify:
 		logger.Warn("the brokers' certificates are not checked (kafka.tls.insecure-skip-verify); an attacker on the network can pose as a broker")
 	case settings.SkipHostNameCheck:
-		logger.Warn("the host names in the brokers' certificates are not checked (kafka.tls.skip-host-name-check); everyone who has a certificate of the same CA can pose as a broker")
+		logger.Warn("the host names in the brokers' certificates are not checked (kafka.tls.skip-host-name-check); anyone who has a certificate from the same CA can pose as a broker")
 	}
 	return current, nil
 }
@@ -88,7 +88,7 @@ func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.C
 				return nil
 			}
 		}
-		return fmt.Errorf("%s refuses the broker: %w", crlFile, err)
+		return fmt.Errorf("the broker's certificate fails the check against %s: %w", crlFile, err)
 	}
 }
 

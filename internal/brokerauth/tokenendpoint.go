@@ -89,7 +89,7 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	}
 	refresh.current = cmp.Or(token.RefreshToken, refresh.current)
 	if strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
-		return nil, e.failed(errors.New("the token holds a control character"))
+		return nil, e.failed(errors.New("the token contains a control character"))
 	}
 	if token.Expiry.IsZero() {
 		token.Expiry = expiryOf(token.AccessToken)

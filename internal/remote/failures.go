@@ -58,7 +58,7 @@ func (c *Client) mismatch(format string, args ...any) error {
 }
 
 func (c *Client) notTheService(what string) error {
-	return c.mismatch("%s %s, so it is not the API of coordsvc; check the URL and its path, and whether a proxy wants its own login", c.base, what)
+	return c.mismatch("%s %s, so it is not the API of coordsvc; check the URL and its path, and whether a proxy requires its own login", c.base, what)
 }
 
 func (c *Client) grpcPort() error {
@@ -128,13 +128,13 @@ func (c *Client) foreignResponse(response *http.Response, body []byte) error {
 	case code == http.StatusBadRequest && c.base.Scheme == "http" && bytes.Contains(body, []byte("HTTPS")):
 		return c.mismatch("%s uses TLS; write https:// instead of http://", c.base)
 	case code == http.StatusRequestEntityTooLarge:
-		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s%s refuses the size of the request with %s; raise its limit", c.base, c.route, what)
+		return failure(codes.ResourceExhausted, ReasonTooLarge, false, "a proxy at %s%s rejects the request as too large, with %s; raise its limit", c.base, c.route, what)
 	case doubt != "":
 		return failure(codes.Unavailable, ReasonUnreachable, mayPass || c.answered.Load(), "the call to %s got %s; %s", c.base, what, doubt)
 	case err == nil && code/100 == 3:
-		return c.mismatch("%s redirects to %s://%s, and coordsvc does not follow; give the URL at which the API itself responds", c.base, target.Scheme, target.Host)
+		return c.mismatch("%s redirects to %s://%s, but coordsvc does not follow redirects; give the URL of the API itself", c.base, target.Scheme, target.Host)
 	case mayPass:
-		return outage("a proxy at %s returns %s instead of a response of coordsvc; check that the service runs", c.base, what)
+		return outage("a proxy at %s returns %s instead of a response of coordsvc; check that the service is running", c.base, what)
 	default:
 		return c.notTheService("returns " + what)
 	}

@@ -59,7 +59,7 @@ func TestFailuresOfAProxy(t *testing.T) {
 			_, err = client.ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})
 			require.ErrorContains(t, err, c.says)
 			require.ErrorContains(t, err, "the proxy "+c.scheme+"://"+c.address+" in "+c.variable)
-			require.NotRegexp(t, "s3cret|write http://|--ca-file|the service runs", err.Error())
+			require.NotRegexp(t, "s3cret|write http://|--ca-file|the service (runs|is running)", err.Error())
 			require.Equal(t, fmt.Sprint(c.retriable), detail[*errdetails.ErrorInfo](status.Convert(err)).GetMetadata()["retriable"])
 		})
 	}

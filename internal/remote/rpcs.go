@@ -44,9 +44,9 @@ func (c *Client) OkToStop(ctx context.Context, req *coordsvcv1.OkToStopRequest) 
 		return resp, err
 	}
 	if resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE {
-		return nil, failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command: it does not check the topics of users and the quorum")
+		return nil, failure(codes.InvalidArgument, ReasonTooOld, false, tooOld, c.base, "command: it does not check user topics or the controller quorum")
 	}
-	resp.Warnings = append(resp.Warnings, "The service is too old to check the topics of users and the quorum. Upgrade it before you rely on this verdict.")
+	resp.Warnings = append(resp.Warnings, "The service is too old to check user topics or the controller quorum. Upgrade it before you rely on this verdict.")
 	return resp, nil
 }
 

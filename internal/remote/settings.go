@@ -28,7 +28,7 @@ func parseURL(server config.Choice) (*url.URL, error) {
 	case u.User != nil:
 		reason = "has a user or a password; remove them, and put the token into COORDSVC_TOKEN"
 	case u.RawQuery != "" || u.Fragment != "":
-		reason = "has a query or a fragment; give only the host, the port and the path prefix of a proxy"
+		reason = "has a query or a fragment; give only the host, the port and, behind a proxy, the path prefix"
 	default:
 		return u, nil
 	}
@@ -49,7 +49,7 @@ func newToken(settings *config.Terminal) (*token, error) {
 	if file := settings.TokenFile; file.Origin.Source != config.SourceDefault {
 		t.origin = file.Origin
 		if content, err = readFile(file.Value); err != nil { // people pass the token itself, so the path is a secret
-			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the file with the token: " + err.Error()}
+			return nil, &config.Error{Origin: t.origin, Reason: "cannot read the token file: " + err.Error()}
 		}
 		if info, err := os.Stat(file.Value); err == nil && info.Mode().IsRegular() {
 			t.file = file.Value
@@ -87,9 +87,9 @@ func parseToken(content []byte) (string, error) {
 	case text == "":
 		return "", errors.New("it is empty")
 	case strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }):
-		return "", errors.New("it has a blank, several lines or a character that is not ASCII")
+		return "", errors.New("it has a space, several lines or a character that is not ASCII")
 	case strings.Contains(text, ":"):
-		return "", errors.New("it has a colon; of a line name:token, give only the token")
+		return "", errors.New("it has a colon; give only the token, without the name and the colon before it")
 	}
 	return text, nil
 }

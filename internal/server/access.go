@@ -43,7 +43,7 @@ func newAccess(cfg Config, logger *slog.Logger) (*access, error) {
 			}
 		}
 	case cfg.TLS.ClientCAFile != "" || cfg.Auth.Certificates:
-		return nil, &auth.SettingError{Setting: "tls.client-ca-file", Err: errors.New("is given, but tls.enabled is false")}
+		return nil, &auth.SettingError{Setting: "tls.client-ca-file", Err: errors.New("is set, but tls.enabled is false")}
 	}
 	a.handshakes = &handshakeLog{logger: logger, clients: a.clients}
 	cfg.Auth.Certificates, cfg.Auth.Logger = cfg.TLS.ClientCAFile != "", logger
@@ -110,12 +110,12 @@ func (s *Server) warnExposed() {
 	case len(exposed) == 0 || encrypted && !open:
 		return
 	case !encrypted && open:
-		lacks, then = "without TLS and without authentication", "everybody who reaches these ports can look up keys, and read the responses to others"
+		lacks, then = "without TLS and without authentication", "anyone who can reach these ports can look up keys, and anyone on the network path can read the responses"
 	case open:
-		lacks, then = "without authentication", "everybody who reaches these ports can look up keys"
+		lacks, then = "without authentication", "anyone who can reach these ports can look up keys"
 	default:
-		lacks, then = "without TLS", "everybody on the network path can read tokens and responses"
+		lacks, then = "without TLS", "anyone on the network path can read tokens and responses"
 	}
-	s.logger.Warn(fmt.Sprintf("listening beyond this machine %s: %s", lacks, then), "addresses", exposed,
+	s.logger.Warn(fmt.Sprintf("listening on a non-loopback address %s: %s", lacks, then), "addresses", exposed,
 		"settings", "tls.enabled, tls.client-auth, auth.token-file, auth.oidc.issuer")
 }

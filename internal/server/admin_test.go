@@ -28,7 +28,7 @@ func TestAdminPort(t *testing.T) {
 		{method: "GET", target: "/livez", ready: false, status: 200, says: "live"},
 		{method: "GET", target: "/readyz", ready: true, status: 200, says: `"ready"`},
 		{method: "GET", target: "/readyz?verbose=1", ready: true, status: 200, says: `"ready"`},
-		{method: "GET", target: "/readyz", ready: false, status: 503, says: "GET /v1/brokers of the REST port says why"},
+		{method: "GET", target: "/readyz", ready: false, status: 503, says: "GET /v1/brokers on the REST port says why"},
 		{method: "HEAD", target: "/readyz", ready: false, status: 503},
 		{method: "OPTIONS", target: "/readyz", ready: true, status: 200},
 		{method: "OPTIONS", target: "/readyz", ready: false, status: 503},
@@ -75,7 +75,7 @@ func TestReadinessOfACluster(t *testing.T) {
 
 		"/readyz?cluster=prod&cluster=gone": {400, "cluster is given 2 times"},
 		"/readyz?cluster=PROD":              {200, `"ready"`},
-		"/readyz?cluster=gone":              {503, "no broker of the cluster gone has answered a request lately"},
+		"/readyz?cluster=gone":              {503, "no broker of the cluster gone has answered a request recently"},
 		"/readyz?cluster=x":                 {400, "there is no such cluster"},
 	} {
 		got := r.doAt(t, r.AdminAddr(), "GET", target, "")

@@ -130,7 +130,7 @@ func (a *access) authorize(caller auth.Caller, cluster string, req any) error {
 		// Allowed for every authenticated caller, because the service leaves out names (withNameFilters).
 	default:
 		return newStatus(codes.PermissionDenied, "PERMISSION_DENIED", fmt.Sprintf(
-			"coordsvc has no rule that says who may send a %T; this is a defect in coordsvc, please report it", req)).Err()
+			"coordsvc has no rule that says who may send a %T; this is a bug in coordsvc, please report it", req)).Err()
 	}
 	if err == nil {
 		return nil

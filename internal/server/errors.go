@@ -57,7 +57,7 @@ func statusOf(err error) (s *status.Status, ok bool) {
 	switch {
 	case ok:
 	case errors.Is(err, context.DeadlineExceeded):
-		s = status.New(codes.DeadlineExceeded, "the call reached its deadline before there was a result; allow more time")
+		s = status.New(codes.DeadlineExceeded, "the call reached its deadline before there was a result; use a longer timeout")
 	case errors.Is(err, context.Canceled):
 		s = status.New(codes.Canceled, "the caller canceled the call")
 	default:

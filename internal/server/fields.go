@@ -50,7 +50,7 @@ func (f *requestFields) find(where, name string) (protoreflect.FieldDescriptor, 
 	if meant := spelling.Nearest(name, names); meant != "" {
 		hint = "did you mean " + meant + "?"
 	} else if len(names) == 0 {
-		hint = "this request has none"
+		hint = "this request takes none"
 	}
 	return nil, refuseField("UNKNOWN_FIELD", clip(name), "unknown %s %q: %s", where, clip(name), hint)
 }

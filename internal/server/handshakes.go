@@ -28,11 +28,11 @@ const handshakeLogPause = time.Minute
 // handshakeCauses explains the texts of package tls, which has no types for most of them.
 var handshakeCauses = []struct{ text, cause string }{
 	{"client didn't provide a certificate", "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
-	{"signed by unknown authority", "the client's certificate is not from a CA in tls.client-ca-file, or the client does not send the CA certificates between"},
-	{"has expired or is not yet valid", "the client's certificate is not valid now"},
-	{"incompatible key usage", "the client's certificate is not for clients; its extended key usage lacks clientAuth"},
+	{"signed by unknown authority", "the client's certificate is not from a CA in tls.client-ca-file, or the client does not send the intermediate CA certificates"},
+	{"has expired or is not yet valid", "the client's certificate has expired or is not valid yet"},
+	{"incompatible key usage", "the client's certificate is not valid for client authentication; its extended key usage lacks clientAuth"},
 	{"remote error: tls: unknown certificate authority", "the client does not trust the CA of the certificate in tls.cert-file"},
-	{"remote error: tls: expired certificate", "for the client, the certificate in tls.cert-file has expired"},
+	{"remote error: tls: expired certificate", "the client says that the certificate in tls.cert-file has expired"},
 	{"remote error: tls: bad certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	{"remote error: tls: unknown certificate", "the client refused the certificate in tls.cert-file; it needs a CA that the client trusts, and the host name as SAN"},
 	// In TLS 1.3, OpenSSL sends the alert about our certificate in a form that package tls cannot read.

@@ -36,7 +36,7 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 		"no certificate":        {with(), "the client sent no certificate"},
 		"from another CA":       {with(stranger), "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
 		"from another CA, sent": {openSSL, "the client's certificate is not from a CA in tls.client-ca-file"},
-		"expired":               {with(ca.issue(t, "x", -2*time.Minute).pair), "the client's certificate is not valid now"},
+		"expired":               {with(ca.issue(t, "x", -2*time.Minute).pair), "the client's certificate has expired or is not valid yet"},
 		"from an expired CA":    {with(old.Issue("x").Pair(t)), `the CA certificate \"CN=old ca\" in tls.client-ca-file has expired`},
 		"does not trust us":     {&tls.Config{RootCAs: poolOf(strangers)}, "the client refused the certificate in tls.cert-file"},
 		"no common cipher": {&tls.Config{RootCAs: poolOf(ca), MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}},

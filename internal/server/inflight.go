@@ -34,7 +34,7 @@ func (f *inFlight) enter() error {
 	case f.closed:
 		return errStopped
 	case f.calls >= f.max:
-		return overloaded("CALLS", LimitCallsInFlight, int64(f.max), fmt.Sprintf("%d calls are in flight, the limit of this instance (setting %s); "+
+		return overloaded("CALLS", LimitCallsInFlight, int64(f.max), fmt.Sprintf("%d calls are in flight, which is the limit of this instance (setting %s); "+
 			"retry in a second; if this persists, check whether Kafka responds slowly, or add instances", f.max, LimitCallsInFlight))
 	}
 	f.calls++

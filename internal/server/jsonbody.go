@@ -158,7 +158,7 @@ func (b *jsonBody) position() int64 {
 
 func (b *jsonBody) syntaxError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return b.invalidAt(int64(len(b.text)), "it ends too early")
+		return b.invalidAt(int64(len(b.text)), "it ends unexpectedly")
 	}
 	return b.invalidAt(b.position(), err.Error())
 }

@@ -12,7 +12,7 @@ import (
 func checkList(field protoreflect.FieldDescriptor, entries int) error {
 	name := string(field.Name())
 	if limit, fixed := service.MaxEntries(name); fixed && entries > limit {
-		return refuseField("INVALID_ARGUMENT", name, "%s: has more than the limit of %d entries", name, limit)
+		return refuseField("INVALID_ARGUMENT", name, "%s: exceeds the limit of %d entries", name, limit)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 func TestLongListsDoNotReachTheService(t *testing.T) {
 	r := start(t, &fakeService{})
 	refusal := func(field string, limit int) string {
-		return fmt.Sprintf("%s: has more than the limit of %d entries", field, limit)
+		return fmt.Sprintf("%s: exceeds the limit of %d entries", field, limit)
 	}
 	partitions := make([]int32, 1_000_000)
 	for i := range partitions {

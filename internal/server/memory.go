@@ -97,7 +97,7 @@ type reservation struct {
 // take adds n bytes to the reservation. If they do not fit, it returns OVERLOADED.
 func (r *reservation) take(n int64) error {
 	if !r.of.takeWithin(n, r.of.limitFor(r.taken+n)) {
-		return r.full("CALL_MEMORY", "the calls in flight use all of their memory")
+		return r.full("CALL_MEMORY", "the calls in flight have reached their memory limit")
 	}
 	r.taken += n
 	return nil

@@ -268,11 +268,11 @@ func (h *restHandler) writeRoutingError(ctx context.Context, _ *runtime.ServeMux
 func (h *restHandler) notFound(u *url.URL) error {
 	hint := "see the documentation of coordsvc"
 	if h.docs {
-		hint = "/openapi.json and /openapi3.json list all paths, and /docs shows them to people"
+		hint = "/openapi.json and /openapi3.json list all paths, and /docs shows them in a browser"
 	}
-	hint += "; health and metrics are at the admin port (setting admin.address)"
+	hint += "; health and metrics are on the admin port (setting admin.address)"
 	if shorter, ok := strings.CutSuffix(u.Path, "/"); ok && h.allowedMethods(&url.URL{Path: shorter}) != nil {
-		hint = "write it without the slash at the end"
+		hint = "remove the trailing slash"
 	}
 	if segments := strings.Split(u.Path, "/"); len(segments) > 3 && segments[1] == "v1" && strings.HasPrefix(segments[2], "coordinator") {
 		hint = "look up a key at /v1/coordinators/{key type}/{key}, where the key is one segment (write / as %2F), " +
@@ -410,7 +410,7 @@ type responseWriter struct {
 func (w *responseWriter) Write(p []byte) (int, error) {
 	n, err := w.ResponseWriter.Write(p)
 	if err != nil && !errors.Is(err, http.ErrBodyNotAllowed) {
-		w.logger.Debug("a REST response did not arrive", "request_id", w.requestID, "error", err)
+		w.logger.Debug("a REST response could not be delivered", "request_id", w.requestID, "error", err)
 		return len(p), nil
 	}
 	return n, err

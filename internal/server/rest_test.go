@@ -95,7 +95,7 @@ func TestREST(t *testing.T) {
 		{name: "unknown path", method: "GET", target: "/v2/coordinators", status: 404, reason: "NOT_FOUND"},
 		{name: "key type alone", method: "GET", target: "/v1/coordinators/GROUP", status: 404, reason: "NOT_FOUND", says: []string{"{key type}/{key}"}},
 		{name: "bare slash in a key", method: "GET", target: "/v1/coordinators/GROUP/a/b", status: 404, reason: "NOT_FOUND", says: []string{"%2F", "/v1/coordinator?"}},
-		{name: "trailing slash", method: "GET", target: "/v1/brokers/", status: 404, reason: "NOT_FOUND", says: []string{"without the slash"}},
+		{name: "trailing slash", method: "GET", target: "/v1/brokers/", status: 404, reason: "NOT_FOUND", says: []string{"remove the trailing slash"}},
 		{name: "trailing slashes", method: "GET", target: "/v1/brokers//", status: 404, reason: "NOT_FOUND", says: []string{"/openapi.json"}},
 		{name: "singular of coordinators", method: "GET", target: "/v1/coordinator/GROUP/orders", status: 404, reason: "NOT_FOUND", says: []string{"/v1/coordinators/{key type}/{key}"}},
 		{name: "doubled slash", method: "GET", target: "/v1//brokers", status: 404, reason: "NOT_FOUND"},
@@ -644,6 +644,6 @@ func TestClientThatGoesAmidItsAnswer(t *testing.T) {
 		r.level.Set(level)
 		r.log.reset()
 		r.rest.Handler.ServeHTTP(goneWriter{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "/v1/brokers", http.NoBody))
-		require.Equal(t, lines, strings.Count(r.log.String(), `"msg":"a REST response did not arrive"`), r.log.String())
+		require.Equal(t, lines, strings.Count(r.log.String(), `"msg":"a REST response could not be delivered"`), r.log.String())
 	}
 }

@@ -78,7 +78,7 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 	fields := newRequestFields(c.request, c.path)
 	if c.r.Method == http.MethodPost {
 		if c.r.URL.RawQuery != "" {
-			return refuse(codes.InvalidArgument, "INVALID_QUERY", "a POST has no query; send all fields in the body, cluster too, such as %s", bodyExample)
+			return refuse(codes.InvalidArgument, "INVALID_QUERY", "a POST takes no query parameters; send all fields in the body, including cluster, such as %s", bodyExample)
 		}
 		if err := checkContentType(c.r.Header); err != nil {
 			return err

@@ -69,7 +69,7 @@ func (s *Server) serveREST(l net.Listener) error {
 //  5. Wait until they have returned, so that the caller of Run may close the service.
 //  6. Close the admin port, last, so that probes get responses until now.
 func (s *Server) stop() {
-	s.logger.Info("stopping: not ready from now on", "drain_delay", s.cfg.DrainDelay.String())
+	s.logger.Info("stopping: the readiness check now fails", "drain_delay", s.cfg.DrainDelay.String())
 	s.drain.stopping.Store(true) // 1
 	s.health.Shutdown()
 

@@ -140,7 +140,7 @@ func (c Config) validate() error {
 	case c.MaxKeys <= 0:
 		return fmt.Errorf("server: MaxKeys is %d: it must be greater than zero", c.MaxKeys)
 	case c.MaxMemory != 0 && c.MaxMemory < minMemory(c.largestCall()):
-		return &auth.SettingError{Setting: LimitMemory, Err: fmt.Errorf("%d bytes are less than the %d for a call of %d bytes "+
+		return &auth.SettingError{Setting: LimitMemory, Err: fmt.Errorf("%d bytes is less than the %d needed for a call of %d bytes "+
 			"(limits.max-message-bytes) with %d keys (lookup.max-keys), so this call would always fail", c.MaxMemory, minMemory(c.largestCall()), c.MaxMessageBytes, c.MaxKeys)}
 	case c.ReloadInterval <= 0:
 		return fmt.Errorf("server: ReloadInterval is %v: it must be greater than zero", c.ReloadInterval)
@@ -282,7 +282,7 @@ func (s *Server) Listen() error {
 	for _, p := range ports {
 		s.logger.Info("listening", "protocol", p.name, "address", (*p.listener).Addr().String())
 	}
-	s.logger.Info("limits of all calls in flight together", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
+	s.logger.Info("limits for all calls in flight", "calls", s.cfg.MaxCallsInFlight, "memory_bytes", s.cfg.MaxMemory)
 	s.warn()
 	return nil
 }

@@ -125,7 +125,7 @@ func (s *shares) admitLookup(p *permit, cluster string) error {
 	p.leaveShare = func() { c.lookups.Add(-need) }
 	if others > max(0, memory.limitFor(need)-memory.used.Load()) {
 		p.endShare()
-		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster use their share of the memory of all calls")
+		return p.memory.full("CLUSTER_MEMORY", "the calls to this cluster have used up their share of the memory for calls")
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func TestAStalledClusterLeavesMemoryForOthers(t *testing.T) {
 	s := startStalling(t, func(c *Config) { c.Clusters = anyClusters{} })
 	large, refusal := s.fill(t, request("stalled", 10_000, false))
 	require.Equal(t, "CLUSTER_MEMORY", causeOf(refusal.Err()))
-	require.Contains(t, refusal.Message(), "the calls to this cluster use their share")
+	require.Contains(t, refusal.Message(), "the calls to this cluster have used up their share")
 	require.Contains(t, refusal.Message(), "send fewer keys")
 	require.Contains(t, refusal.Message(), "although Kafka responds quickly, add instances")
 	small, _ := s.fill(t, request("stalled", 400, false))

@@ -79,7 +79,7 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(3*time.Hour), c.NotAfter, time.Minute)
 	require.NoError(t, r.ReloadErrors()["tls.cert-file"])
 	require.Equal(t, 1, strings.Count(r.log.String(), "changed files cannot be used"), "said once")
-	require.Equal(t, 2, strings.Count(r.log.String(), "changed files are in use"))
+	require.Equal(t, 2, strings.Count(r.log.String(), "reloaded the changed files"))
 }
 
 func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
@@ -104,9 +104,9 @@ func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
 		"missing certificate":   {TLS{CertFile: missing, KeyFile: key}, []string{"tls.cert-file", missing, "no such file"}},
 		"missing key":           {TLS{CertFile: cert, KeyFile: missing}, []string{"tls.key-file", missing, "no such file"}},
 		"folder":                {TLS{CertFile: dir, KeyFile: key}, []string{"tls.cert-file", dir, "is not a file"}},
-		"empty certificate":     {TLS{CertFile: empty, KeyFile: key}, []string{"tls.cert-file", empty, "no certificate in PEM form"}},
-		"garbage":               {TLS{CertFile: garbage, KeyFile: key}, []string{"tls.cert-file", garbage, "no certificate in PEM form"}},
-		"garbage key":           {TLS{CertFile: cert, KeyFile: garbage}, []string{"tls.key-file", garbage, "no private key in PEM form"}},
+		"empty certificate":     {TLS{CertFile: empty, KeyFile: key}, []string{"tls.cert-file", empty, "no certificate in PEM format"}},
+		"garbage":               {TLS{CertFile: garbage, KeyFile: key}, []string{"tls.cert-file", garbage, "no certificate in PEM format"}},
+		"garbage key":           {TLS{CertFile: cert, KeyFile: garbage}, []string{"tls.key-file", garbage, "no private key in PEM format"}},
 		"encrypted key":         {TLS{CertFile: cert, KeyFile: encrypted}, []string{"tls.key-file", encrypted, "is encrypted"}},
 		"key of another":        {TLS{CertFile: cert, KeyFile: otherKey}, []string{"tls.key-file", otherKey, cert, "does not match"}},
 		"swapped":               {TLS{CertFile: key, KeyFile: cert}, []string{"tls.cert-file", key}},
@@ -341,6 +341,6 @@ func TestRenewedClientAuthorityIsTheSame(t *testing.T) {
 	}
 	ask()
 	folder.swap(t, server.cert, server.key, renewed)
-	eventually(t, func() bool { return strings.Contains(r.log.String(), "changed files are in use") })
+	eventually(t, func() bool { return strings.Contains(r.log.String(), "reloaded the changed files") })
 	ask()
 }

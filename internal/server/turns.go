@@ -70,8 +70,8 @@ func (i *inspection) takePlaces(places []*quota) error {
 		if !of.take(1) {
 			most := i.shares.limits.inFlight.max
 			return overloaded("INSPECTION_CALLS", LimitCallsInFlight, int64(most), fmt.Sprintf(
-				"lists, verdicts and explanations use their share of the %d calls in flight (setting %s), "+
-					"and the rest is for lookups; retry in a second; if this persists, call less often, or add instances if Kafka responds quickly", most, LimitCallsInFlight))
+				"lists, checks and explanations have used up their share of the %d calls in flight (setting %s), "+
+					"and the rest is reserved for lookups; retry in a second; if this persists, call less often, or add instances if Kafka responds quickly", most, LimitCallsInFlight))
 		}
 		i.places = append(i.places, of)
 	}
@@ -93,7 +93,7 @@ func (i *inspection) takeTurn(ctx context.Context, need int64, timeout time.Dura
 
 func (i *inspection) wait(ctx context.Context, weight int64, timeout time.Duration) error {
 	if !i.shares.waiting.take(i.request) {
-		return i.memory.full("INSPECTION_QUEUE", "the lists, verdicts and explanations that wait use their share of the memory of all calls")
+		return i.memory.full("INSPECTION_QUEUE", "queued lists, checks and explanations have used up their share of the memory for calls")
 	}
 	defer i.shares.waiting.give(i.request)
 	soon, cancel := context.WithTimeout(ctx, timeout)
@@ -104,7 +104,7 @@ func (i *inspection) wait(ctx context.Context, weight int64, timeout time.Durati
 	case ctx.Err() != nil:
 		return ctx.Err()
 	default:
-		return i.memory.full("INSPECTION_TURN", "the call waited for half of its timeout, because calls like it use their share of the memory of all calls")
+		return i.memory.full("INSPECTION_TURN", "the call waited for half of its timeout, because similar calls have used up their share of the memory for calls")
 	}
 }
 
@@ -112,7 +112,7 @@ func (i *inspection) takeMemory(need int64) error {
 	running := i.queue.running
 	part := min(need, running.max) // a larger call runs alone
 	if !running.take(part) {
-		return i.memory.full("INSPECTION_MEMORY", "calls like this one to other clusters use their share of the memory of all calls")
+		return i.memory.full("INSPECTION_MEMORY", "similar calls to other clusters have used up their share of the memory for calls")
 	}
 	i.running = part
 	return i.memory.take(need - i.request)

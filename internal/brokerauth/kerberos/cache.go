@@ -92,7 +92,7 @@ func parseCache(content []byte) (owner principal, tgt *ticket, err error) {
 		}
 	}
 	if r.failed || !owner.isValid() {
-		return principal{}, nil, errors.New("is cut or damaged")
+		return principal{}, nil, errors.New("is truncated or corrupt")
 	}
 	return owner, tgt, nil
 }

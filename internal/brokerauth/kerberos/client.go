@@ -153,7 +153,7 @@ func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 func (c *Client) currentConf() *conf {
 	conf, err := readConf(c.settings.ConfigFile)
 	if err != nil {
-		c.logger.Warn("krb5.conf cannot be used, so its last good content stays in use", "error", err)
+		c.logger.Warn("krb5.conf cannot be used, so coordsvc keeps using the last valid version", "error", err)
 		return c.conf.Load()
 	}
 	c.conf.Store(conf)

@@ -136,7 +136,7 @@ func TestTheBrokerMustKnowTheKey(t *testing.T) {
 	require.Equal(t, []byte{1, 0, 0, 0}, token[16:20])
 
 	_, err = own.lastToken(offer(someKey, 4))
-	require.ErrorContains(t, err, "protects each message")
+	require.ErrorContains(t, err, "to protect each message")
 	for _, wrong := range [][]byte{offer("fedcba9876543210", 1), nil, token} {
 		_, err = own.lastToken(wrong)
 		require.ErrorContains(t, err, "has not proved")

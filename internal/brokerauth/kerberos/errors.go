@@ -73,7 +73,7 @@ func (e *kdcError) Error() string {
 	case unreadable, wrongKey:
 		return "coordsvc cannot read the response of " + kdc + "; check that krb5.conf names a KDC, and get a new keytab or ticket"
 	default:
-		return fmt.Sprintf("%s refuses with the Kerberos error %s; search its log for the cause", kdc, errorcode.Lookup(e.code))
+		return fmt.Sprintf("%s returned the Kerberos error %s; search its log for the cause", kdc, errorcode.Lookup(e.code))
 	}
 }
 
@@ -103,7 +103,7 @@ func explainLogin(err error, k *keys) error {
 // After these errors, another name or realm of the broker may still work.
 var (
 	errUnknownServer = errors.New("the KDC does not know the broker's principal")
-	errNoTrust       = errors.New("no trust leads")
+	errNoTrust       = errors.New("there is no cross-realm trust")
 )
 
 func unknownServer(server principal) error {

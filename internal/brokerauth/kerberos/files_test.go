@@ -134,7 +134,7 @@ func TestKeytab(t *testing.T) {
 	}{
 		{content, "", "has several principals; set kafka.sasl.kerberos.principal to one of them: app/host@A.TEST and app@A.TEST"},
 		{content, "App", "has no key of App@A.TEST; set kafka.sasl.kerberos.principal to one that it has: app/host@A.TEST and app@A.TEST"},
-		{content[:len(content)-1], "app", "is cut or damaged; copy it again as a binary file"},
+		{content[:len(content)-1], "app", "is truncated or corrupt; copy it again as a binary file"},
 		{[]byte("BQIAAAA="), "app", "is not a keytab"},
 		{nil, "app", "is not a keytab"},
 	} {
@@ -155,7 +155,7 @@ func TestCache(t *testing.T) {
 
 	for content, want := range map[string]string{
 		"":                                 "is empty or is not a ticket cache; run kinit",
-		valid[:len(valid)-9]:               "is cut or damaged",
+		valid[:len(valid)-9]:               "is truncated or corrupt",
 		valid + strings.Repeat("x", 1<<20): "larger than 1 MiB",
 		string(kafkatest.TicketCache("alice@A.TEST", someKey, time.Unix(86400, 0))): "has a ticket of alice@A.TEST that expired at 1970-01-02 00:00:00 UTC; run kinit",
 		string(kafkatest.TicketCache("bob@A.TEST", someKey, ends)):                  "belongs to bob@A.TEST",

@@ -53,7 +53,7 @@ func (t *ticket) lastToken(offer []byte) (token []byte, err error) {
 		return nil, errors.New("the broker has not proved that it knows the key of its principal; check that the address leads to the right broker")
 	}
 	if len(wrapped.Payload) != 4 || wrapped.Payload[0]&noSecurityLayer == 0 {
-		return nil, errors.New("the broker demands that GSSAPI protects each message, which Kafka's clients do not support; use a listener with SASL_SSL")
+		return nil, errors.New("the broker requires GSSAPI to protect each message, which Kafka's clients do not support; use a listener with SASL_SSL")
 	}
 	choice, err := gssapi.NewInitiatorWrapToken([]byte{noSecurityLayer, 0, 0, 0}, t.key)
 	if err == nil {

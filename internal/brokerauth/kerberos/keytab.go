@@ -64,7 +64,7 @@ type keys struct {
 	table   *keytab.Keytab
 }
 
-var errDamagedKeytab = errors.New("is cut or damaged; copy it again as a binary file")
+var errDamagedKeytab = errors.New("is truncated or corrupt; copy it again as a binary file")
 
 func readKeytab(content []byte, wanted principal) (*keys, error) {
 	table := keytab.New()

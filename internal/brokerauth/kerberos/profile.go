@@ -105,7 +105,7 @@ func (p *profile) readLine(at *place, line, dir string) error {
 	case len(at.open[len(at.open)-1]) > maxName:
 		return fmt.Errorf("is in a section or block whose name has more than %d bytes; correct that name", maxName)
 	case len(at.open) > maxDepth:
-		return errors.New("too many braces are open; close each { with a } in a line of its own")
+		return errors.New("too many braces are open; close each { with a } on its own line")
 	case line[0] == '{' && at.last != "":
 		at.open = append(at.open, at.last)
 	case !isRelation:

@@ -125,7 +125,7 @@ func (t *tickets) run(id slotID, s *slot, f *fetch, request func() (*ticket, err
 		s.ticket = f.ticket
 	}
 	if f.err != nil && s.ticket != nil { // no caller sees the error
-		t.logger.Warn("cannot get a new Kerberos ticket, so the old one stays in use until it ends", "error", f.err)
+		t.logger.Warn("cannot get a new Kerberos ticket, so the old one stays in use until it expires", "error", f.err)
 	}
 	if s.ticket == nil {
 		delete(t.slots, id)

@@ -64,7 +64,7 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	case s.cfg == nil:
 		return nil, err
 	default:
-		s.logger.Warn("the changed settings files of AWS cannot be used; the previous content stays in use", "error", err)
+		s.logger.Warn("the changed AWS config files cannot be used; the previous version stays in use", "error", err)
 	}
 	s.loaded = now
 	return s.cfg, nil
@@ -142,7 +142,7 @@ func (s *source) explainLoad(err error) error {
 	if s.settings.Profile != "" {
 		setting = "kafka.sasl.aws.profile"
 	}
-	reason := "the settings of AWS cannot be used: " + err.Error()
+	reason := "the AWS configuration cannot be used: " + err.Error()
 	if missing := (awsconfig.SharedConfigProfileNotExistError{}); errors.As(err, &missing) {
 		files := settingsFiles()
 		reason = fmt.Sprintf("neither %s nor %s has the AWS profile %q; correct its name (kafka.sasl.aws.profile or AWS_PROFILE)", files[0], files[1], missing.Profile)

@@ -290,7 +290,7 @@ func TestHugeFilesOfAWS(t *testing.T) {
 			require.NoError(t, os.Truncate(huge, 1<<32))
 			t.Setenv(variable, huge)
 			_, err := New(config.KafkaAWS{Profile: "kafka"}, slog.Default())
-			require.EqualError(t, err, "kafka.sasl.aws.profile: the settings of AWS cannot be used: "+huge+" is larger than 4 MiB")
+			require.EqualError(t, err, "kafka.sasl.aws.profile: the AWS configuration cannot be used: "+huge+" is larger than 4 MiB")
 		})
 	}
 }

@@ -88,7 +88,7 @@ func certificates(content []byte, blocks []block) ([]block, error) {
 			}
 			found = append(found, certificate)
 		case "PKCS7", "CMS":
-			return nil, fmt.Errorf("%sit holds certificates in PKCS #7 form; convert them: openssl pkcs7 -print_certs -in FILE -out NEW", b.place())
+			return nil, fmt.Errorf("%sit contains certificates in PKCS #7 format; convert them: openssl pkcs7 -print_certs -in FILE -out NEW", b.place())
 		default:
 			if b.isCertificate() { // such as ROOT CERTIFICATE, which people write
 				found = append(found, b)
@@ -96,7 +96,7 @@ func certificates(content []byte, blocks []block) ([]block, error) {
 		}
 	}
 	if len(found) == 0 {
-		return nil, errors.New("it holds no certificate in PEM form" + only(blocks) + describe(content))
+		return nil, errors.New("it contains no certificate in PEM format" + only(blocks) + describe(content))
 	}
 	return found, nil
 }

@@ -41,7 +41,7 @@ func ReadCRLs(content []byte) (CRLs, error) {
 		}
 		list, err := x509.ParseDERCRL(b.der) //nolint:staticcheck // see CRLs
 		if err != nil {
-			return nil, fmt.Errorf("%sthe list of revoked certificates is damaged", b.place())
+			return nil, fmt.Errorf("%sthe certificate revocation list is damaged", b.place())
 		}
 		l := crl{list: list, issuer: list.TBSCertList.Issuer.String()}
 		if readExtension(list.TBSCertList.Extensions, oidScope, &l.scope) {
@@ -52,7 +52,7 @@ func ReadCRLs(content []byte) (CRLs, error) {
 		found = append(found, l)
 	}
 	if found == nil {
-		return nil, errors.New("it holds no list of revoked certificates (X509 CRL)" + only(blocks))
+		return nil, errors.New("it contains no certificate revocation list (X509 CRL)" + only(blocks))
 	}
 	return found, nil
 }
@@ -76,7 +76,7 @@ func (c CRLs) Check(chain []*x509.Certificate, now time.Time) error {
 func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revoked bool, unknown error) {
 	lists := c.signedBy(issuer)
 	if len(lists) == 0 {
-		return false, fmt.Errorf("there is no list of revoked certificates from %q", certificate.Issuer)
+		return false, fmt.Errorf("there is no certificate revocation list from %q", certificate.Issuer)
 	}
 	var covering []crl
 	var newest *crl // of the lists that are complete and current
@@ -97,7 +97,7 @@ func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revo
 		}
 	}
 	if newest == nil {
-		unknown = fmt.Errorf("the list of revoked certificates from %q %w", certificate.Issuer, flaw)
+		unknown = fmt.Errorf("the certificate revocation list from %q %w", certificate.Issuer, flaw)
 	} else { // a CA can end a hold, so older lists do not count
 		covering = slices.DeleteFunc(covering, func(l crl) bool { return l.start().Before(newest.start()) })
 	}
@@ -108,7 +108,7 @@ func (c CRLs) status(certificate, issuer *x509.Certificate, now time.Time) (revo
 func (l crl) whyIrrelevant(certificate, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case issuer.KeyUsage != 0 && issuer.KeyUsage&x509.KeyUsageCRLSign == 0:
-		return errors.New("has a CA that may not sign lists (key usage cRLSign)")
+		return errors.New("is signed by a CA that may not sign CRLs (key usage cRLSign)")
 	case l.scope.Indirect: // its serial numbers may be those of other CAs
 		return errors.New("is indirect; add a list that has only the certificates of this CA")
 	case !l.scope.covers(certificate, l.list.TBSCertList.Issuer):

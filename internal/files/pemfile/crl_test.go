@@ -125,7 +125,7 @@ func revocationCases() map[string]revocationCase {
 		expired = "has expired"
 		early   = "is not valid before"
 		others  = "is for other certificates"
-		partial = "has only some reasons"
+		partial = "covers only some revocation reasons"
 		hold    = 6
 		removed = 8
 	)
@@ -150,7 +150,7 @@ func revocationCases() map[string]revocationCase {
 		"future":                     {lists: one(future), want: early},
 		"future and expired":         {lists: [][]listChange{{past}, {future}}, want: expired},
 		"revoked in a future list":   {lists: plainAnd(future, revokes)},
-		"CA may not sign lists":      {lists: one(), noCRLSign: true, want: "may not sign"},
+		"CA may not sign CRLs":      {lists: one(), noCRLSign: true, want: "may not sign"},
 		"same point":                 {lists: one(scoped(atA)), point: atA},
 		"same point, revoked":        {lists: one(scoped(atA), revokes), point: atA, want: revoked},
 		"other point":                {lists: one(scoped(atB)), point: atA, want: others},
@@ -172,7 +172,7 @@ func revocationCases() map[string]revocationCase {
 		"only CAs, same point":       {lists: one(scoped(atA, onlyCAs)), point: atA, want: others},
 		"only users and only CAs":    {lists: one(scoped(onlyUsers, onlyCAs)), want: others},
 		"only attributes":            {lists: one(scoped(onlyAttribute)), want: others},
-		"only some reasons":          {lists: one(scoped(onlyStolen)), want: partial},
+		"only some revocation reasons":          {lists: one(scoped(onlyStolen)), want: partial},
 		"indirect":                   {lists: one(scoped(indirect)), want: "is indirect"},
 		"serial in an indirect list": {lists: plainAnd(scoped(indirect), revokes)},
 		"unknown extension":          {lists: one(extended(unknown, false, null))},
@@ -183,7 +183,7 @@ func revocationCases() map[string]revocationCase {
 
 		// OpenSSL accepts these brokers, although they are revoked or may be.
 		"damaged scope":           {lists: one(extended(asn1.ObjectIdentifier{2, 5, 29, 28}, true, null)), want: "damaged"},
-		"delta alone":             {lists: one(delta), want: "is a delta list"},
+		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(scoped(onlyStolen), revokes), want: revoked},
 		// OpenSSL refuses this broker, although the list has all certificates and all reasons.

@@ -96,7 +96,7 @@ func (s scope) covers(certificate *x509.Certificate, issuer pkix.RDNSequence) bo
 func (l crl) whyIncomplete() error {
 	const advice = "; add the complete list of this CA"
 	if l.scope.OnlyReasons.FullBytes != nil {
-		return errors.New("has only some reasons for revocation" + advice)
+		return errors.New("covers only some revocation reasons" + advice)
 	}
 	extensions := slices.Clone(l.list.TBSCertList.Extensions)
 	for _, entry := range l.list.TBSCertList.RevokedCertificates {
@@ -106,7 +106,7 @@ func (l crl) whyIncomplete() error {
 		known := e.Id.Equal(oidScope) || e.Id.Equal(oidAuthorityKey)
 		switch {
 		case e.Id.Equal(oidDelta):
-			return errors.New("is a delta list" + advice)
+			return errors.New("is a delta CRL" + advice)
 		case e.Critical && !known:
 			return fmt.Errorf("has the unknown critical extension %s; add a list without it", e.Id)
 		}

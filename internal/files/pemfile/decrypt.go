@@ -41,5 +41,5 @@ func decryptOld(content []byte, password string) ([]byte, error) {
 			return x509.DecryptPEMBlock(b, []byte(password)) //nolint:staticcheck // as above
 		}
 	}
-	return nil, errors.New("its lines have another form than OpenSSL writes")
+	return nil, errors.New("it is not in the format that OpenSSL writes")
 }

@@ -37,7 +37,7 @@ func parseDER(content []byte) ([]block, error) {
 		Content asn1.RawValue
 	}
 	if _, err := asn1.Unmarshal(content, &message); err == nil {
-		return nil, errors.New("it is in PKCS #7 form (.p7b or .p7c), not PEM; convert it: openssl pkcs7 -inform DER -print_certs -in FILE -out NEW")
+		return nil, errors.New("it is in PKCS #7 format (.p7b or .p7c), not PEM; convert it: openssl pkcs7 -inform DER -print_certs -in FILE -out NEW")
 	}
 	return nil, errors.New("it is binary (DER), but neither a certificate nor an unencrypted private key; convert it to PEM")
 }

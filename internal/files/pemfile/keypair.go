@@ -58,14 +58,14 @@ func (b block) isKey() bool { return strings.HasSuffix(b.label, labelKey) }
 func privateKey(content []byte, blocks []block) (crypto.Signer, error) {
 	i := slices.IndexFunc(blocks, block.isKey)
 	if i < 0 {
-		return nil, errors.New("it holds no private key in PEM form" + only(blocks) + describe(content))
+		return nil, errors.New("it contains no private key in PEM format" + only(blocks) + describe(content))
 	}
 	b := blocks[i]
 	switch {
 	case b.encrypted || b.label == labelEncrypted:
 		return nil, fmt.Errorf("%sthe key is encrypted; decrypt it (openssl pkey -in FILE -out NEW) and let only the service read it", b.place())
 	case b.label == "OPENSSH PRIVATE KEY":
-		return nil, fmt.Errorf("%sit is a key for SSH; TLS needs the key that belongs to the certificate", b.place())
+		return nil, fmt.Errorf("%sit is an SSH key; TLS needs the key that belongs to the certificate", b.place())
 	}
 	key, err := parseKey(b.der)
 	if err != nil {

@@ -23,11 +23,11 @@ var (
 func tooCostly(text string) string {
 	switch {
 	case strings.Count(text, "[")+strings.Count(text, "{") > maxBrackets:
-		return "the file holds more brackets than can be read; write lists as lines that begin with a dash"
+		return "the file has too many brackets; write lists as lines that begin with a dash"
 	case len(endOfKey.FindAllStringIndex(text, maxKeys+1)) > maxKeys:
 		return fmt.Sprintf("the file has more than %d keys", maxKeys)
 	case nestedLists.MatchString(text):
-		return fmt.Sprintf("the file has more than %d lists inside each other", maxDashes)
+		return fmt.Sprintf("the file has more than %d nested lists", maxDashes)
 	default:
 		return ""
 	}

@@ -33,7 +33,7 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d: %s", e.Line,
 func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 	defer func() {
 		if recover() != nil {
-			tree, mistake = nil, &SyntaxError{1, "the file is not YAML that can be read"}
+			tree, mistake = nil, &SyntaxError{1, "the file cannot be parsed as YAML"}
 		}
 	}()
 	if len(content) > MaxSize {
@@ -48,7 +48,7 @@ func Parse(content []byte) (tree *ast.File, mistake *SyntaxError) {
 		return nil, &SyntaxError{1, err.Error()}
 	}
 	if before, _, found := strings.Cut(text, "\x00"); found {
-		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line holds a zero byte, which no text has"}
+		return nil, &SyntaxError{1 + strings.Count(before, "\n"), "the line contains a NUL byte, so this is not a text file"}
 	}
 	text = strings.ReplaceAll(text, "\r\n", "\n") // the parser counts some of these lines twice
 	if reason := tooCostly(text); reason != "" {
@@ -77,7 +77,7 @@ func cause(text string, at int, message string) string {
 	case strings.Contains(line[:len(line)-len(strings.TrimLeft(line, " \t"))], "\t"):
 		return "the line begins with a tab; indent with spaces"
 	case strings.Contains(line, "\u00a0"):
-		return "the line holds a no-break space (U+00A0); type a normal one"
+		return "the line contains a no-break space (U+00A0); replace it with a normal space"
 	default:
 		return message
 	}

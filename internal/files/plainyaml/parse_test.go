@@ -24,9 +24,9 @@ func TestLineOfDocuments(t *testing.T) {
 func TestInvisibleCharacters(t *testing.T) {
 	for text, want := range map[string]SyntaxError{
 		"a:\r\n\tb: 1\r\n":          {2, "not valid YAML: the line begins with a tab; indent with spaces"},
-		"a:\n  c: 2\n  b:\u00a01\n": {3, "not valid YAML: the line holds a no-break space (U+00A0); type a normal one"},
-		"a: \xff":                   {1, "the line holds a character that is not UTF-8; save the file as UTF-8"},
-		"a: 1\nb: \x00":             {2, "the line holds a zero byte, which no text has"},
+		"a:\n  c: 2\n  b:\u00a01\n": {3, "not valid YAML: the line contains a no-break space (U+00A0); replace it with a normal space"},
+		"a: \xff":                   {1, "the line contains a character that is not UTF-8; save the file as UTF-8"},
+		"a: 1\nb: \x00":             {2, "the line contains a NUL byte, so this is not a text file"},
 	} {
 		_, err := Parse([]byte(text))
 		require.NotNil(t, err, "%q", text)

@@ -51,5 +51,5 @@ func Refresh(v Watched, logger *slog.Logger) {
 			"settings", settings, "error", err)
 		return
 	}
-	logger.Info("changed files are in use", "settings", settings)
+	logger.Info("reloaded the changed files", "settings", settings)
 }

@@ -34,7 +34,7 @@ func Decode(content []byte) (string, error) {
 	}
 	// The decoder replaces what it cannot read by U+FFFD, which a valid text can hold too.
 	if i := strings.IndexRune(text, utf8.RuneError); i >= 0 && !utf8.Valid(content) {
-		return "", &LineError{1 + strings.Count(text[:i], "\n"), "holds a character that is not UTF-8; save the file as UTF-8"}
+		return "", &LineError{1 + strings.Count(text[:i], "\n"), "contains a character that is not UTF-8; save the file as UTF-8"}
 	}
 	return strings.TrimRight(text, "\r\n"), nil
 }

@@ -59,7 +59,7 @@ func TestDecode(t *testing.T) {
 		require.Equal(t, want, got, "%q", content)
 	}
 	for content, says := range map[string]string{
-		"one\nM\xfcnchen":       "line 2 holds a character that is not UTF-8", // Latin-1
+		"one\nM\xfcnchen":       "line 2 contains a character that is not UTF-8", // Latin-1
 		"\xef\xbb\xbf\xfc":      "line 1 ",
 		"\xff\xfea\x00\x00":     "line 1 ", // cut in the middle of a character
 		"\xff\xfe\x00\xd8a\x00": "line 1 ", // half of a pair

@@ -30,9 +30,9 @@ func checkSecret(secret string) error {
 	case secret == "":
 		return errors.New("it is empty")
 	case strings.ContainsAny(secret, "\r\n"):
-		return errors.New("it has more than one line; give the secret alone")
+		return errors.New("it has more than one line; it must contain only the secret")
 	case strings.ContainsAny(secret, "\x00\x01"): // SASL separates the parts of its messages by these
-		return errors.New("it holds a control character (NUL or SOH)")
+		return errors.New("it contains a control character (NUL or SOH)")
 	}
 	return nil
 }

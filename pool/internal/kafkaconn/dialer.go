@@ -128,7 +128,7 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	}
 	if n := c.in.buffered(); n > 0 { // they would be taken for the next response
 		return &Error{Kind: InvalidAnswer, Addr: d.addr, Op: "connect",
-			Err: fmt.Errorf("the broker sent %d bytes that were not asked for, after its answers", n)}
+			Err: fmt.Errorf("the broker sent %d unexpected bytes after its responses", n)}
 	}
 	return nil
 }

@@ -175,7 +175,7 @@ func (c *Conn) receive(x *exchange) error {
 	// request is in flight.
 	quirk := got == 0 && c.versions.Assumed && x.sent-x.done == 1
 	if got != id && !quirk {
-		return c.fail(InvalidAnswer, key, x.v, fmt.Errorf("the answer has correlation id %d, not the request's %d", got, id))
+		return c.fail(InvalidAnswer, key, x.v, fmt.Errorf("the response has correlation id %d, not the request's %d", got, id))
 	}
 	if err := resp.Decode(body, x.v); err != nil {
 		return c.fail(InvalidAnswer, key, x.v, err)

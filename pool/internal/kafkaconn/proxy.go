@@ -48,7 +48,7 @@ func explainProxy(at, addr string, err error) error {
 	case strings.Contains(text, "protocol version"):
 		return Advise(fmt.Errorf("the server at %s is not a SOCKS5 proxy (%w)", at, err), "correct kafka.proxy")
 	default:
-		return Advise(fmt.Errorf("the proxy %s did not connect to %s (%w)", at, addr, err), "check that the broker runs, and that the host of kafka.proxy can reach it")
+		return Advise(fmt.Errorf("the proxy %s did not connect to %s (%w)", at, addr, err), "check that the broker is running, and that the host of kafka.proxy can reach it")
 	}
 }
 

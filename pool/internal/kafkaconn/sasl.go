@@ -37,7 +37,7 @@ type SASL struct {
 func (s *SASL) Validate() error {
 	m := mechanismOf(s.Mechanism)
 	if m == nil {
-		return fmt.Errorf("SASL mechanism %q is none of %s", s.Mechanism, strings.Join(Mechanisms(), ", "))
+		return fmt.Errorf("SASL mechanism %q is not one of %s", s.Mechanism, strings.Join(Mechanisms(), ", "))
 	}
 	return m.validate(s)
 }
@@ -130,10 +130,10 @@ func (s *saslExchange) handshake() error {
 			"set kafka.sasl.mechanism to one that it offers: "+s.offered(resp.Mechanisms)))
 	case kafkawire.ErrIllegalSaslState:
 		if c.session.Mechanism != "" {
-			return c.refused(Advise(errors.New("the session ended before coordsvc could renew it"),
+			return c.refused(Advise(errors.New("the SASL session expired before coordsvc could renew it"),
 				"if this repeats, look for pauses of coordsvc, and for sessions (connections.max.reauth.ms) or tokens that last only seconds"))
 		}
-		return c.refused(Advise(fmt.Errorf("the listener does not authenticate by SASL, or not now (%s)", resp.ErrorCode.Name()),
+		return c.refused(Advise(fmt.Errorf("the listener does not use SASL, or does not expect a SASL handshake at this point (%s)", resp.ErrorCode.Name()),
 			"use its SASL port, or "+c.cfg.switchSASL()))
 	default:
 		return c.refused(&CodeError{resp.ErrorCode})
@@ -183,7 +183,7 @@ func (s *saslExchange) converse(conv conversation) error {
 			return s.withStatus(conv, err)
 		}
 	}
-	return s.c.refused(fmt.Errorf("%s: the broker goes on asking", s.mechanism))
+	return s.c.refused(fmt.Errorf("%s: the broker keeps sending challenges", s.mechanism))
 }
 
 // maxLifetime is where a session's lifetime no longer matters, because connections do not become so old.

@@ -10,7 +10,7 @@ import (
 // A nonce to which the broker added nothing may come from a recording.
 func TestNonceMustGrow(t *testing.T) {
 	s := &scramConversation{nonce: "abc"}
-	require.ErrorContains(t, s.checkServerFirst("r=abc,s=QQ==,i=4096"), "does not extend ours")
+	require.ErrorContains(t, s.checkServerFirst("r=abc,s=QQ==,i=4096"), "does not extend coordsvc's nonce")
 	require.NoError(t, s.checkServerFirst("r=abcd,s=QQ==,i=4096"))
 }
 

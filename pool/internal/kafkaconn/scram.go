@@ -68,7 +68,7 @@ func (s *scramConversation) next(challenge []byte) ([]byte, bool, error) {
 	response, err := s.steps.Step(string(challenge))
 	switch {
 	case err != nil:
-		return nil, false, fmt.Errorf("the broker's message is not right: %w", asPrintable(err))
+		return nil, false, fmt.Errorf("the broker's SCRAM message is invalid: %w", asPrintable(err))
 	case s.round == 1:
 		_, s.nonce, _ = strings.Cut(response, ",r=")
 	case s.steps.Valid():
@@ -88,12 +88,12 @@ func (s *scramConversation) checkServerFirst(message string) error {
 		switch name {
 		case "r":
 			if !strings.HasPrefix(value, s.nonce) || len(value) == len(s.nonce) {
-				return errors.New("the broker's nonce does not extend ours: its message may be a recording")
+				return errors.New("the broker's nonce does not extend coordsvc's nonce, so its message may be a replay")
 			}
 		case "i":
 			n, err := strconv.Atoi(value)
 			if err != nil || n < minIterations || n > maxIterations {
-				return fmt.Errorf("the broker asks for %.20q iterations; %d to %d are taken", value, minIterations, maxIterations)
+				return fmt.Errorf("the broker asks for %.20q iterations; coordsvc accepts %d to %d", value, minIterations, maxIterations)
 			}
 		}
 	}

@@ -52,12 +52,12 @@ func (h *handshake) choose(request *tls.CertificateRequestInfo, certificates []t
 		if err == nil {
 			return &certificates[i]
 		}
-		h.unfit = diagnosis{cause: "it does not fit the broker's request: " + err.Error()}
+		h.unfit = diagnosis{cause: "it does not match the broker's certificate request: " + err.Error()}
 		anyIssuer := *request
 		anyIssuer.AcceptableCAs = nil
 		if anyIssuer.SupportsCertificate(&certificates[i]) == nil {
 			h.unfit = diagnosis{fmt.Sprintf("the broker accepts none of its issuers (%s), only %s", quoted(issuers(certificates[i])), quoted(request.AcceptableCAs)),
-				"add the CA certificates between them to kafka.tls.cert-file, or use a certificate from an accepted CA"}
+				"add the intermediate CA certificates to kafka.tls.cert-file, or use a certificate from an accepted CA"}
 		}
 	}
 	return new(tls.Certificate)
@@ -104,13 +104,13 @@ func (h *handshake) explain(err error, d *Dialer) error {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && invalid.Cert != nil:
 		return explainValidity(invalid.Cert, sentByBroker(err)).of(err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
-		return diagnosis{cause: "the broker's certificate is not for servers (its extended key usage lacks serverAuth)"}.of(err)
+		return diagnosis{cause: "the broker's certificate is not valid for server authentication (its extended key usage lacks serverAuth)"}.of(err)
 	case errors.As(err, &unknown):
 		return explainUnknownCA(unknown.Cert).of(err)
 	case errors.As(err, &name):
 		return explainName(name, h.serverName, d.source()).of(err)
 	case errors.As(err, &noTLS):
-		return Advise(errors.New("the listener does not speak TLS, it answered with something else"), "check the host and the port in "+d.source())
+		return Advise(errors.New("the listener does not speak TLS: it answered with another protocol"), "check the host and the port in "+d.source())
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
@@ -164,7 +164,7 @@ func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosi
 	if time.Now().Before(cert.NotBefore) {
 		return diagnosis{cause: fmt.Sprintf("%s is not valid before %s (is a clock wrong?)", owner, cert.NotBefore.UTC().Format(time.RFC3339))}
 	}
-	return diagnosis{fmt.Sprintf("%s has expired on %s", owner, cert.NotAfter.UTC().Format(time.RFC3339)), advice}
+	return diagnosis{fmt.Sprintf("%s expired on %s", owner, cert.NotAfter.UTC().Format(time.RFC3339)), advice}
 }
 
 func explainUnknownCA(cert *x509.Certificate) diagnosis {
@@ -176,7 +176,7 @@ func explainUnknownCA(cert *x509.Certificate) diagnosis {
 			"if the operator of the cluster confirms this certificate, add it to kafka.tls.ca-file"}
 	default:
 		return diagnosis{fmt.Sprintf("the broker's certificate is signed by a CA that is not trusted here (%q)", Excerpt(cert.Issuer.String())),
-			"add the CA to kafka.tls.ca-file, or let the broker send the certificates between"}
+			"add the CA to kafka.tls.ca-file, or let the broker send its intermediate CA certificates"}
 	}
 }
 
@@ -186,7 +186,7 @@ func explainName(err x509.HostnameError, wanted, source string) diagnosis {
 			fmt.Sprintf("issue it again with the SAN %q", wanted)}
 	}
 	return diagnosis{fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", wanted, certificateNames(err.Certificate)),
-		"check that the address in " + source + " leads to your broker; if it does, connect with a name of the certificate, or set kafka.tls.server-name"}
+		"check that the address in " + source + " leads to your broker; if it does, connect with a name that the certificate lists, or set kafka.tls.server-name"}
 }
 
 // maxHostName is the limit of RFC 1035, section 2.3.4.
@@ -227,11 +227,11 @@ func (h *handshake) explainAlert(err error) error {
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 	switch {
 	case aboutRequest && h.sent:
-		return diagnosis{cause: "the broker refused our client certificate, that of kafka.tls.cert-file"}.of(op.Err)
+		return diagnosis{cause: "the broker refused the client certificate in kafka.tls.cert-file"}.of(op.Err)
 	case aboutRequest && h.configured:
-		return diagnosis{"we sent no client certificate, because " + h.unfit.cause, h.unfit.advice}.of(op.Err)
+		return diagnosis{"coordsvc sent no client certificate, because " + h.unfit.cause, h.unfit.advice}.of(op.Err)
 	case aboutRequest:
-		return diagnosis{"the broker wants a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.of(op.Err)
+		return diagnosis{"the broker requires a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.of(op.Err)
 	case strings.Contains(alert, "protocol version"):
 		return h.noCommonVersion().of(op.Err)
 	case strings.Contains(alert, "handshake failure"):

@@ -41,7 +41,7 @@ func (c *Conn) setDeadline(t time.Time) error {
 }
 
 // errUnread says that the broker did not read a request in time.
-var errUnread = errors.New("the broker does not read what it is sent")
+var errUnread = errors.New("the broker is not reading from the connection")
 
 // write writes c.out and begins the wait for the response. The write has half of the time, so that another broker can
 // get the request before the caller's deadline.
@@ -96,7 +96,7 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 	case aborted != nil:
 		return c.fail(aborted.Kind, key, v, aborted.Err)
 	case errors.Is(c.ctx.Err(), context.Canceled):
-		c.broken = fmt.Errorf("%s: %s v%d: the caller left before the answer: %w", c.addr, key, v, context.Canceled)
+		c.broken = fmt.Errorf("%s: %s v%d: the caller gave up before the response arrived: %w", c.addr, key, v, context.Canceled)
 		return c.broken
 	case errors.As(err, &wrong):
 		return c.fail(NotKafka, key, v, err)
@@ -133,7 +133,7 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 // partly says how much of a response has come.
 func (c *Conn) partly() string {
 	if n := c.in.buffered(); n > 0 {
-		return fmt.Sprintf(" (%d bytes of it came)", n)
+		return fmt.Sprintf(" (%d bytes of the response arrived)", n)
 	}
 	return ""
 }
