@@ -58,7 +58,7 @@ var own = []Contract{
 		Do:       "use brokers that offer FindCoordinator v1 for TRANSACTION (as Kafka 0.11 does), or v6 for SHARE (as Kafka 4.1 does); look up a share group with key type GROUP"},
 	{Reason: ReasonTopicMissing, GRPC: codes.NotFound, HTTP: http.StatusNotFound,
 		Happened: "a read-only lookup does not create %[1]s, which does not exist yet or is hidden from coordsvc",
-		Do:       "use the first key of this type with a Kafka client, or look it up without read-only; if the topic exists, grant coordsvc's principal DESCRIBE on %[1]s"},
+		Do:       "let a Kafka client use a key of this type first, or repeat the lookup without read-only; if the topic exists, grant coordsvc's principal DESCRIBE on %[1]s"},
 	{Reason: ReasonInvalidAnswer, Retriable: true, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "the broker sent an invalid response",
 		Do:       "retry; if the error persists, check the broker and any proxy in front of it"},
@@ -67,7 +67,7 @@ var own = []Contract{
 		Do:       "retry; if the error persists, check the broker and any proxy in front of it"},
 	{Reason: ReasonBrokerUnreachable, Retriable: true, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "the connection to a broker failed",
-		Do:       "check that the brokers run and are below their connection limits; check kafka.brokers, DNS and the network"},
+		Do:       "check that the brokers are running and are below their connection limits; check kafka.brokers, DNS and the network"},
 	{Reason: ReasonTLSFailed, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "the TLS connection to the broker failed",
 		Do:       "compare kafka.tls.* with the broker's listener, and read the broker's log"},
@@ -79,7 +79,7 @@ var own = []Contract{
 		Do:       "check the host and the port in kafka.brokers; set kafka.tls.enabled for a TLS listener"},
 	{Reason: ReasonDeadlineExceeded, Retriable: true, GRPC: codes.DeadlineExceeded, HTTP: http.StatusGatewayTimeout,
 		Happened: "no broker answered for this key before the timeout",
-		Do:       "retry with a longer timeout; if the error persists, check the load of the brokers and their state in ListBrokers (/v1/brokers, coordsvc brokers)"},
+		Do:       "retry with a longer timeout; if the error persists, check the brokers' load, and their state in ListBrokers (/v1/brokers, coordsvc brokers)"},
 	{Reason: ReasonOverloaded, Retriable: true, GRPC: codes.ResourceExhausted, HTTP: http.StatusTooManyRequests,
 		Happened: "coordsvc has reached one of its limits",
 		Do:       "retry later; if the error persists although the brokers respond quickly, add instances"},
@@ -88,7 +88,7 @@ var own = []Contract{
 		Do:       "call another instance"},
 	{Reason: ReasonInternal, GRPC: codes.Internal, HTTP: http.StatusInternalServerError,
 		Happened: "internal error in coordsvc",
-		Do:       "report it with the coordsvc log of that time"},
+		Do:       "report it as a bug, and include coordsvc's log from that time"},
 }
 
 // kafkaRows has the rows of the Kafka codes with a text or status of their own. Every
@@ -118,7 +118,7 @@ var kafkaRows = []Contract{
 		Do:       "correct the key; write a share partition as groupId:topicId:partition, without a colon in the group id before Kafka 4.3; look up a share group with key type GROUP; brokers without share groups (Kafka 4.0) reject every share partition"},
 	{Code: kafkawire.ErrUnsupportedVersion, GRPC: codes.Unimplemented, HTTP: http.StatusNotImplemented,
 		Happened: "the broker does not support this lookup",
-		Do:       "check that kafka.brokers names brokers, not KRaft controllers; brokers of other vendors may lack this key type"},
+		Do:       "check that kafka.brokers names brokers, not KRaft controllers; other vendors' brokers may not support this key type"},
 }
 
 var (
@@ -208,7 +208,7 @@ func generalContractOf(e *pool.Error) Contract {
 func noVersion() Contract {
 	c := ContractOfCode(kafkawire.ErrUnsupportedVersion)
 	c.Kafka, c.Code = false, kafkawire.ErrNone
-	c.Do = "check the host and the port in kafka.brokers: they must be a broker's"
+	c.Do = "check the host and the port in kafka.brokers: they must point to a broker"
 	return c
 }
 
