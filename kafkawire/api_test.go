@@ -28,7 +28,7 @@ func TestNegotiate(t *testing.T) {
 		"our minimum negative":   {VersionRange{-1, 3}, ours, -1},
 		"both negative":          {VersionRange{-2, -1}, VersionRange{-2, -1}, -1},
 		"key absent":             {ours, noVersions, -1},
-		"not supported":        {Supported(0), ours, -1},
+		"not spoken here":        {Supported(0), ours, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := Negotiate(c.ours, c.theirs)

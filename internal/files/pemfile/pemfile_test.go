@@ -250,7 +250,7 @@ func TestKeyPair(t *testing.T) {
 		"of another kind":        {old.pem, key, keyFile, "it is not the key of the certificate in tls.crt"},
 		"encrypted":              {leaf.pem, encode("ENCRYPTED PRIVATE KEY", []byte("x")), keyFile, "line 1: the key is encrypted; decrypt it"},
 		"encrypted as of old":    {leaf.pem, "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n", keyFile, "the key is encrypted"},
-		"an SSH key":                {leaf.pem, encode("OPENSSH PRIVATE KEY", []byte("x")), keyFile, "it is an SSH key"},
+		"for SSH":                {leaf.pem, encode("OPENSSH PRIVATE KEY", []byte("x")), keyFile, "it is an SSH key"},
 		"a damaged key":          {leaf.pem, encode("PRIVATE KEY", pkcs8[:100]), keyFile, "line 1: the PRIVATE KEY that begins here cannot be read"},
 		"a leaf that Go refuses": {encode("CERTIFICATE", leaf.withNegativeSerial(t)), key, certFile, "line 1: the CERTIFICATE that begins here cannot be read: x509: negative serial number"},
 		"a damaged issuer":       {leaf.pem + encode("CERTIFICATE", between.Raw[:200]), key, certFile, "the CERTIFICATE that begins here cannot be read"},
