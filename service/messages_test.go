@@ -79,7 +79,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 			"broker-0:9092: the server closed the connection during the TLS handshake",
 			"kafka.brokers has the port of a TLS listener", "kafka.tls.enabled"},
 		{"certificate has expired", secured("broker-0", -time.Minute), service.ReasonTLSFailed,
-			"broker-0:9092: the broker's certificate has expired on", "; renew it on the broker", "kafka.tls.enabled"},
+			"broker-0:9092: the broker's certificate expired on", "; renew it on the broker", "kafka.tls.enabled"},
 		{"certificate for another host", secured("broker-9", time.Hour), service.ReasonTLSFailed,
 			`broker-0:9092: the broker's certificate is not for the name "broker-0"`, "or set kafka.tls.server-name", "kafka.tls.enabled"},
 		{"old broker", func(s *kafkatest.Stub, _ *pool.Config) {

@@ -107,7 +107,7 @@ func TestWrongQuestionsAboutStops(t *testing.T) {
 		"ok-to-stop 2 --wait=10s":                 `--wait 10s is shorter than --stable-for 30s`,
 		"is-whole --wait=1m --stable-for=-1s":     `--stable-for is -1s`,
 		"ok-to-stop 2 --stable-for=5s":            `--stable-for needs --wait`,
-		"ok-to-stop " + strings.Repeat("1,", 257): `has more than the limit of 256 entries`,
+		"ok-to-stop " + strings.Repeat("1,", 257): `exceeds the limit of 256 entries`,
 	} {
 		got := s.run(t, wordsOf(command)...)
 		require.Equal(t, exitUsage, got.code, "%s: %v", command, got)

@@ -279,7 +279,7 @@ func TestSecretsInThePlaceOfAPath(t *testing.T) {
 		check(advice, "serve --kafka-brokers=127.0.0.1:1", "COORDSVC_AUTH_TOKEN_FILE="+secret)
 		check(advice, "config --command-config="+secret)
 		check(advice, "config --command-config="+write("client", "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SSL\nssl.keystore.location="+secret))
-		check("cannot read the file with the token", "config --server=https://127.0.0.1:1 --token-file="+secret)
+		check("cannot read the token file", "config --server=https://127.0.0.1:1 --token-file="+secret)
 		check("--cert-file", "config --server=https://127.0.0.1:1 --cert-file="+secret)
 		write("coordsvc/config.yaml", "kafka: {sasl: {password-file: "+secret+"}}")
 		check("kafka.sasl.password-file", "config --terminal --kafka-brokers=127.0.0.1:1", "XDG_CONFIG_HOME="+dir)

@@ -91,9 +91,9 @@ func TestBadInputForAService(t *testing.T) {
 		{"brokers --cert-file=" + consoletest.File(t, string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
 		{"brokers" + trusted + mutual, "", 3, "--cert-file"},
 		{"watch k" + trusted + secure, "", 3, "needs a token; set COORDSVC_TOKEN"},
-		{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid here"},
+		{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid for this service"},
 		{"keys" + trusted + secure, "billing:" + consoletest.Billing, 2, "give only the token"},
-		{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the file with the token"},
+		{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the token file"},
 		{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
 		{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
 		{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
@@ -110,7 +110,7 @@ func TestBadInputForAService(t *testing.T) {
 		{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give one of them"},
 		{"keys --server=http://" + kafkatest.ReserveAddr(t), "", 3, "cannot reach the service"},
 		{"keys --server=" + responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
-		{"keys --server=" + responding(t, 502, "<html>"), "", 3, "check that the service runs"},
+		{"keys --server=" + responding(t, 502, "<html>"), "", 3, "check that the service is running"},
 		{"keys --server=" + responding(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
 		{"lookup k --server=" + responding(t, 200, `{}`), "", 3, "wrong number of results"},
 		{"keys --server=" + fakeServer(t, http.RedirectHandler(elsewhere, http.StatusTemporaryRedirect).ServeHTTP), consoletest.Billing, 3, "redirects to " + elsewhere},
@@ -204,14 +204,14 @@ func TestServeIgnoresTheSettingsOfTheTerminal(t *testing.T) {
 }
 
 func TestVerdictOfAnOldService(t *testing.T) {
-	const refusal = "is too old for this command: it does not check the topics of users and the quorum"
+	const refusal = "is too old for this command: it does not check user topics or the controller quorum"
 	for _, c := range []struct {
 		response string
 		code     int
 		says     string
 	}{
 		{`{"verdict":"SAFE"}`, 2, refusal},
-		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check the topics of users and the quorum"},
+		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check user topics or the controller quorum"},
 		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a cluster without topics of users
 	} {
 		server := responding(t, 200, c.response)

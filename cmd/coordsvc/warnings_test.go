@@ -26,13 +26,13 @@ func TestLikelyMistakesAreNamed(t *testing.T) {
 		{plain + "--kafka-sasl-password-file=" + write("password", "${hunter2}\n"), "in DIR/password, the value looks like a placeholder", 0},
 		{plain + "--kafka-sasl-password-file=C:secretskafka", "the path seems to have lost its backslashes", exitUsage},
 		{"config --config C:etccoordsvc.yaml", "the path seems to have lost its backslashes", exitUsage},
-		{"config --kafka-brokers=${BROKERS}", "coordsvc does not replace variables", exitUsage},
+		{"config --kafka-brokers=${BROKERS}", "coordsvc does not expand variables", exitUsage},
 		{"config --config " + write("b.yaml", "kafka:\n  sasl:\n    password: >hunter2\n"), "b.yaml:3: not valid YAML: a value begins with > or |; put it in single quotes", exitUsage},
 		{"config --config " + write("c.yaml", `tls: {cert-file: "C:\kafka"}`), "a backslash in double quotes begins an escape", exitUsage},
 		{"lookup a --command-config " + write("client", `security.protocol="SASL_SSL"`), "warning: security.protocol (file DIR/client:1): the value has quotes around it", exitUsage},
 		{"config --kafka-brokers=127.0.0.1:1 --auth-token-file=" + write("tokens", "a:0123456789abcdef") +
 			" --auth-policy-file=" + write("policy.yaml", `rules: [{callers: ["token:a"], prefixes: ["orders-*"]}]`),
-			`warning: auth.policy-file: DIR/policy.yaml: rule 1: the star in the prefix "orders-*" is an ordinary character; to allow all keys that begin with the text before it, write "orders-"`, 0},
+			`warning: auth.policy-file: DIR/policy.yaml: rule 1: the * in the prefix "orders-*" is not a wildcard; to allow all keys that begin with the text before it, write "orders-"`, 0},
 	} {
 		got := coordsvc(t, strings.Fields(tc.args)...)
 		require.Equal(t, 1, strings.Count(got.err, strings.ReplaceAll(tc.says, "DIR", dir)), got.err)
