@@ -57,7 +57,7 @@ func (v *violations) checkKeyQuery(req *coordsvcv1.ListKeysRequest) *keyQuery {
 // checkNumbers returns a sorted copy without duplicates, or nil for a list that is too long.
 func (v *violations) checkNumbers(field string, list []int32) []int32 {
 	if limit := entryLimits[field]; len(list) > limit {
-		v.add(field, fmt.Sprintf("has more than the limit of %d entries", limit))
+		v.add(field, fmt.Sprintf("exceeds the limit of %d entries", limit))
 		return nil
 	}
 	return slices.Compact(slices.Sorted(slices.Values(list)))

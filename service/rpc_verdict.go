@@ -58,7 +58,7 @@ const maxEntries = 256
 // limited returns nil for a list that is too long.
 func limited[T any](bad *violations, field string, list []T) []T {
 	if len(list) > maxEntries {
-		bad.add(field, fmt.Sprintf("has more than the limit of %d entries", maxEntries))
+		bad.add(field, fmt.Sprintf("exceeds the limit of %d entries", maxEntries))
 		return nil
 	}
 	return list
