@@ -53,6 +53,6 @@ func TestSecurityDocs(t *testing.T) {
 	require.Contains(t, got, "without a token: 401")
 	require.Contains(t, got, `"cause":"KEY_NOT_ALLOWED"`)
 	require.Contains(t, got, "refused without a certificate")
-	require.NotContains(t, got, "level=WARN msg=\"listening beyond")
+	require.NotContains(t, got, "level=WARN msg=\"listening on a non-loopback")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
 }
