@@ -12,8 +12,8 @@ import (
 const maxNamedKeys = 5
 
 // lockout precedes a command that adds an ACL for many resources.
-const lockout = "If the brokers have allow.everyone.if.no.acl.found=true, grant single names only: " +
-	"an ACL for a prefix or for * locks other clients out of the resources that had no ACL."
+const lockout = "If the brokers have allow.everyone.if.no.acl.found=true, grant access only by exact name, because " +
+	"a prefix or wildcard ACL locks other clients out of the resources that had no ACL before."
 
 // commonPrefix returns the longest start of all keys that ends in a separator, or "".
 func commonPrefix(keys []string) string {
@@ -33,17 +33,17 @@ func (p *page) grantFor(kind *keyKind, results []*result) (advice, command strin
 			keys, commands = append(keys, r.GetKey()), appendNew(commands, command)
 		}
 	}
-	advice = "Grant its principal the DESCRIBE permission"
+	advice = "Grant the DESCRIBE permission to the principal that coordsvc uses"
 	switch {
 	case len(commands) == 0 || len(commands) == 1 && len(keys) == len(results):
 		advice = results[0].GetExplanation().GetAdvice()
 	case len(commands) > maxNamedKeys && len(keys) == len(results) && commonPrefix(keys) != "":
 		prefix := commonPrefix(keys)
-		return fmt.Sprintf("%s Otherwise grant it DESCRIBE on all %ss that start with %s:", lockout, kind.Noun, shortName(prefix)),
+		return fmt.Sprintf("%s Otherwise, grant coordsvc DESCRIBE on all %ss that start with %s:", lockout, kind.Noun, shortName(prefix)),
 			p.grant("Describe", kind.aclOption, prefix, "--resource-pattern-type", "prefixed")
 	case len(commands) > maxNamedKeys || len(keys) < len(results):
 		commands = commands[:min(len(commands), maxNamedKeys)]
-		advice += fmt.Sprintf(". This covers %d of them:", len(commands))
+		advice += fmt.Sprintf(". The commands below cover %d of these keys:", len(commands))
 	default:
 		advice += ":"
 	}

@@ -14,10 +14,12 @@ const (
 	warn   tone = "warn"
 	bad    tone = "bad"
 	locked tone = "locked" // a permission is missing
+	up     tone = "up"
 	// These are gray.
-	fine  tone = "fine"
-	up    tone = "up"
-	moves tone = "moves"
+	fine    tone = "fine"
+	info    tone = "info"
+	unknown tone = "unknown"
+	moves   tone = "moves"
 )
 
 // An answer is the right side of a page: one sentence, then what helps, then the evidence.
@@ -32,9 +34,10 @@ type answer struct {
 	Millis   int
 	Copies   *copies
 
-	Fix     *fix
-	SignIn  bool // show the token field
-	Notices []notice
+	Fix       *fix
+	SignIn    bool // show the token field
+	Notices   []notice
+	Unchecked *unchecked
 
 	// At most one kind of evidence is set.
 	Overview  *overview
@@ -76,10 +79,11 @@ func (a *answer) Title() string {
 // A fix is a box that says what to do.
 type fix struct {
 	Title, Text, Command string
+	AboutCommand         string // stands between the advice of the API and a command that the console adds
 	LastResort           *fix
 }
 
-// A notice is one line about a problem, or about something that coordsvc could not see.
+// A notice is one line about a problem.
 type notice struct {
 	Tone          tone
 	Lead, Text    string

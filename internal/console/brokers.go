@@ -20,11 +20,11 @@ type brokersScreen struct {
 }
 
 type brokerTable struct {
-	Rows   []*brokerRow
-	Shares [2]evenShare // as listedKinds
+	Rows []*brokerRow
 
-	page *page
-	sort string
+	shares [2]evenShare // as listedKinds
+	page   *page
+	sort   string
 }
 
 type brokerRow struct {
@@ -51,6 +51,28 @@ type load struct {
 
 type piece struct{ X, Width float64 }
 
+// maxFewBrokers is the number of brokers that fit on a screen together with the problems and the advice.
+const maxFewBrokers = 12
+
+// Long reports whether the table would push the problems off the screen, so that they must come first.
+func (t *brokerTable) Long() bool { return len(t.Rows) > maxFewBrokers }
+
+// HasBars reports whether the table needs its legend.
+func (t *brokerTable) HasBars() bool {
+	return slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Loads[0].keys+row.Loads[1].keys > 0 })
+}
+
+// EvenShares returns "795 groups and 180 transactional ids", or "" if the bars have no line.
+func (t *brokerTable) EvenShares() string {
+	var counts []string
+	for column, kind := range listedKinds {
+		if keys := t.shares[column].Keys; keys > 0 {
+			counts = append(counts, kind.count(keys))
+		}
+	}
+	return english.And(counts)
+}
+
 // An evenShare is the number of keys that each running broker would have. Keys is 0 if that is not
 // known, or too small to compare with.
 type evenShare struct {
@@ -72,15 +94,14 @@ func exactShare(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) float64 
 var (
 	stateUp           = mark{up, "Up"}
 	stateUnresponsive = mark{warn, "Unresponsive"}
-	stateUnreachable  = mark{bad, "Unreachable"}
 	stateCutOff       = mark{warn, "Cut off"}
-	stateNotChecked   = mark{warn, "Not checked"}
+	stateNotChecked   = mark{unknown, "Not checked"}
 	stateDown         = mark{bad, "Down"}
 
 	// brokerStates has the mark for each value of BrokerHealth.state.
 	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
 
-	severity = map[tone]int{warn: 1, bad: 2}
+	severity = map[tone]int{unknown: 1, warn: 2, bad: 3}
 )
 
 // brokerOrders has the values of the parameter sort.
@@ -100,7 +121,7 @@ var brokerOrders = map[string]struct {
 func (s *brokersScreen) read(p *page) error {
 	s.sort = strings.ToLower(cmp.Or(p.params.Get("sort"), "broker"))
 	if _, ok := brokerOrders[s.sort]; !ok {
-		return &refusalError{"There is no such column", "The table sorts by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
+		return &refusalError{"There is no such column", "You can sort the table by " + english.Or(slices.Sorted(maps.Keys(brokerOrders)))}
 	}
 	err := p.fill(&s.req, "sort")
 	s.req.KeyType, s.req.Strict = coordsvcv1.KeyType_KEY_TYPE_UNSPECIFIED, true // verdicts need all types
@@ -122,9 +143,18 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices: slices.Concat(addressProblems(known), table.problems(resp.GetPartitions()), p.notSeen(slices.Concat(known.GetGaps(), resp.GetGaps()))),
+		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions())),
+		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
-	slices.SortStableFunc(table.Rows, brokerOrders[s.sort].compare)
+	for _, row := range table.Rows {
+		if severity[row.State.Tone] > severity[a.Tone] {
+			a.Tone = row.State.Tone
+		}
+	}
+	if a.Tone != "" && table.Long() && !p.params.Has("sort") { // nobody should have to search for the broker that is down
+		table.sort = "state"
+	}
+	slices.SortStableFunc(table.Rows, brokerOrders[table.sort].compare)
 	return a, nil
 }
 
@@ -154,9 +184,15 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		row := byNode[node]
 		row.health = healthOf(resp.GetBrokerHealth(), node)
-		row.State, row.Verdict = row.state(), shortVerdict(row.running)
-		if row.running != nil {
+		row.State = row.state()
+		switch {
+		case row.running != nil:
+			row.Verdict = shortVerdict(row.running)
 			row.VerdictURL = p.Link("ok-to-stop", "nodeIds", node)
+		case row.State == stateDown:
+			row.Verdict.Text = "Already down"
+		default:
+			row.Verdict.Text = "Kafka doesn't list it"
 		}
 		rows = append(rows, row)
 	}
@@ -182,33 +218,31 @@ func shortVerdict(b *coordsvcv1.RunningBroker) mark {
 	switch b.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		if len(b.GetNotChecked()) > 0 {
-			return mark{warn, "Safe as far as seen"}
+			return mark{warn, "Safe, but partly checked"}
 		}
 		return mark{fine, "Safe"}
 	case coordsvcv1.OkToStopResponse_WAIT:
 		return mark{warn, "Wait"}
-	case coordsvcv1.OkToStopResponse_UNKNOWN:
-		return mark{warn, "Check"}
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		m := mark{bad, "Not safe"}
 		if b.GetWorstFate() == coordsvcv1.Fate_COMMITS_FAIL && b.GetTopicsAtRisk() == 0 {
 			m.Tone = warn
 		}
 		if n := int(b.GetGroupsAtRisk()); n > 0 {
-			m.Text += ": " + groups.count(n)
+			m.Text += ": " + groups.count(n) + " at risk"
 		} else if n := int(b.GetTransactionalIdsAtRisk()); n > 0 {
-			m.Text += ": " + english.Count(n, "id")
+			m.Text += ": " + transactions.count(n) + " at risk"
 		} else if n := int(b.GetTopicsAtRisk()); n > 0 {
-			m.Text += ": " + english.Count(n, "topic")
+			m.Text += ": " + english.Count(n, "topic") + " at risk"
 		}
 		return m
 	default:
-		return mark{Text: "Already down"}
+		return mark{unknown, "Unknown"}
 	}
 }
 
 func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsResponse) {
-	kind, share := listedKinds[column], &t.Shares[column]
+	kind, share := listedKinds[column], &t.shares[column]
 	all := partitions(resp.GetPartitions()).of(kind)
 	highest := 1
 	for _, row := range t.Rows {
@@ -240,35 +274,47 @@ func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
 		!slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return slices.Contains(b.GetNotCounted(), kind.Type) })
 }
 
-func (t *brokerTable) headline() string {
-	n := 0
+func (t *brokerTable) inState(state mark) (nodes []int32) {
 	for _, row := range t.Rows {
-		if row.State == stateUp {
-			n++
+		if row.State == state {
+			nodes = append(nodes, row.Node)
 		}
 	}
-	unchecked := len(slices.DeleteFunc(slices.Clone(t.Rows), func(row *brokerRow) bool { return row.State != stateNotChecked }))
+	return nodes
+}
+
+// headline names each state, because "2 of 3 brokers are up" alone suggests that the third one is down.
+func (t *brokerTable) headline() string {
+	n := len(t.inState(stateUp))
 	switch {
-	case unchecked > 0:
-		return fmt.Sprintf("%d of %s %s up, and coordsvc could not check %d", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"), unchecked)
-	case n < len(t.Rows):
-		return fmt.Sprintf("%d of %s %s up", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"))
-	case n == 1:
+	case n == 1 && len(t.Rows) == 1:
 		return "The only broker is up"
-	default:
+	case n == len(t.Rows):
 		return fmt.Sprintf("All %d brokers are up", n)
 	}
+	clauses := []string{fmt.Sprintf("%d of %s %s up", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"))}
+	for _, state := range []mark{stateDown, stateUnresponsive, stateCutOff} {
+		if nodes := t.inState(state); nodes != nil {
+			clauses = append(clauses, nameBrokers(nodes)+english.Form(len(nodes), " is ", " are ")+strings.ToLower(state.Text))
+		}
+	}
+	if nodes := t.inState(stateNotChecked); nodes != nil {
+		clauses = append(clauses, "coordsvc could not check "+nameBrokers(nodes))
+	}
+	last := len(clauses) - 1
+	clauses[last] = "and " + clauses[last]
+	return strings.Join(clauses, ", ")
 }
 
 func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string {
-	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.Shares[0].Keys
+	total, share := partitions(resp.GetPartitions()).of(groups).keys(), t.shares[0].Keys
 	switch {
 	case total == 0 && (len(resp.GetGaps()) > 0 || resp.GetIncomplete()):
-		return "coordsvc cannot tell how many groups each broker coordinates."
+		return "coordsvc could not count the groups on the brokers."
 	case total == 0:
 		return "The cluster has no groups yet."
 	case !allCounted(resp, groups):
-		return "coordsvc sees " + groups.count(total) + ", but could not count them on every broker."
+		return "The cluster has at least " + groups.count(total) + ", but coordsvc could not count the groups on every broker."
 	}
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys
@@ -280,7 +326,7 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 	if share == 0 || share == total {
 		return text
 	}
-	return text + " An even share is " + english.Number(share) + "."
+	return text + " An even share would be " + english.Number(share) + "."
 }
 
 type columnHead struct {

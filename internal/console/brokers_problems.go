@@ -40,11 +40,7 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 		}
 		list = append(list, n)
 	}
-	for _, row := range t.Rows {
-		if row.State != stateUp {
-			list = append(list, t.brokerProblem(row, all))
-		}
-	}
+	list = append(list, t.brokerProblems(all)...)
 	failing := all.where(func(p *partition) bool { return p.GetHealth() == commitsFail })
 	if failing != nil {
 		list = append(list, t.failingCommits(failing))
@@ -84,36 +80,64 @@ func partitionWarnings(all partitions) (list []notice) {
 	return list
 }
 
-func (t *brokerTable) brokerProblem(row *brokerRow, all partitions) notice {
-	if row.State == stateNotChecked {
-		return notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: sentence(row.health.GetCause()), More: row.health.GetAdvice()}
+// brokerProblems returns one line for all brokers that Kafka has dropped, because a whole rack can fail,
+// and one line for each other broker that is not up.
+func (t *brokerTable) brokerProblems(all partitions) (list []notice) {
+	var dropped []*brokerRow
+	for _, row := range t.Rows {
+		cause := sentence(row.health.GetCause())
+		switch {
+		case row.State == stateUp:
+		case row.State == stateNotChecked:
+			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
+		case row.State == stateCutOff:
+			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: "Check the network between the broker and the controllers."})
+		case row.running != nil:
+			list = append(list, notice{Tone: row.State.Tone, Lead: row.stateSince(), Text: "Kafka still lists it as running.", More: cause + " " + checkProcess})
+		default:
+			dropped = append(dropped, row)
+		}
 	}
-	n := notice{Tone: row.State.Tone, More: "Check the process of the broker and its log."}
-	n.Lead = fmt.Sprintf("Broker %d is %s", row.Node, strings.ToLower(row.State.Text))
-	if state := row.known.GetState(); row.known.GetStateSince() != nil && (state == coordsvcv1.BrokerState_BROKER_STATE_DOWN || state == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT) {
-		n.Lead += ", since " + clock(row.known.GetStateSince().AsTime())
+	if dropped != nil {
+		list = slices.Insert(list, 0, t.droppedBrokers(dropped, all))
 	}
-	n.Lead += "."
-	if row.State == stateCutOff {
-		n.Text, n.More = sentence(row.health.GetCause()), "Check the network between the broker and the controllers."
-		return n
+	return list
+}
+
+const checkProcess = "Check the broker's process and its log."
+
+// stateSince returns "Broker 2 has been down since 12:00:00 UTC.", or "Broker 2 is down." if the time is not known.
+func (r *brokerRow) stateSince() string {
+	state := strings.ToLower(r.State.Text)
+	failing := r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN || r.known.GetState() == coordsvcv1.BrokerState_BROKER_STATE_SUSPECT
+	if since := r.known.GetStateSince(); since != nil && failing {
+		return fmt.Sprintf("Broker %d has been %s since %s.", r.Node, state, clock(since.AsTime()))
 	}
-	if row.running != nil {
-		n.Text, n.More = "Kafka still lists it as running.", sentence(row.health.GetCause())+" "+n.More
-		return n
+	return brokersAre([]int32{r.Node}, state)
+}
+
+func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
+	var down []int32
+	for _, row := range rows {
+		down = append(down, row.Node)
 	}
-	if nodes := t.neededWithout(row.Node, all); nodes != nil {
-		n.Text = "Until it is back, do not stop broker " + english.Or(nodes) + "."
-	} else if !slices.Contains(all.collect((*partition).GetReplicas), row.Node) {
-		n.Text = "If you have removed it, ignore this line. It disappears after a day."
+	n := notice{
+		Tone: bad, Lead: english.Form(len(down), rows[0].stateSince(), brokersAre(down, "down")),
+		More: checkProcess + " If the broker is running, it has lost contact with the controller, or it lacks the listener that coordsvc uses.",
 	}
-	n.More += " If it runs, it has lost its controller, or lacks the listener that coordsvc uses."
+	if nodes := t.neededWithout(down, all); nodes != nil {
+		n.Text = english.Form(len(down), "Until it is back", "Until they are back") + ", don't stop broker " + english.Or(nodes) + "."
+	} else if !overlap(all.collect((*partition).GetReplicas), down) {
+		n.Text = "If you removed " + english.Form(len(down), "it", "them") + " on purpose, ignore this message, which disappears after a day."
+	}
 	return n
 }
 
+func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }
+
 // neededWithout returns the brokers that share a partition with a broker that is down, and must not stop.
-func (t *brokerTable) neededWithout(down int32, all partitions) (nodes []int32) {
-	partners := all.where(func(p *partition) bool { return slices.Contains(p.GetReplicas(), down) }).collect((*partition).GetInSync)
+func (t *brokerTable) neededWithout(down []int32, all partitions) (nodes []int32) {
+	partners := all.where(func(p *partition) bool { return overlap(p.GetReplicas(), down) }).collect((*partition).GetInSync)
 	for _, row := range t.Rows {
 		if row.running.GetVerdict() == coordsvcv1.OkToStopResponse_NOT_SAFE && slices.Contains(partners, row.Node) {
 			nodes = append(nodes, row.Node)

@@ -36,7 +36,7 @@ func (p *page) chooseCluster() error {
 
 func (p *page) whichCluster() *answer {
 	a := &answer{
-		Tone: warn, Headline: say("Which cluster do you mean?"), Cause: "The link names no cluster, and this instance serves several.",
+		Tone: warn, Headline: say("Which cluster do you mean?"), Cause: "This instance serves several clusters, and the link doesn't name one.",
 		LinksLabel: "Continue in",
 	}
 	if wanted := p.params.Get("cluster"); wanted != "" {
@@ -126,8 +126,8 @@ func (p *page) nodes(more ...int32) []int32 {
 	return distinct(nodes)
 }
 
-// recentlyDeparted returns the brokers that went down in the last day. Kafka does not tell whether
-// a broker was removed for good.
+// recentlyDeparted returns the brokers that went down in the last day. Kafka doesn't report whether
+// a broker was removed on purpose.
 func recentlyDeparted(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
 	for _, b := range known.GetDeparted() {
 		if time.Since(b.GetStateSince().AsTime()) < 24*time.Hour {

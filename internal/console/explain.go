@@ -46,7 +46,7 @@ func (s *explainScreen) read(p *page) error { return s.readKeys(p, "key", 1) }
 
 func (s *explainScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if len(s.Keys) == 0 {
-		return p.invite("Why does a key have no coordinator?", "Enter one key. The answer shows its partition, the replicas, and what helps.")
+		return p.invite("Why does a key have no coordinator?", "Enter a group or another key to see its partition, the replicas, and how to fix any problem.")
 	}
 	return s.lookUp(ctx, p, func(results []*result) *answer { return s.show(p, results[0]) }), nil
 }
@@ -61,7 +61,7 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 		a.Fix = s.fix(p, r)
 	}
 	s.describe(p, a, e.GetDescription())
-	a.Notices = p.notSeen(e.GetGaps())
+	a.Unchecked = p.unchecked(e.GetGaps())
 	if warning := e.GetPartition().GetWarning(); warning != "" {
 		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Warning:", Text: warning})
 	}
@@ -71,11 +71,12 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 	}
 	if part := e.GetPartition(); part != nil {
 		a.Explained.Partition = partitions{part}.names()
+		now := p.withBrokers() // the call may have found a broker that does not respond
 		for i := range part.GetReplicas() {
-			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(p, e, i))
+			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(now, e, i))
 		}
-	} else if r.GetAnsweredBy() != "" && a.Notices == nil {
-		a.Notices = []notice{{Tone: warn, Lead: "Not seen:", Text: "the partition of this key and its replicas.", Link: &link{"See why", p.Link("brokers")}}}
+	} else if r.GetAnsweredBy() != "" && a.Unchecked == nil {
+		a.Notices = []notice{{Tone: warn, Text: "coordsvc could not check this key's partition and its replicas.", Link: &link{"See why", p.Link("brokers")}}}
 	}
 	return a
 }
@@ -95,13 +96,13 @@ func outlook(part *partition) string {
 	}
 	switch preferred := part.GetReplicas()[0]; {
 	case part.GetFate() == coordsvcv1.Fate_NO_COORDINATOR:
-		return "If it stops, no other broker can take over."
+		return "If this broker stops, no other broker can take over."
 	case part.GetFate() == coordsvcv1.Fate_COMMITS_FAIL:
-		return fmt.Sprintf("If it stops, broker %d takes over, but commits fail.", part.GetNextLeader())
+		return fmt.Sprintf("If this broker stops, broker %d takes over, but commits will fail.", part.GetNextLeader())
 	case preferred != part.GetLeader() && slices.Contains(part.GetInSync(), preferred):
-		return fmt.Sprintf("Kafka will move it back to broker %d, the preferred leader, usually within 5 minutes.", preferred)
+		return fmt.Sprintf("Kafka will move the coordinator back to broker %d, the preferred leader, usually within 5 minutes.", preferred)
 	default:
-		return fmt.Sprintf("If it stops, broker %d takes over.", part.GetNextLeader())
+		return fmt.Sprintf("If this broker stops, broker %d takes over.", part.GetNextLeader())
 	}
 }
 
@@ -110,10 +111,10 @@ func (s *explainScreen) fix(p *page, r *result) *fix {
 	box.Command = r.GetExplanation().GetCommand()
 	switch r.GetExplanation().GetFinding() {
 	case notAllowed:
-		box.Title = "Allow coordsvc to see it"
+		box.Title = "Give coordsvc access to this key"
 		box.Text, box.Command = p.grantFor(s.Kind, []*result{r})
 	case noLeader:
-		box.Text = "The clients then recover on their own. This command waits until the coordinator is back and stable:"
+		box.AboutCommand = "The clients then recover on their own. This command waits until the coordinator is back and stable:"
 		box.Command = p.command("watch", s.Keys, s.Kind.flags("--until-stable", "30s")...)
 	}
 	if last := r.GetExplanation().GetLastResort(); last != nil {
@@ -127,36 +128,49 @@ var ranks = []string{"Preferred leader", "Second choice", "Third choice", "Fourt
 func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	part := e.GetPartition()
 	node := part.GetReplicas()[i]
-	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: mark{fine, "Up"}, Sync: mark{fine, "In sync"}}
-	if withNode(p.brokers.GetBrokers(), node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN { // Kafka may not have noticed
-		r.State = stateUnreachable
-	}
+	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: replicaState(p, e, node)}
 	switch {
 	case part.Leader != nil && node == part.GetLeader():
 		r.Role = "Coordinator"
-		if e.GetFinding() == unreachable {
-			r.State = stateUnreachable
-		}
 	case part.NextLeader != nil && node == part.GetNextLeader():
 		r.Role = "Next"
 	}
-	down := slices.Contains(part.GetOffline(), node)
-	if down {
-		r.State = mark{bad, "Down"}
-		if e.GetFinding() == "LISTENER_MISSING" {
-			r.State.Text = "Down, or lacks the listener"
-		}
-	}
-	if slices.Contains(part.GetOnFailedDisk(), node) {
-		r.State.Text = "Disk failed"
-	}
-	if !slices.Contains(part.GetInSync(), node) {
-		r.Sync = mark{warn, "Out of sync: cannot lead"}
-		if down { // from Kafka 4.1 on, it may still be complete
-			r.Sync.Text = "Out of sync"
-		}
+	inSync := slices.Contains(part.GetInSync(), node)
+	offline := slices.Contains(part.GetOffline(), node)
+	switch {
+	case inSync && r.State.Tone == up:
+		r.Sync = mark{fine, "In sync"}
+	case inSync && offline:
+		r.Sync = mark{info, "Was in sync before it failed"}
+	case inSync:
+		r.Sync = mark{info, "Still listed in the ISR"}
+	case offline: // from Kafka 4.1 on, it may still be complete
+		r.Sync = mark{warn, "Out of sync"}
+	default:
+		r.Sync = mark{warn, "Out of sync, so it can't lead"}
 	}
 	return r
+}
+
+// replicaState says "offline" and not "down", because an explanation does not tell a broker that is down
+// from one that is cut off.
+func replicaState(p *page, e *coordsvcv1.Explanation, node int32) mark {
+	part := e.GetPartition()
+	leads := part.Leader != nil && node == part.GetLeader()
+	switch {
+	case slices.Contains(part.GetOnFailedDisk(), node):
+		return mark{bad, "Disk failed"}
+	case slices.Contains(part.GetOffline(), node) && e.GetFinding() == "LISTENER_MISSING":
+		return mark{bad, "Offline, or lacks the listener"}
+	case slices.Contains(part.GetOffline(), node):
+		return mark{bad, "Offline"}
+	case leads && e.GetFinding() == unreachable, withNode(p.brokers.GetBrokers(), node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
+		return mark{warn, "Unreachable"} // Kafka may not have noticed yet, or only coordsvc may be affected
+	case leads && e.GetFinding() == notChecked:
+		return stateNotChecked
+	default:
+		return mark{up, "Online"}
+	}
 }
 
 func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
@@ -172,19 +186,19 @@ func (s *explainScreen) facts(p *page, r *result) (facts []fact) {
 	switch {
 	case part == nil:
 	case part.RequiredInSync == nil:
-		add("In sync", fmt.Sprintf("%d, minimum not known", len(part.GetInSync())))
+		add("In-sync replicas", fmt.Sprintf("%d (min.insync.replicas is unknown)", len(part.GetInSync())))
 	default:
-		add("In sync", fmt.Sprintf("%d, commits need %d", len(part.GetInSync()), part.GetRequiredInSync()))
+		add("In-sync replicas", fmt.Sprintf("%d (commits need %d)", len(part.GetInSync()), part.GetRequiredInSync()))
 	}
 	switch {
 	case part == nil || s.Kind == shares:
 	case e.GetFinding() == noLeader:
-		add("Other "+s.Kind.Noun+"s in this partition", "Also stopped. Kafka cannot list them now.")
+		add("Other "+s.Kind.Noun+"s in this partition", "Also without a coordinator, so Kafka can't list them")
 	case e.GetFinding() == serving || e.GetFinding() == commitsFail:
 		facts = append(facts, fact{english.Capitalized(s.Kind.Noun) + "s in this partition",
 			link{"List them", p.Link("keys", "keyType", s.Kind.Type, "partitions", part.GetPartition())}})
 	}
-	add("Finding", e.GetFinding())
+	add("Result", e.GetFinding())
 	return facts
 }
 

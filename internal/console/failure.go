@@ -29,11 +29,11 @@ var failureHeadlines = map[string]string{
 	"REQUEST_TOO_LARGE":    "The list is too large",
 	"HEADERS_TOO_LARGE":    "The link is too long",
 	"UNSUPPORTED_KEY_TYPE": "The brokers do not support this key type",
-	"DEADLINE_EXCEEDED":    "Kafka did not answer in time",
+	"DEADLINE_EXCEEDED":    "Kafka did not respond in time",
 
 	codes.Unauthenticated.String():  "coordsvc does not accept this token",
 	codes.PermissionDenied.String(): "This request is not allowed",
-	codes.InvalidArgument.String():  "The question has a mistake",
+	codes.InvalidArgument.String():  "The request is not valid",
 	codes.NotFound.String():         "There is no such page",
 }
 
@@ -49,11 +49,11 @@ func (e *refusalError) GRPCStatus() *status.Status {
 
 // failure returns the answer for any error.
 func (p *page) failure(err error) *answer {
-	s, info := status.Convert(err), detail[errdetails.ErrorInfo](err)
+	s, errorInfo := status.Convert(err), detail[errdetails.ErrorInfo](err)
 	cause := causeOf(err)
 	a := &answer{
 		Tone: bad, Cause: sentence(strings.TrimPrefix(s.Message(), "cluster "+p.Cluster.GetName()+": ")),
-		Headline: say(cmp.Or(failureHeadlines[cause], failureHeadlines[info.GetReason()], failureHeadlines[s.Code().String()], "coordsvc has no answer")),
+		Headline: say(cmp.Or(failureHeadlines[cause], failureHeadlines[errorInfo.GetReason()], failureHeadlines[s.Code().String()], "The request failed")),
 	}
 	var refusal *refusalError
 	switch {
@@ -62,7 +62,7 @@ func (p *page) failure(err error) *answer {
 	case errors.As(err, &refusal):
 		a.Tone, a.Headline = warn, say(refusal.headline)
 	case cause == auth.CauseNoCredentials && p.Tokens:
-		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the API of coordsvc.", true
+		a.Tone, a.Cause, a.SignIn = "", "Use the same token as for the coordsvc API.", true
 	case cause == auth.CauseMalformed:
 		a.Tone, a.Cause, a.SignIn = locked, "This text is not a token. Paste only the token, without its name.", true
 	case s.Code() == codes.Unauthenticated:
@@ -132,12 +132,12 @@ func (p *page) lookupFailure(err error, kind *keyKind, keys []string) *answer {
 		return a
 	case a.status.Code() == codes.InvalidArgument:
 		a.Headline = say(english.Count(n, "key") + english.Form(n, " is", " are") + " not valid")
-		a.Cause = "coordsvc sent nothing to Kafka."
+		a.Cause = "coordsvc did not look up any of the keys."
 	default:
 		p.requestAccess(a, kind, keys, blamed, n)
 	}
 	if n > len(blamed) {
-		a.Cause += fmt.Sprintf(" The list has the first %d.", len(blamed))
+		a.Cause += fmt.Sprintf(" The table shows the first %d.", len(blamed))
 	}
 	return a
 }
@@ -155,7 +155,7 @@ func (p *page) requestAccess(a *answer, kind *keyKind, keys, named []string, n i
 		named = []string{commonPrefix(named)}
 	}
 	a.Tone, a.Headline = locked, sayWith("", p.Caller, " is not allowed to look up "+what+p.In())
-	a.Cause, a.SignIn = "No rule in the coordsvc policy allows it.", p.Tokens
+	a.Cause, a.SignIn = "No rule in the coordsvc policy grants this access.", p.Tokens
 	a.Fix = &fix{Title: "Request access", Text: "Send this rule to whoever runs coordsvc:", Command: p.policyRule(kind, named)}
 	if slices.Contains(named, "") {
 		a.Fix.Text = "This rule allows all " + kind.Noun + "s. Narrow its prefixes, and send it to whoever runs coordsvc:"

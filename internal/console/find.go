@@ -56,7 +56,7 @@ func warningsOf(results []*result) (notices []notice) {
 	for _, r := range results {
 		if warning := r.GetWarning(); !seen[warning] {
 			seen[warning] = true
-			notices = append(notices, notice{Tone: bad, Lead: "A coordinator is unreachable.", Text: warning + " Click one of its keys to have it explained."})
+			notices = append(notices, notice{Tone: bad, Lead: "A coordinator is unreachable.", Text: warning + " Click one of its keys to find out why."})
 		}
 	}
 	return notices

@@ -48,7 +48,7 @@ func newChart(p *page, results []*result) *chart {
 	c, nodes := new(chart), slices.Sorted(maps.Keys(perBroker))
 	if len(nodes) > maxPieces {
 		down := all.collect(stopped)
-		c.Columns, c.Note, nodes = true, "Keys per broker. "+brokersAre(down, "offline"), p.nodes(append(nodes, down...)...)
+		c.Columns, c.Note, nodes = true, brokersAre(down, "offline"), p.nodes(append(nodes, down...)...)
 	}
 	if failed > 0 {
 		c.Bars = append(c.Bars, chartBar{Anchor: failedAnchor, Keys: failed})

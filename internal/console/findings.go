@@ -38,7 +38,7 @@ var findings = []finding{
 	{notAllowed, mark{locked, "Not allowed"}, "coordsvc is not allowed to see ", "", ""},
 	{unreachable, mark{bad, "Unreachable"}, "coordsvc cannot reach the coordinator of ", "", ""},
 	{"INVALID_ANSWER", mark{bad, "Invalid response"}, "Kafka sends an invalid response for ", "", ""},
-	{"PARTITIONS_CHANGED", mark{bad, "Other broker"}, "Kafka names an unexpected coordinator for ", "", ""},
+	{"PARTITIONS_CHANGED", mark{bad, "Unexpected broker"}, "Kafka names an unexpected coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},
 	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but also a problem", " have a coordinator, but also a problem"},
@@ -81,11 +81,11 @@ func causeFor(r *result) string {
 	case findingOf(r).name == hasWarning:
 		return e.GetPartition().GetWarning()
 	case findingOf(r).name == doesNotExist && e.GetDescription().GetExistsAsOtherType():
-		return "A key of the other type has this name."
+		return "This name exists, but with a different key type."
 	case findingOf(r).name == doesNotExist && similar != "":
 		return "Did you mean " + shortName(similar).String() + "?"
 	case findingOf(r).name == doesNotExist:
-		return cmp.Or(e.GetCause(), "Kafka names a coordinator for every name, so check the spelling. Unused keys also expire.")
+		return cmp.Or(e.GetCause(), "Kafka returns a coordinator for any name, so check the spelling. The key may also have expired because it wasn't used.")
 	default:
 		return e.GetCause()
 	}

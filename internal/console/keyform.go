@@ -55,7 +55,7 @@ func (f *keyForm) readKeys(p *page, field string, limit int) error {
 	f.Count = len(f.Keys) + extra
 	if extra > 0 {
 		return &refusalError{"Remove " + english.Count(extra, "line"),
-			fmt.Sprintf("This page takes %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
+			fmt.Sprintf("This page accepts at most %s. For more, use coordsvc %s or the API.", english.Count(limit, "key"), p.Screen)}
 	}
 	f.req.Keys, f.req.KeyType, f.req.Explain, p.params[field] = f.Keys, f.Kind.Type, true, f.Keys
 	p.Summary = f.summary()
@@ -95,7 +95,7 @@ func (f *keyForm) lookUp(ctx context.Context, p *page, show func([]*coordsvcv1.C
 	}
 	a := show(resp.GetResults())
 	if warning := resp.GetWarning(); warning != "" {
-		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results are in doubt.", Text: sentence(warning)})
+		a.Notices = slices.Insert(a.Notices, 0, notice{Tone: bad, Lead: "These results may be wrong.", Text: sentence(warning)})
 	}
 	for _, w := range keytext.ListWarnings(f.Keys) {
 		subject := english.Form(w.Count, "1 key", "Each of "+english.Count(w.Count, "key"))

@@ -64,7 +64,7 @@ func (s *keysScreen) read(p *page) error {
 	s.Boxes, s.Partitions = p.checkboxes(s.req.GetNodeIds()), strings.Join(p.params["partitions"], ", ")
 	p.Form, p.Summary = s, "All "+s.Kind.Noun+"s"+s.selection()
 	if s.page, _ = strconv.Atoi(cmp.Or(p.params.Get("page"), "1")); s.page < 1 {
-		return &refusalError{"There is no such page", "The parameter page must be a number from 1 on."}
+		return &refusalError{"There is no such page", "The page parameter must be a number, starting at 1."}
 	}
 	s.req.PageSize = s.part
 	if s.part <= largestPage && s.page <= int(s.part)/maxRows {
@@ -100,7 +100,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	resp, err := p.api.ListKeys(ctx, &s.req)
 	if topicMissing(err) {
-		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka creates their internal topic when a client uses the first one."}, nil
+		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka creates their internal topic when a client first needs it."}, nil
 	}
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {
@@ -110,7 +110,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		}
 		return nil, withHeadline(err, "coordsvc cannot list these "+plural)
 	}
-	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Notices: p.notSeen(resp.GetGaps())}
+	a := &answer{Headline: say(s.count(resp) + cmp.Or(s.selection(), p.In())), Unchecked: p.unchecked(resp.GetGaps())}
 	if resp.GetIncomplete() {
 		a.Tone = warn
 	}
@@ -166,7 +166,7 @@ func (s *keysScreen) count(resp *coordsvcv1.ListKeysResponse) string {
 	case n == 0 && complete:
 		return "No " + s.Kind.Noun + "s"
 	case n == 0:
-		return "coordsvc could not see any " + s.Kind.Noun + "s"
+		return "coordsvc could not list any " + s.Kind.Noun + "s"
 	case complete:
 		return s.Kind.count(n)
 	default:

@@ -165,7 +165,7 @@ func (p *page) render(half string, a *answer) {
 	out := bufio.NewWriterSize(p.w, 32<<10)
 	if err := templates().ExecuteTemplate(out, half, data); err != nil {
 		p.Logger.Error("cannot write a page of the console", "error", err)
-		_, _ = out.WriteString("<p>Internal error: this page is incomplete. The coordsvc log has the cause.</p>")
+		_, _ = out.WriteString("<p>Internal error: this page is incomplete. See the coordsvc log for the cause.</p>")
 	}
 	_ = out.Flush() // an error means that the browser has gone
 }

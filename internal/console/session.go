@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
-// A session is the caller's own token in cookies. So every instance accepts it, and it ends when
+// A session is the caller's own token in cookies. So every instance accepts it, and it expires when
 // the token does. A browser keeps 4 KB per cookie, and a JWT can have 16 KB.
 const (
 	cookieBytes = 3800
@@ -89,7 +89,7 @@ func (p *page) encrypted() bool {
 func (p *page) signIn() {
 	p.r.Body = http.MaxBytesReader(p.w, p.r.Body, maxSignInBytes)
 	if err := p.r.ParseForm(); err != nil {
-		p.fail(status.Error(codes.Unauthenticated, "the form is too long or damaged; paste only the token"))
+		p.fail(status.Error(codes.Unauthenticated, "the form is too large or malformed; paste only the token"))
 		return
 	}
 	token := spelling.Plain(strings.TrimSpace(p.r.PostForm.Get("token")))

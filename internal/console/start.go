@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// startScreen is Find without keys. It shows whether the cluster is whole, next to the empty form.
+// startScreen is Find without keys. It shows whether the cluster is healthy, next to the empty form.
 type startScreen struct {
 	req coordsvcv1.IsWholeRequest
 }
@@ -44,27 +44,29 @@ func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) 
 		return p.failure(err), nil
 	}
 	a := &answer{Tone: wholeTone(resp), Headline: say(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))}
-	a.Alarm = a.Tone != fine
+	a.Alarm = a.Tone != good
 	a.addSummary(resp)
-	a.Notices = append(a.Notices, p.notSeen(resp.GetGaps())...)
 
 	names := slices.Concat(decimals(s.req.GetNodeIds()), s.req.GetHosts())
 	flags := verdictFlags(&s.req)
 	a.Copies = &copies{"is-whole", p.command("is-whole", names, flags...), p.curl("/v1/cluster:isWhole", p.verdictQuery(&s.req)), resp}
 	if a.Fix != nil && resp.GetWaitingHelps() {
-		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster is whole")
+		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster is healthy")
 	}
 	a.Overview = p.overview(ctx, resp)
+	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), a.Overview.gaps))
 	return a, nil
 }
 
-// withBrokers returns a copy of the start page that knows the brokers. ListBrokers can wait for a sick
-// Kafka, so the page does not call it before it has sent the form.
+// withBrokers returns a copy of the page with the current state of the brokers, if that arrives in time.
+// ListBrokers can wait for a sick Kafka, so the start page does not call it before it has sent the form.
 func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()
 	copied := *p
-	copied.brokers, _ = p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}) // the verdict does not need them
+	if now, err := p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}); err == nil {
+		copied.brokers = now
+	}
 	return &copied
 }
 
@@ -76,6 +78,6 @@ func wholeTone(resp *coordsvcv1.IsWholeResponse) tone {
 	case !resp.GetWhole(), len(resp.GetNotChecked()) > 0:
 		return warn
 	default:
-		return fine
+		return good
 	}
 }

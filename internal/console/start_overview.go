@@ -11,20 +11,26 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// An overview has the brokers and the groups of a cluster, for the start page.
+// An overview has the brokers, the coordinator partitions and some groups of a cluster, for the start page.
 type overview struct {
-	Brokers []brokerTile
-	// Rebalancing is a heading, and Groups are the first of these groups.
+	// Brokers get a card each. In a large cluster, the brokers that are up are in Others instead.
+	Brokers, Others []brokerTile
+	Partitions      *partitionChart
+	// Rebalancing is a heading. Groups are the first rebalancing groups or, with IsSample, the first of all groups.
 	Rebalancing string
 	Groups      []keyRow
-	NotSeen     []notice
+	IsSample    bool
 	Links       []link
+
+	gaps []*coordsvcv1.Gap
 }
 
 type brokerTile struct {
-	Node   int32
-	State  mark
-	Groups link // no text if the number is not known
+	Node          int32
+	Address, Rack string
+	State         mark
+	Groups        link // no text if the number is not known
+	StopURL       string
 }
 
 // Nobody has asked for the overview, so it must be cheap.
@@ -33,6 +39,9 @@ const (
 	// maxListedTwice is the number of groups up to which the brokers list them again, for their states.
 	maxListedTwice   = 20_000
 	shownRebalancing = 8
+	// maxSampled is the number of groups up to which the brokers list them a third time, for a sample.
+	maxSampled  = 5_000
+	shownSample = 5
 )
 
 var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"}
@@ -41,36 +50,45 @@ var rebalancingStates = []string{"PreparingRebalance", "CompletingRebalance", "A
 func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) *overview {
 	ctx, cancel := context.WithTimeout(ctx, overviewTimeout)
 	defer cancel()
-	o := &overview{Links: []link{{"Which brokers may stop?", p.Link("brokers")}, {"All groups", p.Link("keys")}}}
 	counts, gaps := p.countGroups(ctx)
-	o.Brokers = p.brokerTiles(counts, whole)
+	all := partitions(counts.GetPartitions())
+	o := &overview{Partitions: newPartitionChart(all), Links: []link{{"All groups", p.Link("keys")}}, gaps: gaps}
+	tiles := p.brokerTiles(counts, whole)
+	for _, tile := range tiles {
+		if len(tiles) > maxFewBrokers && tile.State == stateUp {
+			o.Others = append(o.Others, tile)
+		} else {
+			o.Brokers = append(o.Brokers, tile)
+		}
+	}
 
 	var rebalancing *coordsvcv1.ListKeysResponse
-	if counts != nil && ctx.Err() == nil && partitions(counts.GetPartitions()).keys() <= maxListedTwice {
+	if counts != nil && ctx.Err() == nil && all.keys() <= maxListedTwice {
 		req := &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), States: rebalancingStates, PageSize: shownRebalancing}
 		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page has the link instead
 	}
 	if rebalancing != nil {
 		o.addRebalancing(p, rebalancing)
-		gaps = append(gaps, rebalancing.GetGaps()...)
+		o.gaps = append(o.gaps, rebalancing.GetGaps()...)
 	}
 	if rebalancing == nil || rebalancing.GetNextPageToken() != "" {
 		params := p.query()
 		params["states"] = rebalancingStates
 		o.Links = slices.Insert(o.Links, 0, link{"All groups that are rebalancing", p.link("keys", params)})
 	}
-	inVerdict := func(gap *coordsvcv1.Gap) bool {
-		return slices.ContainsFunc(whole.GetGaps(), func(other *coordsvcv1.Gap) bool { return other.GetCause() == gap.GetCause() })
+	if rebalancing != nil && o.Groups == nil && whole.GetWhole() && all.keys() > 0 && all.keys() <= maxSampled {
+		sample, _ := p.api.ListKeys(ctx, &coordsvcv1.ListKeysRequest{Cluster: p.Cluster.GetName(), PageSize: shownSample}) // the page is complete without it
+		o.addGroups(p, sample)
+		o.IsSample = o.Groups != nil
 	}
-	o.NotSeen = p.notSeen(slices.DeleteFunc(gaps, inVerdict))
 	return o
 }
 
 // countGroups returns nil and a gap if it fails. With a key type, the service computes no verdicts.
 func (p *page) countGroups(ctx context.Context) (*coordsvcv1.ListPartitionsResponse, []*coordsvcv1.Gap) {
-	const fact = "the groups of each broker"
+	const fact = "how many groups each broker coordinates"
 	if ctx.Err() != nil {
-		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: "Kafka was too slow, so no time was left"}}
+		return nil, []*coordsvcv1.Gap{{Fact: fact, Cause: "Kafka responded too slowly, so the page ran out of time"}}
 	}
 	resp, err := p.api.ListPartitions(ctx, &coordsvcv1.ListPartitionsRequest{Cluster: p.Cluster.GetName(), KeyType: groups.Type})
 	if err != nil {
@@ -92,7 +110,10 @@ func (p *page) brokerTiles(counts *coordsvcv1.ListPartitionsResponse, whole *coo
 		}
 	}
 	for _, node := range p.nodes(missing...) {
-		tile := brokerTile{Node: node, State: p.tileState(node, whole)}
+		tile := brokerTile{Node: node, Address: address(p.broker(node)), Rack: p.broker(node).GetRack(), State: p.tileState(node, whole)}
+		if tile.State == stateUp {
+			tile.StopURL = p.Link("ok-to-stop", "nodeIds", node)
+		}
 		led := all.ledBy(node)
 		if n := led.keys(); n > 0 {
 			tile.Groups = link{atLeast(n, led.notCounted()) + english.Form(n, " group", " groups"), p.Link("keys", "nodeIds", node)}
@@ -115,7 +136,7 @@ var reasonStates = map[string]mark{
 func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
 	switch health := healthOf(whole.GetBrokerHealth(), node); {
 	case slices.Contains(whole.GetIgnored().GetBrokers(), node):
-		return mark{up, "Ignored"}
+		return mark{info, "Ignored"}
 	case health != nil:
 		return brokerStates[health.GetState()]
 	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN: // it has no replica that coordsvc can see
@@ -137,12 +158,16 @@ func (o *overview) addRebalancing(p *page, list *coordsvcv1.ListKeysResponse) {
 	case n == 0 && complete:
 		o.Rebalancing = "No group is rebalancing"
 	case n == 0:
-		o.Rebalancing = "coordsvc sees no group that is rebalancing"
+		o.Rebalancing = "None of the groups that coordsvc could check is rebalancing"
 	case complete:
 		o.Rebalancing = counted
 	default:
 		o.Rebalancing = "At least " + counted
 	}
+	o.addGroups(p, list)
+}
+
+func (o *overview) addGroups(p *page, list *coordsvcv1.ListKeysResponse) {
 	for _, key := range list.GetKeys() {
 		o.Groups = append(o.Groups, newKeyRow(p, groups, key))
 	}

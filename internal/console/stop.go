@@ -114,7 +114,7 @@ func words(texts []string) []string {
 func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	names := slices.Concat(decimals(s.req.GetNodeIds()), s.req.GetHosts())
 	if len(names)+len(s.req.GetRacks()) == 0 {
-		return p.invite("May these brokers stop?", "Choose the brokers that will stop at the same time.")
+		return p.invite("Is it safe to stop these brokers?", "Choose the brokers that you want to stop at the same time.")
 	}
 	flags := verdictFlags(&s.req)
 	for _, rack := range s.req.GetRacks() {
@@ -145,7 +145,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		Topics: newAffectedTopics(resp.GetTopics()), Flow: newFlow(p, resp), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil, Covered: covered(resp),
 	}
 	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
-	a.Notices = append(a.Notices, p.notSeen(slices.Concat(resp.GetGaps(), gaps))...)
+	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), gaps))
 	return a, nil
 }
 
@@ -169,11 +169,14 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	a.addSummary(resp)
 	switch resp.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
-		them := english.Form(len(resp.GetNodeIds()), "it", "them")
 		a.Tone, a.Verdict = good, "SAFE"
-		a.Fix = &fix{Title: "Stop " + them + " now", Text: "In a script, run this before you stop " + them + ":", Command: wait}
+		a.Fix = &fix{
+			Title:   "If you go ahead, check again right before the stop",
+			Text:    "The cluster can change at any time. In a script, use this command, which waits up to 10 minutes and exits with 0 once the stop is safe:",
+			Command: wait,
+		}
 		if len(resp.GetNotChecked()) > 0 {
-			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+" as far as coordsvc can see")
+			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+", as far as coordsvc could check")
 		}
 	case coordsvcv1.OkToStopResponse_WAIT:
 		a.Tone, a.Verdict, a.Headline = warn, "WAIT", say(" before you stop "+nameNodes(resp))

@@ -24,8 +24,8 @@ var effectMarks = map[coordsvcv1.Effect]mark{
 	coordsvcv1.Effect_EFFECT_RECORDS_LOST:    {bad, "Loses records"},
 	coordsvcv1.Effect_EFFECT_OFFLINE:         {bad, "Goes offline"},
 	coordsvcv1.Effect_EFFECT_WRITES_FAIL:     {bad, "Writes fail"},
-	coordsvcv1.Effect_EFFECT_ALREADY_FAILING: {warn, "Already fails"},
-	coordsvcv1.Effect_EFFECT_LAGGING:         {warn, "A replica lags"},
+	coordsvcv1.Effect_EFFECT_ALREADY_FAILING: {warn, "Already failing"},
+	coordsvcv1.Effect_EFFECT_LAGGING:         {warn, "Under-replicated"},
 }
 
 // newAffectedTopics returns nil if the response names no topic.
@@ -35,7 +35,7 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics) *affectedTopics {
 	}
 	table := &affectedTopics{More: int(topics.GetAffectedTopics()) - len(topics.GetWorst())}
 	for _, t := range topics.GetWorst() {
-		example := fmt.Sprintf("Partition %d has %d of %d in sync", t.GetExamplePartition(), len(t.GetInSync()), len(t.GetReplicas()))
+		example := fmt.Sprintf("Partition %d has %d of %d replicas in sync", t.GetExamplePartition(), len(t.GetInSync()), len(t.GetReplicas()))
 		if t.RequiredInSync != nil {
 			example += fmt.Sprintf(" and needs %d", t.GetRequiredInSync())
 		}
@@ -48,13 +48,13 @@ func newAffectedTopics(topics *coordsvcv1.UserTopics) *affectedTopics {
 func covered(resp *coordsvcv1.OkToStopResponse) string {
 	var parts []string
 	if n := len(resp.GetPartitions()); n > 0 {
-		parts = append(parts, english.Count(n, "internal partition"))
+		parts = append(parts, english.Count(n, "coordinator partition"))
 	}
 	if t := resp.GetTopics(); t.GetCheckedTopics() > 0 {
 		parts = append(parts, english.Count(int(t.GetCheckedPartitions()), "partition")+" of "+english.Count(int(t.GetCheckedTopics()), "topic"))
 	}
 	if q := resp.GetQuorum(); q != nil && !resp.GetIgnored().GetQuorum() {
-		parts = append(parts, "the quorum of "+english.Nodes(q.GetVoters(), q.GetVoters()))
+		parts = append(parts, "the controller quorum ("+english.Form(len(q.GetVoters()), "node ", "nodes ")+english.And(q.GetVoters())+")")
 	}
 	if parts == nil {
 		return ""
@@ -63,5 +63,5 @@ func covered(resp *coordsvcv1.OkToStopResponse) string {
 	if name := cmp.Or(resp.GetCluster(), resp.GetClusterId()); name != "" {
 		where = " in cluster " + name
 	}
-	return "The verdict covers " + english.And(parts) + where + "."
+	return "This check covered " + english.And(parts) + where + "."
 }

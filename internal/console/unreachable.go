@@ -36,7 +36,7 @@ func (p *page) invite(headline, text string) (*answer, error) {
 	}
 	return &answer{
 		Headline: say(headline), Cause: text, invitation: true,
-		LinksLabel: "You can also", Links: []link{{"see which brokers may stop", p.Link("brokers")}, {"list all groups", p.Link("keys")}},
+		LinksLabel: "You can also", Links: []link{{"see which brokers are safe to stop", p.Link("brokers")}, {"list all groups", p.Link("keys")}},
 	}, nil
 }
 
@@ -59,11 +59,11 @@ func (p *page) addAddresses(a *answer) *answer {
 	}
 	if allDown(now) || !p.Cluster.GetReachable() {
 		a.status, a.Headline = status.Convert(errUnreachable), say("No broker"+p.In()+" is responding")
-		a.Cause = "None has responded since coordsvc started."
+		a.Cause = "coordsvc has not reached any broker since it started."
 		if last := p.Cluster.GetLastResponse(); last != nil {
-			a.Cause = "The last response came at " + clock(last.AsTime()) + "."
+			a.Cause = "coordsvc last reached a broker at " + clock(last.AsTime()) + "."
 		}
-		a.Cause += " coordsvc keeps trying to connect."
+		a.Cause += " It keeps trying to connect."
 	}
 	a.Notices, a.Addresses = append(a.Notices, addressProblems(now)...), new(addressList)
 	var addrs []string
@@ -76,7 +76,7 @@ func (p *page) addAddresses(a *answer) *answer {
 	}
 	a.Addresses.Try = fix{
 		Title:   "Try it from your machine",
-		Text:    "Add --command-config if the brokers need TLS or a login. If it works, the problem is between coordsvc and Kafka.",
+		Text:    "Add --command-config if the brokers need TLS or a login. If the command works, the problem is between coordsvc and Kafka.",
 		Command: shell.Line("coordsvc", "brokers", "--kafka-brokers", strings.Join(addrs[:min(len(addrs), maxNamedBrokers)], ",")),
 	}
 	a.Copies = p.brokerCopies(now)
@@ -85,7 +85,7 @@ func (p *page) addAddresses(a *answer) *answer {
 }
 
 func newAddressRow(b *coordsvcv1.Broker) addressRow {
-	row := addressRow{Address: address(b), Error: mark{warn, "No error yet"}, Check: "Check the load of the broker, firewalls and network policies."}
+	row := addressRow{Address: address(b), Error: mark{warn, "No error yet"}, Check: "Check the broker's load, and any firewalls and network policies."}
 	if e := b.GetLastError(); e != nil && !b.GetReachable() {
 		row.Error, row.Check = mark{bad, sentence(e.GetCause())}, sentence(e.GetAdvice())
 		row.Tried = inWords(time.Since(e.GetTime().AsTime())) + " ago"

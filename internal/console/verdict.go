@@ -74,7 +74,7 @@ func (a *answer) addSummary(resp verdictResponse) {
 	summary := resp.GetSummary()
 	a.Effects = summary.GetEffects()
 	if len(resp.GetReasons()) > 0 {
-		a.Fix = &fix{Title: summary.GetAction()}
+		a.Fix = adviceBox(summary.GetAction())
 		if last := summary.GetLastResort(); last != nil {
 			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice(), Command: last.GetCommand()}
 		}
@@ -89,6 +89,6 @@ func (a *answer) addSummary(resp verdictResponse) {
 
 // offerToWait adds a command that waits until the condition holds.
 func (f *fix) offerToWait(command, condition string) {
-	f.Text = "This command waits up to 10 minutes. It exits with 0 when " + condition + ":"
+	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 as soon as " + condition + ":"
 	f.Command = command
 }

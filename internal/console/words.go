@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,9 +21,9 @@ type keyKind struct {
 }
 
 var (
-	groups       = &keyKind{coordsvcv1.KeyType_GROUP, "group", "Consumer, share or streams", "--group"}
-	transactions = &keyKind{coordsvcv1.KeyType_TRANSACTION, "transactional id", "", "--transactional-id"}
-	shares       = &keyKind{coordsvcv1.KeyType_SHARE, "share partition", "", ""}
+	groups       = &keyKind{coordsvcv1.KeyType_GROUP, "group", "Consumer, share or streams groups", "--group"}
+	transactions = &keyKind{coordsvcv1.KeyType_TRANSACTION, "transactional id", "A producer's transactional.id", "--transactional-id"}
+	shares       = &keyKind{coordsvcv1.KeyType_SHARE, "share partition", "Written as group:topic-id:partition", ""}
 
 	allKinds    = []*keyKind{groups, transactions, shares}
 	listedKinds = allKinds[:2] // Kafka does not list share partitions
@@ -40,7 +41,7 @@ func sentence(message string) string {
 	if first != "coordsvc" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
 		message = english.Capitalized(message)
 	}
-	if message == "" || strings.ContainsAny(message[len(message)-1:], ".?") {
+	if message == "" || strings.ContainsAny(message[len(message)-1:], ".?:") {
 		return message
 	}
 	return message + "."
@@ -48,8 +49,25 @@ func sentence(message string) string {
 
 // adviceBox returns a box with the first sentence of the advice as its title.
 func adviceBox(advice string) *fix {
-	title, text, _ := strings.Cut(advice, ". ")
-	return &fix{Title: strings.TrimSuffix(title, "."), Text: text}
+	title, text, more := strings.Cut(advice, ". ")
+	if more {
+		title += "."
+	}
+	return &fix{Title: title, Text: text}
+}
+
+// manualAddress matches only pages of the manual, because a message can also quote text from a broker or a caller.
+var manualAddress = regexp.MustCompile(`https://github\.com/coordsvc/coordsvc/blob/main/docs/[a-z-]+\.md(#[\w-]+)?`)
+
+// linkManual splits a message into plain text and links to the manual.
+func linkManual(message string) (parts []link) {
+	end := 0
+	for _, match := range manualAddress.FindAllStringIndex(message, -1) {
+		url := message[match[0]:match[1]]
+		parts = append(parts, link{Text: message[end:match[0]]}, link{url, url})
+		end = match[1]
+	}
+	return append(parts, link{Text: message[end:]})
 }
 
 // maxNamedBrokers is the number of brokers above which a sentence counts them.
@@ -116,7 +134,7 @@ func atLeast(n int, incomplete bool) string {
 	case !incomplete:
 		return english.Number(n)
 	case n == 0:
-		return "not known"
+		return "unknown"
 	default:
 		return "≥ " + english.Number(n)
 	}

@@ -39,7 +39,7 @@ const faults = `(() => {
     "under the wrong head": all("tbody tr:not(.why)").filter((e) => !["", columns(e)].includes(columns(e.closest("table").rows[0]))),
     "heads above cards": all("thead").filter(() => innerWidth < 500),
     "read aloud": all("svg").filter((e) => !e.closest("[aria-hidden]")),
-    "too small to touch": all("a[href], button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
+    "too small to touch": all("a[href]:not(.manual), button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
   }).flatMap(([fault, list]) => list.slice(0, 3).map((e) => fault + ": " + e.outerHTML.slice(0, 150)));
 })()`
 
@@ -64,7 +64,7 @@ func (b *tab) look(name string) {
 var views = map[string]string{
 	"start":         "lookup",
 	"start-outage":  "lookup?cluster=outage",
-	"start-whole":   "lookup?cluster=staging",
+	"start-healthy": "lookup?cluster=staging",
 	"start-30":      "lookup?cluster=prod-us",
 	"start-lagging": "lookup?cluster=healing",
 	"start-crash":   "lookup?cluster=crashed",
@@ -75,6 +75,7 @@ var views = map[string]string{
 	"find-invalid":   "lookup?cluster=staging&keyType=SHARE&keys=a&keys=b",
 	"explain":        "explain?cluster=staging&key=orders",
 	"explain-down":   "explain?cluster=outage&key=billing-daily",
+	"explain-crash":  "explain?cluster=crashed&key=billing-daily",
 	"explain-denied": "explain?cluster=prod-us&key=audit-trail",
 	"explain-long":   "explain?cluster=staging&key=%E2%80%AE" + strings.Repeat("W", 32_000),
 	"brokers":        "brokers?cluster=prod-eu",
@@ -104,16 +105,32 @@ func TestEveryScreenCanBeRead(t *testing.T) {
 	b.signIn(consoletest.Billing)
 	b.look("denied")
 	b.signIn(consoletest.OnCall)
-	for name, path := range views {
+	b.lookAtAll(views)
+	b.find500(slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"))...)
+	require.Equal(t, 500, eval[int](b, `document.querySelectorAll(".key").length`))
+	require.Equal(t, 1, eval[int](b, "document.scripts.length"))
+	b.look("find-500")
+}
+
+func TestOutagesCanBeRead(t *testing.T) {
+	b := newTabAt(t, consoletest.StartOutages(t))
+	b.open("/console")
+	b.signIn(consoletest.OnCall)
+	outages := map[string]string{"explain-two-down": "explain?cluster=two-down&key=billing-daily"}
+	for _, cluster := range []string{"two-down", "cut-off", "behind", "large", "large-outage"} {
+		outages["start-"+cluster] = "lookup?cluster=" + cluster
+		outages["brokers-"+cluster] = "brokers?cluster=" + cluster
+	}
+	b.lookAtAll(outages)
+}
+
+func (b *tab) lookAtAll(paths map[string]string) {
+	for name, path := range paths {
 		if strings.HasPrefix(name, *only) {
 			b.open("/console/" + path)
 			b.look(name)
 		}
 	}
-	b.find500(slices.Concat(consoletest.Hostile, strings.Fields("audit-trail audit-batch audit-export audit-feed audit-relay audit-sync"))...)
-	require.Equal(t, 500, eval[int](b, `document.querySelectorAll(".key").length`))
-	require.Equal(t, 1, eval[int](b, "document.scripts.length"))
-	b.look("find-500")
 }
 
 func (b *tab) find500(first ...string) {

@@ -32,9 +32,10 @@ type tab struct {
 	reports chan string
 }
 
-// newTab reaches the console through a proxy that adds a path prefix, as an Ingress may.
-func newTab(t *testing.T) *tab {
-	site := consoletest.Start(t)
+func newTab(t *testing.T) *tab { return newTabAt(t, consoletest.Start(t)) }
+
+// newTabAt reaches the console through a proxy that adds a path prefix, as an Ingress may.
+func newTabAt(t *testing.T, site *consoletest.Site) *tab {
 	target, err := url.Parse(site.URL)
 	require.NoError(t, err)
 	proxy := httptest.NewServer(http.StripPrefix("/kafka", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {

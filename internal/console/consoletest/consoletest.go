@@ -84,9 +84,32 @@ func (s *Site) delay(_ int32, resp kafkawire.Response) {
 // Start serves the console until the end of the test.
 func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	t.Helper()
-	site, cfg := new(Site), server.DefaultConfig()
+	site := new(Site)
+	site.serve(t, site.scenes(), changes...)
+	return site
+}
+
+// StartOutages serves the console with the clusters that Start leaves out, because few tests need them.
+func StartOutages(t *testing.T) *Site {
+	t.Helper()
+	twoDown := democluster.Scene("frozen")
+	twoDown.Crashed = []int32{2, 3}
+	large := democluster.Large(150, 10, 3, 2386)
+	largeOutage := large
+	largeOutage.Down = []int32{14, 15, 90}
+	site := new(Site)
+	site.serve(t, []scene{
+		{"two-down", twoDown}, {"cut-off", democluster.Scene("cut-off")}, {"behind", democluster.Scene("behind")},
+		{"large", large}, {"large-outage", largeOutage},
+	})
+	return site
+}
+
+func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Config)) {
+	t.Helper()
+	cfg := server.DefaultConfig()
 	clusters := service.NewClusters(cfg.MaxCallsInFlight)
-	for _, scene := range site.scenes() {
+	for _, scene := range scenes {
 		clusters.Add(scene.name, scene.start(t))
 		cfg.Auth.Clusters = append(cfg.Auth.Clusters, scene.name)
 	}
@@ -103,8 +126,7 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	stopped := make(chan error, 1)
 	go func() { stopped <- running.Run(t.Context()) }()
 	t.Cleanup(func() { require.NoError(t, <-stopped) })
-	site.URL = "http://" + running.HTTPAddr().String()
-	return site
+	s.URL = "http://" + running.HTTPAddr().String()
 }
 
 // File returns the path of a new file with this content.
@@ -147,7 +169,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
-			return len(cluster.Departed()) == len(s.stopping())
+			return len(cluster.Departed()) >= len(s.stopping())
 		}, time.Minute, time.Millisecond)
 	}
 	return service.NewCoordinatorService(finder, cluster, service.Limits{})

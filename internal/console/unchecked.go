@@ -8,8 +8,32 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// notSeen returns one notice for the gaps that the same change closes.
-func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
+// unchecked is the line that says what coordsvc could not check. It unfolds to the reasons.
+type unchecked struct {
+	Tone    tone
+	Facts   string
+	Reasons []notice
+}
+
+// maxNamedFacts is the number of facts that the folded line names.
+const maxNamedFacts = 2
+
+// NeedsGrant reports whether a reason has a command that grants a missing permission.
+func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
+
+// unchecked has one reason for all gaps that the same change closes. It returns nil without gaps.
+func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
+	if len(gaps) == 0 {
+		return nil
+	}
+	facts := factsOf(gaps)
+	u := &unchecked{Tone: unknown, Facts: strings.Join(facts[:min(len(facts), maxNamedFacts)], "; ")}
+	if more := len(facts) - maxNamedFacts; more > 0 {
+		u.Facts += "; and " + english.Number(more) + " more"
+	}
+	if slices.ContainsFunc(gaps, needsAttention) {
+		u.Tone = warn
+	}
 	var remedies []string
 	byRemedy := map[string][]*coordsvcv1.Gap{}
 	for _, gap := range gaps {
@@ -21,8 +45,10 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 	}
 	for _, remedy := range remedies {
 		same := byRemedy[remedy]
-		n := notice{Tone: warn, Lead: "Not seen:", Text: english.And(factsOf(same)) + ". " + sentence(remedy)}
-		n.Command = commandsOf(same)
+		n := notice{Text: sentence(remedy), Command: commandsOf(same)}
+		if len(remedies) > 1 || len(facts) > maxNamedFacts { // otherwise the folded line has said it all
+			n.Lead = sentence(strings.Join(factsOf(same), "; ") + ":")
+		}
 		if remedy == grantTopics {
 			n.Command = p.grantOnTopics(same)
 			if slices.ContainsFunc(same, needsWildcard) { // other remedies have the warning of the service
@@ -30,14 +56,11 @@ func (p *page) notSeen(gaps []*coordsvcv1.Gap) (notices []notice) {
 			}
 		}
 		if n.Command != "" {
-			n.Tone = locked
+			u.Tone = locked
 		}
-		if !slices.ContainsFunc(same, needsAttention) {
-			n.Tone = up
-		}
-		notices = append(notices, n)
+		u.Reasons = append(u.Reasons, n)
 	}
-	return notices
+	return u
 }
 
 // needsAttention is false for facts that many healthy clusters never show. If trouble hides such a fact, the trouble
