@@ -143,7 +143,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions())),
+		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	for _, row := range table.Rows {

@@ -29,7 +29,7 @@ var troubles = []struct {
 }
 
 // problems returns one line for each current problem of a cluster, worst first.
-func (t *brokerTable) problems(all partitions) (list []notice) {
+func (t *brokerTable) problems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	if lost := all.where(leaderless); lost != nil {
 		n := notice{
 			Tone: bad, Lead: "The keys in " + english.Count(len(lost), "partition") + " have no coordinator.",
@@ -40,7 +40,7 @@ func (t *brokerTable) problems(all partitions) (list []notice) {
 		}
 		list = append(list, n)
 	}
-	list = append(list, t.brokerProblems(all)...)
+	list = append(list, t.brokerProblems(all, known)...)
 	failing := all.where(func(p *partition) bool { return p.GetHealth() == commitsFail })
 	if failing != nil {
 		list = append(list, t.failingCommits(failing))
@@ -82,12 +82,12 @@ func partitionWarnings(all partitions) (list []notice) {
 
 // brokerProblems returns one line for all brokers that Kafka has dropped, because a whole rack can fail,
 // and one line for each other broker that is not up.
-func (t *brokerTable) brokerProblems(all partitions) (list []notice) {
+func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBrokersResponse) (list []notice) {
 	var dropped []*brokerRow
 	for _, row := range t.Rows {
 		cause := sentence(row.health.GetCause())
 		switch {
-		case row.State == stateUp:
+		case row.State == stateUp, row.State == stateCutOff && hasCutOffProblem(known, row.Node):
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
@@ -102,6 +102,13 @@ func (t *brokerTable) brokerProblems(all partitions) (list []notice) {
 		list = slices.Insert(list, 0, t.droppedBrokers(dropped, all))
 	}
 	return list
+}
+
+// hasCutOffProblem reports whether addressProblems already says that the broker is cut off.
+func hasCutOffProblem(known *coordsvcv1.ListBrokersResponse, node int32) bool {
+	return slices.ContainsFunc(known.GetProblems(), func(problem *coordsvcv1.AddressProblem) bool {
+		return problem.GetKind() == "BROKER_CUT_OFF" && slices.Contains(problem.GetBrokers(), node)
+	})
 }
 
 const checkProcess = "Check the broker's process and its log."

@@ -76,15 +76,15 @@ func TestPagesShowWhatTheServiceSays(t *testing.T) {
 	}{
 		{"explain?key=k", results(missing), []string{"k does not exist Did you mean orders?", "Explain orders"}},
 		{"explain?key=k", results(rebalancing), []string{"but also a problem It is rebalancing.", "Group PreparingRebalance, 3 members", "orders-7 10.0.3.7", "and 2 more"}},
-		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Not seen: its members. Denied. kafka-acls.sh User:team Copy"}},
-		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "in doubt. Two clusters.", "1 group does not exist. Did you mean orders?"}},
+		{"explain?key=k", results(`"finding":"NOT_CHECKED",` + gap), []string{"coordsvc could not check k", "Could not check: its members Why Denied. kafka-acls.sh User:team Copy"}},
+		{"lookup?keys=k", results(missing, `"finding":"SERVING"`) + `,"warning":"two clusters"`, []string{"but 1 does not exist", "may be wrong. Two clusters.", "1 group does not exist. Did you mean orders?"}},
 		{"explain?key=k", results(`"finding":"SERVING",`+strings.Replace(gap, `"TOPIC"`, `"TOPIC","resourceName":"*"`, 1)) + `,"grantCommand":["kafka-acls.sh"]`,
 			[]string{"locks other clients out"}},
 		{"lookup?keys=k", strings.Replace(results(`"finding":"UNREACHABLE"`), `"key"`, `"warning":"Broker 1 is dead.","key"`, 1),
-			[]string{"A coordinator is unreachable. Broker 1 is dead. Click one of its keys to have it explained."}},
+			[]string{"A coordinator is unreachable. Broker 1 is dead. Click one of its keys to find out why."}},
 		{"keys", `"incomplete":true,"totalSize":15`, []string{"At least 15 groups"}},
 		{"brokers", `"problems":[{"message":"Two share one.","advice":"Fix it."}],"partitions":[{"keyType":"GROUP","leader":1,"keys":15,"keysNotCounted":true}]`,
-			[]string{"1 of 2 brokers is up", "could not count", "Two share one. Fix it.", "Broker 2 is down.", "≥ 15", "2 address not known"}},
+			[]string{"1 of 2 brokers is up", "could not count", "≥ 15", "2 address unknown", "Two share one. Fix it.", "Broker 2 is down."}},
 	} {
 		api := scriptedAPI{json: `{"brokers":[{"nodeId":1},{"nodeId":2,"state":"BROKER_STATE_DOWN"}],` + c.fields + `}`}
 		page := httptest.NewRecorder()
@@ -111,9 +111,9 @@ func brokersPage(partitions ...string) reply {
 func TestEvenShare(t *testing.T) {
 	for keys, want := range map[[2]int]string{
 		{4, 0}:   "Broker 1 coordinates 4 of 4 groups. Checked",
-		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share is 11.",
+		{22, 11}: "Broker 1 coordinates 22 of 33 groups. An even share would be 11.",
 		{31, 0}:  "Broker 1 coordinates 31 groups, 3.0 times an even share.",
-		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share is 33.",
+		{60, 39}: "Broker 1 coordinates 60 of 99 groups. An even share would be 33.",
 	} {
 		const format = `"keyType":"GROUP","leader":%d,"keys":%d`
 		brokersPage(fmt.Sprintf(format, 1, keys[0]), fmt.Sprintf(format, 2, keys[1])).says(t, http.StatusOK, want)
@@ -160,7 +160,16 @@ func TestOnlyGapsThatNeedAttentionHaveAColor(t *testing.T) {
 	} {
 		api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"a cause",` + gap + `}]}`}
 		page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
-		page.says(t, http.StatusOK, "Not seen: a fact. A cause.")
-		require.Equal(t, colored, strings.Contains(page.html, "tint-warn"), gap)
+		page.says(t, http.StatusOK, "Could not check: a fact Why A cause.")
+		require.Equal(t, colored, strings.Contains(page.html, `class="icon warn"`), gap)
 	}
+}
+
+func TestOnlyAddressesOfTheManualBecomeLinks(t *testing.T) {
+	const manual = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#a-heading"
+	const cause = "see " + manual + ". Not https://example.com/docs/a.md or <b>this</b>"
+	api := scriptedAPI{json: `{"gaps":[{"fact":"a fact","cause":"` + cause + `"}]}`}
+	page := record(console.New(api, console.Config{DefaultTimeout: time.Minute, Logger: slog.Default()}), "/console/keys")
+	page.says(t, http.StatusOK, "Why S"+cause[1:])
+	require.Equal(t, []string{manual}, page.all(`href="(http[^"]+)`))
 }

@@ -21,15 +21,19 @@ func TestScreens(t *testing.T) {
 	c := onCall(t)
 	for path, want := range map[string][]string{
 		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not whole, because replicas on brokers 1 and 3 are not in sync",
-			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m", "Broker 1 809 groups Broker 2 823 groups Broker 3 754 groups No group is rebalancing"},
+			"Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
+			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
+			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
+		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The quorum has 2 of its 3 voters.",
-			"Start broker 2.", "If broker 2 is gone for good Rescue its disk", "Broker 2 Down Broker 3", "sees no group that is rebalancing Not seen: groups in 1 partition"},
-		"lookup?cluster=crashed":                           {"cannot tell", "Not seen: whether broker 2 works.", "Broker 2 Not checked Broker 3", "is rebalancing Which brokers may stop?"},
-		"lookup?cluster=hidden":                            {"cannot tell", "--topic __consumer_offsets", "Broker 1 Up Broker 2 Up"},
+			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is gone for good Rescue its disk",
+			"Could not check: groups in 1 partition", "Unavailable: 1 partition (full height", "None of the groups that coordsvc could check is rebalancing"},
+		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
+		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
 		"lookup?cluster=empty":                             {"is whole", "Broker 3"},
 		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not whole", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
 		"lookup?cluster=retired&ignoreBrokers=4&ignoreTopics=x&strict=true": {
-			"ignored broker 4", "--strict --ignore-topic x --ignore-broker 4", "Note: The pattern x matches no topic", "Broker 4 Ignored"},
+			"ignored broker 4", "--strict --ignore-topic x --ignore-broker 4", "Broker 4 Ignored", "Note: The pattern x matches no topic"},
 		"keys?cluster=staging&contains=a+b&states=Empty,Dead": {"with a b in the name in the state Empty or Dead", "'--contains=a b' --state=Empty --state=Dead", "contains=a+b&keyType=GROUP&pageSize=10000&states=Empty&states=Dead"},
 		"lookup?cluster=outage" + keys("orders checkout returns-export audit-trail billing-daily fraud-mailer orders"): {
 			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
@@ -38,7 +42,7 @@ func TestScreens(t *testing.T) {
 			"1 group cannot commit. The partition has 1 in-sync replica and needs 2 (min.insync.replicas). Start broker 2.",
 			"2 groups do not exist.", "checkout 1 kafka-1.outage.example:9093 18 Does not exist orders 3"},
 		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"allow.everyone.if.no.acl.found=true", "that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
-		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"covers 5 of them", "--group audit4", "--group audit5 Copy"},
+		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"cover 5 of these keys", "--group audit4", "--group audit5 Copy"},
 
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
 		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only --server " + c.site.URL + " -- -a 'b;c'"},
@@ -47,26 +51,27 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {
-			"Start broker 2 The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is gone for good Rescue its disk first",
-			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down In sync", "Up Out of sync: cannot lead"},
+			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is gone for good Rescue its disk first",
+			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Offline Was in sync before it failed", "Online Out of sync, so it can't lead"},
+		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Unreachable Still listed in the ISR", "Online In sync"},
 		"explain?cluster=staging&key=billing-daily": {
-			"Broker 2 coordinates billing-daily If it stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3, commits need 2"},
-		"explain?cluster=staging&key=":                                         {"(empty key)", "Finding SERVING"},
-		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Finding SERVING"},
-		"explain?cluster=hidden&key=orders":                                    {"orders does not exist", "Not seen: the partitions of __consumer_offsets"},
+			"Broker 2 coordinates billing-daily If this broker stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3 (commits need 2)"},
+		"explain?cluster=staging&key=":                                         {"(empty key)", "Result SERVING"},
+		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Result SERVING"},
+		"explain?cluster=hidden&key=orders":                                    {"orders does not exist", "Could not check: the partitions of __consumer_offsets"},
 
 		"brokers?cluster=prod-eu&sort=Groups": {
-			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share is 795.",
-			"52 groups cannot commit. __consumer_offsets-43: The partition has 1 in-sync replica and needs 2 (min.insync.replicas).",
-			"823 188 Stop broker 2: Not safe: 151 groups", "809 180", "754 172"},
+			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share would be 795.",
+			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition An even share: 795 groups and 180 transactional ids per broker",
+			"52 groups cannot commit. __consumer_offsets-43: The partition has 1 in-sync replica and needs 2 (min.insync.replicas)."},
 		"brokers?cluster=prod-us": {
-			"29 of 30 brokers are up", "Broker 14 is down, since", "Until it is back, do not stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
+			"29 of 30 brokers are up", "Broker 14 has been down since", "Until it is back, don't stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
 		"brokers?cluster=outage":  {"have no coordinator. __consumer_offsets-43: Broker 2 has the only in-sync replica and is down. Start broker 2."},
-		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 is down", "If you have removed it"},
-		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count them on every broker", "coordsvc could not check broker 2.",
-			"Not seen: groups of broker 2 and transactional ids of broker 2. No server listens", "Stop broker 1: Check"},
+		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 has been down", "If you removed it on purpose"},
+		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count the groups on every broker", "Stop broker 1: Unknown", "Not checked 2", "coordsvc could not check broker 2.",
+			"Could not check: groups of broker 2; transactional ids of broker 2 Why No server listens"},
 		"brokers?cluster=empty":  {"The cluster has no groups yet."},
-		"brokers?cluster=hidden": {"cannot tell how many groups", "not known not known Stop broker 1: Check"},
+		"brokers?cluster=hidden": {"could not count the groups", "unknown unknown Stop broker 1: Unknown"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
 			"NOT SAFE to stop broker 2 Replicas on brokers 1 and 3 are not in sync. Writes to 12 partitions of topic orders would fail. " +
@@ -76,19 +81,44 @@ func TestScreens(t *testing.T) {
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
 		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is gone for good", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
-		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
+		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
-		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (down)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Not seen: whether broker 2 works.", "connection refused"},
+		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (offline)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 works", "connection refused"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",
 			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 
 		"keys?cluster=prod-eu&nodeIds=2&partitions=43": {"52 groups on broker 2 in partition 43", "billing-daily 2 kafka-2.eu.example:9093 43 Stable consumer"},
-		"keys?cluster=outage&partitions=43":            {"coordsvc could not see any groups in partition 43", "Not seen:"},
+		"keys?cluster=outage&partitions=43":            {"coordsvc could not list any groups in partition 43", "Could not check:"},
 		"keys?cluster=staging&keyType=TRANSACTION":     {"No transactional ids in staging"},
 		"keys?cluster=empty":                           {"No groups yet"},
 	} {
 		t.Run(path, func(t *testing.T) { c.get(path).says(t, http.StatusOK, want...) })
+	}
+}
+
+func TestOutages(t *testing.T) {
+	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
+	for path, want := range map[string][]string{
+		"lookup?cluster=two-down":      {"Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Start brokers 2 and 3", "Could not check:"},
+		"lookup?cluster=cut-off":       {"Broker 1 Cut off", "Broker 2 Up"},
+		"lookup?cluster=behind":        {"Broker 1 Cut off", "Broker 2 Up"},
+		"lookup?cluster=large":         {"150 brokers are up Show Broker 1 49 groups"},
+		"lookup?cluster=large-outage":  {"Broker 14 Down", "Broker 15 Down", "147 other brokers are up", "Start brokers 14 and 15"},
+		"brokers?cluster=two-down":     {"1 of 3 brokers is up, and brokers 2 and 3 are down", "Down 2", "Down 3", "Kafka still lists it"},
+		"brokers?cluster=cut-off":      {"2 of 3 brokers are up, and broker 1 is cut off", "Cut off 1", "Kafka doesn't list it Up 2"},
+		"brokers?cluster=large-outage": {"Brokers 14, 15 and 90 are down. Until they are back", "Down 14", "Down 15", "Down 90", "Up 1 "},
+
+		"brokers?cluster=large-outage&sort=broker": {"Up 13 ", "Down 14", "Up 16 "},
+	} {
+		t.Run(path, func(t *testing.T) { c.get(path).says(t, http.StatusOK, want...) })
+	}
+}
+
+func TestUncheckedFactsUnfoldOnlyForAMissingPermission(t *testing.T) {
+	c := onCall(t)
+	for cluster, want := range map[string][]string{"staging": nil, "outage": {""}, "crashed": {""}, "hidden": {" open"}} {
+		require.Equal(t, want, c.get("lookup?cluster="+cluster).all(`<details class="fold unchecked"([^>]*)>`), cluster)
 	}
 }
 
@@ -187,7 +217,7 @@ func TestHostileNames(t *testing.T) {
 		require.Equal(t, []string{"\u202ea"}, fields, "the form of %s must ask the same question again", question)
 	}
 	long := strings.Repeat("k", 32_767)
-	c.get("explain?cluster=staging&key="+long).says(t, http.StatusOK, "The whole key 32,767 bytes "+long)
+	c.get("explain?cluster=staging&key="+long).says(t, http.StatusOK, "The full key 32,767 bytes "+long)
 }
 
 func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {

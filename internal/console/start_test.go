@@ -58,9 +58,9 @@ func (w watchedAPI) ListKeys(ctx context.Context, req *coordsvcv1.ListKeysReques
 	return w.scriptedAPI.ListKeys(ctx, req)
 }
 
-// startPage serves a whole cluster with one broker.
+// startPage serves a healthy cluster with one broker.
 func startPage(groups int, timeout time.Duration, before func(context.Context, string) error) http.Handler {
-	json := fmt.Sprintf(`{"whole":true,"summary":{"headline":"The cluster is whole."},"brokers":[{"nodeId":1,"host":"a"}],`+
+	json := fmt.Sprintf(`{"whole":true,"summary":{"headline":"The cluster is healthy."},"brokers":[{"nodeId":1,"host":"a"}],`+
 		`"partitions":[{"keyType":"GROUP","leader":1,"keys":%d}]}`, groups)
 	return console.New(watchedAPI{scriptedAPI{json: json}, before}, console.Config{DefaultTimeout: timeout, Logger: slog.Default()})
 }
@@ -96,7 +96,7 @@ func TestFormArrivesWhileKafkaHangs(t *testing.T) {
 	respond()
 	rest, err := io.ReadAll(page)
 	require.NoError(t, err)
-	reply{html: top + string(rest)}.says(t, http.StatusOK, "Keys, one per line", "The cluster is whole", "Broker 1 5 groups")
+	reply{html: top + string(rest)}.says(t, http.StatusOK, "Keys, one per line", "The cluster is healthy", "Broker 1 Up", "5 groups")
 }
 
 func TestStartPageStaysCheap(t *testing.T) {
@@ -105,12 +105,16 @@ func TestStartPageStaysCheap(t *testing.T) {
 		calls = append(calls, rpc)
 		return nil
 	}
-	record(startPage(20_000, time.Hour, note), "/console").says(t, http.StatusOK, "Broker 1 20,000 groups", "No group is rebalancing")
+	record(startPage(20_000, time.Hour, note), "/console").says(t, http.StatusOK, "Broker 1 Up", "20,000 groups", "No group is rebalancing")
 	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8"}, calls)
 
 	calls = nil
+	record(startPage(5_000, time.Hour, note), "/console").says(t, http.StatusOK, "5,000 groups")
+	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP", "ListKeys 8", "ListKeys 5"}, calls)
+
+	calls = nil
 	page := record(startPage(200_000, time.Hour, note), "/console")
-	page.says(t, http.StatusOK, "Broker 1 200,000 groups All groups that are rebalancing")
+	page.says(t, http.StatusOK, "200,000 groups", "All groups that are rebalancing")
 	require.Equal(t, []string{"IsWhole", "ListBrokers", "ListPartitions GROUP"}, calls)
 
 	calls = nil
@@ -120,7 +124,7 @@ func TestStartPageStaysCheap(t *testing.T) {
 		}
 		return note(ctx, rpc)
 	}
-	record(startPage(5, time.Millisecond, slow), "/console").says(t, http.StatusOK, "The cluster is whole", "Broker 1 Up Not seen: the groups of each broker")
+	record(startPage(5, time.Millisecond, slow), "/console").says(t, http.StatusOK, "The cluster is healthy", "Broker 1 Up", "Could not check: how many groups")
 	require.Equal(t, []string{"IsWhole", "ListBrokers"}, calls)
 }
 
@@ -128,9 +132,9 @@ func TestStartPageSurvivesARefusal(t *testing.T) {
 	for _, code := range []codes.Code{codes.PermissionDenied, codes.ResourceExhausted} {
 		for refused, want := range map[string]string{
 			"IsWhole":              "coordsvc could not check the cluster Not now.",
-			"ListBrokers":          "The cluster is whole",
-			"ListPartitions GROUP": "Broker 1 Up Not seen: the groups of each broker. Not now.",
-			"ListKeys 8":           "Broker 1 5 groups All groups that are rebalancing",
+			"ListBrokers":          "The cluster is healthy",
+			"ListPartitions GROUP": "Could not check: how many groups each broker coordinates Why Not now.",
+			"ListKeys 8":           "Consumer groups All groups that are rebalancing",
 		} {
 			pages := startPage(5, time.Hour, func(_ context.Context, rpc string) error {
 				if rpc == refused {
@@ -151,7 +155,7 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)
-	page.says(t, http.StatusOK, "is not whole", "Broker 1", "At least 1 group is rebalancing", "billing-reminders-eu", "The policy of coordsvc")
+	page.says(t, http.StatusOK, "is not whole", "Broker 1", "The policy of coordsvc", "At least 1 group is rebalancing", "billing-reminders-eu")
 	require.NotRegexp(t, `carts-|logs`, page.html)
 }
 
@@ -160,7 +164,7 @@ func TestStartPageMarksTheBrokersOfAReason(t *testing.T) {
 		`"brokers":[{"nodeId":1,"host":"a"},{"nodeId":2,"host":"b"},{"nodeId":3,"host":"c"}]}`
 	api := watchedAPI{scriptedAPI{json: json}, func(context.Context, string) error { return nil }}
 	pages := console.New(api, console.Config{DefaultTimeout: time.Hour, Logger: slog.Default()})
-	record(pages, "/console").says(t, http.StatusOK, "Broker 1 Up Broker 2 Disk failed Broker 3 Unresponsive")
+	record(pages, "/console").says(t, http.StatusOK, "Broker 1 Up", "Broker 2 Disk failed", "Broker 3 Unresponsive")
 }
 
 func TestOnlyTroubleHasAColor(t *testing.T) {

@@ -165,11 +165,11 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		return true
 	}, time.Minute, time.Millisecond)
 	stopped.Store(true)
-	if s.name != "gone" {
+	if s.name != "gone" && s.name != "cut-off" { // a broker that is cut off keeps listing itself
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
-			return len(cluster.Departed()) >= len(s.stopping())
+			return len(cluster.Departed()) == len(s.stopping())
 		}, time.Minute, time.Millisecond)
 	}
 	return service.NewCoordinatorService(finder, cluster, service.Limits{})
@@ -183,24 +183,32 @@ func (s scene) host(node int32) string {
 
 func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
 
-// stopping returns the brokers that coordsvc sees go down.
+// stopping returns the brokers that coordsvc sees leave the cluster.
 func (s scene) stopping() []int32 {
-	if s.name == "healing" {
+	switch s.name {
+	case "healing":
 		return []int32{4} // it has no replica
+	case "cut-off":
+		return []int32{1}
+	default:
+		return s.layout.Down
 	}
-	return s.layout.Down
 }
 
 // listUntil adds the stopping brokers to Metadata until stopped is set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
-		if m, ok := resp.(*kafkawire.MetadataResponse); ok && !stopped.Load() {
-			for _, node := range s.stopping() {
-				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
-			}
-		}
 		if s.layout.Alter != nil {
 			s.layout.Alter(from, resp)
+		}
+		m, ok := resp.(*kafkawire.MetadataResponse)
+		if !ok || stopped.Load() {
+			return
+		}
+		for _, node := range s.stopping() {
+			if node != from {
+				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
+			}
 		}
 	}
 }
