@@ -173,6 +173,12 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
 		}
 	}
+	for _, node := range cutOffBrokers(known) {
+		byNode[node] = &brokerRow{Node: node}
+	}
+	for _, b := range resp.GetBrokerHealth() {
+		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
+	}
 	for _, b := range resp.GetBrokers() {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId(), running: b}
 	}
@@ -184,7 +190,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 	for _, node := range slices.Sorted(maps.Keys(byNode)) {
 		row := byNode[node]
 		row.health = healthOf(resp.GetBrokerHealth(), node)
-		row.State = row.state()
+		row.State = row.state(known)
 		switch {
 		case row.running != nil:
 			row.Verdict = shortVerdict(row.running)
@@ -207,11 +213,15 @@ func healthOf(list []*coordsvcv1.BrokerHealth, node int32) *coordsvcv1.BrokerHea
 	return nil
 }
 
-func (r *brokerRow) state() mark {
-	if r.running == nil && r.health == nil {
+func (r *brokerRow) state(known *coordsvcv1.ListBrokersResponse) mark {
+	switch {
+	case r.running != nil || r.health != nil:
+		return brokerStates[r.health.GetState()]
+	case slices.Contains(cutOffBrokers(known), r.Node):
+		return stateCutOff
+	default:
 		return stateDown
 	}
-	return brokerStates[r.health.GetState()]
 }
 
 func shortVerdict(b *coordsvcv1.RunningBroker) mark {

@@ -87,7 +87,7 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 	for _, row := range t.Rows {
 		cause := sentence(row.health.GetCause())
 		switch {
-		case row.State == stateUp, row.State == stateCutOff && hasCutOffProblem(known, row.Node):
+		case row.State == stateUp, row.State == stateCutOff && slices.Contains(cutOffBrokers(known), row.Node): // addressProblems has its line
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
@@ -104,11 +104,14 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 	return list
 }
 
-// hasCutOffProblem reports whether addressProblems already says that the broker is cut off.
-func hasCutOffProblem(known *coordsvcv1.ListBrokersResponse, node int32) bool {
-	return slices.ContainsFunc(known.GetProblems(), func(problem *coordsvcv1.AddressProblem) bool {
-		return problem.GetKind() == "BROKER_CUT_OFF" && slices.Contains(problem.GetBrokers(), node)
-	})
+// cutOffBrokers returns the brokers that are running, although the other brokers no longer list them.
+func cutOffBrokers(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
+	for _, problem := range known.GetProblems() {
+		if problem.GetKind() == "BROKER_CUT_OFF" {
+			nodes = append(nodes, problem.GetBrokers()...)
+		}
+	}
+	return nodes
 }
 
 const checkProcess = "Check the broker's process and its log."

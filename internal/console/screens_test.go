@@ -27,7 +27,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The quorum has 2 of its 3 voters.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is gone for good Rescue its disk",
-			"Could not check: groups in 1 partition", "Unavailable: 1 partition (full height", "None of the groups that coordsvc could check is rebalancing"},
+			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
 		"lookup?cluster=empty":                             {"is whole", "Broker 3"},

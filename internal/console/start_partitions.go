@@ -68,7 +68,7 @@ func newPartitionChart(all partitions) *partitionChart {
 		}
 		text := kind.Text + ": " + english.Count(len(same), "partition")
 		if slices.ContainsFunc(same, groupsUnknown) {
-			text += " (full height if the groups could not be counted)"
+			text += " (groups not fully counted)"
 		}
 		c.Legend = append(c.Legend, mark{kind.Tone, text})
 	}
