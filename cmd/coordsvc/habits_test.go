@@ -82,7 +82,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
 		{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
 		{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},
-		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `not seen: members: denied`},
+		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `could not check: members: denied`},
 		{"brokers", `{"brokers":[` + up + `,{"nodeId":2,"state":"BROKER_STATE_DOWN"}]}`, 1, `\n2 +- +down`},
 		{"clusters", `{"clusters":[{"name":"eu","reachable":true,` + problems + `}]}`, 1, `problem: eu: Two share one.`},
 		{"keys -o json", `{"incomplete":true}`, 1, `"incomplete":true(?s:.*)the list is incomplete\n$`},
@@ -90,7 +90,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		{"keys -t transaction -b 2", `{}`, 0, `Found no transactional id that matches.\n$`},
 		{"keys -o name", `{}`, 0, `^$`},
 		{"keys -o json", `{"keys":[{"key":"\u202e\u009b\udb40\udc01ö"}]}`, 0, `"key":"\\u202e\\u009b\\udb40\\udc01ö"`},
-		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list lacks 1 key`},
+		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
 		{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
 	} {
 		got := coordsvc(t, append(wordsOf(c.command), "--server", responding(t, http.StatusOK, c.body))...)

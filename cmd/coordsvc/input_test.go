@@ -35,7 +35,7 @@ func TestScanKeys(t *testing.T) {
 		})
 	}
 	_, err := scanKeys(strings.NewReader("a\n" + strings.Repeat("x", maxLine+1)))
-	require.EqualError(t, err, "line 2 of standard input is longer than any key; give one key a line")
+	require.EqualError(t, err, "line 2 of standard input is longer than any key; give one key per line")
 	_, err = scanKeys(iotest.ErrReader(errors.New("the disk is gone")))
 	require.EqualError(t, err, "reading standard input: the disk is gone")
 }
@@ -83,5 +83,5 @@ func TestCoordinatorIDs(t *testing.T) {
 	require.Equal(t, "2147483646 in client logs means broker 1: it is the connection to that broker as coordinator (2147483647 minus the broker's id), not a key",
 		coordinatorIDHint(2147483646))
 	require.Len(t, keyHints(keys), 2)
-	require.Contains(t, keyHints([]askedKey{{key: ""}})[0], "was a variable not set?")
+	require.Contains(t, keyHints([]askedKey{{key: ""}})[0], "is a shell variable unset?")
 }
