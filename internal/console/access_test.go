@@ -86,7 +86,7 @@ func TestPolicy(t *testing.T) {
 	c := onCall(t).as(consoletest.Billing)
 	for _, path := range []string{"keys?cluster=prod-eu&partitions=43", "ok-to-stop?cluster=prod-eu&nodeIds=2"} {
 		page := c.get(path)
-		page.says(t, http.StatusOK, "Could not check:", "The policy of coordsvc", "billing-daily")
+		page.says(t, http.StatusOK, "Could not check:", "coordsvc's policy", "billing-daily")
 		require.NotContains(t, page.html, "carts-")
 	}
 	c.get("lookup?cluster=staging"+keys("a b c d e f")).says(t, http.StatusForbidden, "This rule allows all groups.", `prefixes: [""]`)

@@ -20,18 +20,18 @@ func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", 
 func TestScreens(t *testing.T) {
 	c := onCall(t)
 	for path, want := range map[string][]string{
-		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not whole, because replicas on brokers 1 and 3 are not in sync",
+		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not healthy, because replicas on brokers 1 and 3 are not in sync",
 			"Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
 			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
 			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The quorum has 2 of its 3 voters.",
-			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is gone for good Rescue its disk",
+			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Rescue its disk",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
-		"lookup?cluster=empty":                             {"is whole", "Broker 3"},
-		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not whole", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
+		"lookup?cluster=empty":                             {"is healthy", "Broker 3"},
+		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not healthy", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
 		"lookup?cluster=retired&ignoreBrokers=4&ignoreTopics=x&strict=true": {
 			"ignored broker 4", "--strict --ignore-topic x --ignore-broker 4", "Broker 4 Ignored", "Note: The pattern x matches no topic"},
 		"keys?cluster=staging&contains=a+b&states=Empty,Dead": {"with a b in the name in the state Empty or Dead", "'--contains=a b' --state=Empty --state=Dead", "contains=a+b&keyType=GROUP&pageSize=10000&states=Empty&states=Dead"},
@@ -51,7 +51,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {
-			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is gone for good Rescue its disk first",
+			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is permanently lost Rescue its disk first",
 			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Offline Was in sync before it failed", "Online Out of sync, so it can't lead"},
 		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Unreachable Still listed in the ISR", "Online In sync"},
 		"explain?cluster=staging&key=billing-daily": {
@@ -80,7 +80,7 @@ func TestScreens(t *testing.T) {
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
-		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is gone for good", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
+		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is permanently lost", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (offline)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},

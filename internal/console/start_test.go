@@ -155,7 +155,7 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)
-	page.says(t, http.StatusOK, "is not whole", "Broker 1", "The policy of coordsvc", "At least 1 group is rebalancing", "billing-reminders-eu")
+	page.says(t, http.StatusOK, "is not healthy", "Broker 1", "coordsvc's policy", "At least 1 group is rebalancing", "billing-reminders-eu")
 	require.NotRegexp(t, `carts-|logs`, page.html)
 }
 

@@ -176,7 +176,7 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 			Command: wait,
 		}
 		if len(resp.GetNotChecked()) > 0 {
-			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+", as far as coordsvc could check")
+			a.Tone, a.Headline = warn, say(" to stop "+nameNodes(resp)+", as far as coordsvc can tell")
 		}
 	case coordsvcv1.OkToStopResponse_WAIT:
 		a.Tone, a.Verdict, a.Headline = warn, "WAIT", say(" before you stop "+nameNodes(resp))

@@ -41,7 +41,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			b.follow(`.clusters [href*=outage]`, "billing-daily has no coordinator")
 			b.do(click(".box summary"))
 			require.Contains(t, b.text(".box details"), "This can lose committed offsets")
-			b.follow(`nav [href*=lookup]`, "The cluster coordsvc-demo is not whole, because broker 2 is down")
+			b.follow(`nav [href*=lookup]`, "Cluster coordsvc-demo is not healthy, because broker 2 is down")
 			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
 			b.follow(`#question button`, "1 of 2 groups has no known coordinator")
 			require.Equal(t, b.root+"/console/lookup?cluster=outage&keyType=GROUP&keys=orders&keys=billing-daily#answer", run(b, chromedp.Location()))
