@@ -50,8 +50,8 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Wait until replicas on broker 2", "NOT SAFE to stop broker 3"},
 	},
 	"catching-up": {
-		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "RECORDS LOST", "orders Writes fail 12 Partition 0 has 2 of 3 in sync and needs 2"},
-		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "The verdict covers 150 internal partitions, 14 partitions of 3 topics and the quorum"},
+		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "RECORDS LOST", "orders Writes fail 12 Partition 0 has 2 of 3 replicas in sync and needs 2"},
+		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "This check covered 150 coordinator partitions, 14 partitions of 3 topics and the controller quorum"},
 	},
 	"scratch": {
 		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "--ignore-topic scratch", "scratch Goes offline"},
@@ -64,7 +64,7 @@ var scenes = map[string][]sceneRow{
 	"controllers": {
 		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Start controller 9 if it is down", "NOT SAFE to stop broker 1"},
 		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the quorum", "ignored the quorum"},
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the quorum of controllers 1, 8 and 9"},
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the controller quorum (nodes 1, 8 and 9)"},
 		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop controller 8", "NOT SAFE to stop controller 8"},
 		{"ok-to-stop 9", "SAFE", exitOK, "the quorum keeps its majority", "SAFE to stop controller 9"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
@@ -289,7 +289,7 @@ func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopRes
 	require.Equal(t, stop.GetVerdict(), list.GetBrokers()[i].GetVerdict(), "ListPartitions")
 	require.EqualExportedValues(t, stop.GetReasons(), list.GetBrokers()[i].GetReasons(), "ListPartitions")
 
-	short := map[string]string{"SAFE": "Safe", "WAIT": "Wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Check"}[stop.GetVerdict().String()]
+	short := map[string]string{"SAFE": "Safe", "WAIT": "Wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Unknown"}[stop.GetVerdict().String()]
 	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
 }
 
