@@ -118,7 +118,7 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	o.awaitPage(t, console, "brokers", "Stop broker 2: Not safe")
 	o.awaitPage(t, console, "ok-to-stop?nodeIds=2", "only broker 2 is in sync")
 	require.NoError(t, cluster.Broker(2).Stop())
-	o.awaitPage(t, console, "brokers", "Broker 2 is down, since")
+	o.awaitPage(t, console, "brokers", "Broker 2 has been down since")
 	o.awaitPage(t, console, "brokers", "Down 2 "+cluster.Broker(2).Addr())
 	o.awaitPage(t, console, "explain?key="+group, "Start broker 2")
 	require.Equal(t, "Start broker 2.", o.awaitFinding(group, "NO_LEADER").GetAdvice())

@@ -71,7 +71,7 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count the groups on every broker", "Stop broker 1: Unknown", "Not checked 2", "coordsvc could not check broker 2.",
 			"Could not check: groups of broker 2; transactional ids of broker 2 Why No server listens"},
 		"brokers?cluster=empty":  {"The cluster has no groups yet."},
-		"brokers?cluster=hidden": {"could not count the groups", "unknown unknown Stop broker 1: Unknown"},
+		"brokers?cluster=hidden": {"could not count the groups", "Up 1", "unknown Stop broker 1: Unknown"},
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
 			"NOT SAFE to stop broker 2 Replicas on brokers 1 and 3 are not in sync. Writes to 12 partitions of topic orders would fail. " +
