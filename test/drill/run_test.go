@@ -47,7 +47,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 		return fmt.Errorf("start coordsvc: %w", err)
 	}
 	defer p.stop()
-	if err := r.awaitGoodAnswers("before the faults", changeTimeout); err != nil {
+	// Brokers that have just started need long for TLS and SCRAM, until Java has compiled that code.
+	if err := r.awaitGoodAnswers("before the faults", recoveryTimeout); err != nil {
 		return err
 	}
 	r.lap("prepare")

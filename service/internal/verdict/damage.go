@@ -62,6 +62,8 @@ func (s *Stop) damageClauses() (list []string) {
 	if d.lagging.topics.Count >= maxNamed { // a broker that is down lags in all its topics, so names do not help
 		d.lagging.topics.Names = nil
 	}
-	add(&d.lagging, "is under-replicated"+where, "are under-replicated"+where)
+	if d.lagging.partitions > 0 {
+		list = append(list, d.lagging.String()+english.Form(d.lagging.partitions, " is", " are")+when+"under-replicated"+where)
+	}
 	return list
 }

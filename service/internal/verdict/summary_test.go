@@ -61,7 +61,7 @@ func TestSummaries(t *testing.T) {
 		"a repair comes before waiting": {withDisk.Stop(two), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
 			Effects: []string{
-				"1 partition of topic __consumer_offsets already is under-replicated on broker 3.",
+				"1 partition of topic __consumer_offsets is already under-replicated on broker 3.",
 				"Some clients of broker 1 can't commit until their coordinator has finished loading.",
 			},
 			Action: "Find the failed disk in the log of broker 3, repair it, and restart the broker. " +
