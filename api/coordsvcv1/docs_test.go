@@ -1,15 +1,133 @@
 package coordsvcv1_test
 
 import (
+	"context"
+	"go/format"
+	"log/slog"
+	"net"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
+const token = "0123456789abcdef0123456789abcdef"
+
+// documented returns the only code block of docs/grpc.md in a language.
+func documented(t *testing.T, language string) string {
+	t.Helper()
 	page, err := os.ReadFile("../../docs/grpc.md")
 	require.NoError(t, err)
-	require.JSONEq(t, regexp.MustCompile(`\{"methodConfig".*`).FindString(string(page)), serviceConfig)
+	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	require.Len(t, blocks, 1, "blocks of %s in docs/grpc.md", language)
+	return blocks[0][1]
+}
+
+func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
+	require.JSONEq(t, documented(t, "json"), serviceConfig)
+}
+
+// TestDocumentedProgram builds the Go program from the text of docs/grpc.md, so that the page
+// cannot differ from the code that is tested.
+func TestDocumentedProgram(t *testing.T) {
+	source := documented(t, "go")
+	formatted, err := format.Source([]byte(source))
+	require.NoError(t, err)
+	require.Equal(t, string(formatted), source)
+	program := filepath.Join(t.TempDir(), "lookup")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, writeFile(t, "main.go", []byte(source)))
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+
+	ca := kafkatest.NewAuthority(t, "platform")
+	address := serveSecurely(t, ca)
+	run := func(t *testing.T, trusted *kafkatest.Authority, token string, args ...string) (string, error) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		cmd := exec.CommandContext(ctx, program, args...)
+		cmd.Dir = filepath.Dir(writeFile(t, "ca.crt", trusted.PEM))
+		cmd.Env = []string{"COORDSVC_TOKEN=" + token}
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	// The page shows two commands, each followed by its output.
+	outputs := regexp.MustCompile(`(?m)^\$ .*\n`).Split(documented(t, "console"), -1)[1:]
+	require.Len(t, outputs, 2)
+
+	t.Run("a key fails", func(t *testing.T) {
+		out, err := run(t, ca, token, address, "orders", "audit")
+		require.NoError(t, err, out)
+		require.Equal(t, outputs[0], out)
+	})
+	t.Run("the call fails", func(t *testing.T) {
+		out, err := run(t, ca, "wrong", address, "orders")
+		require.Error(t, err, out)
+		require.Contains(t, out, strings.TrimSuffix(outputs[1], "...\n"))
+	})
+	t.Run("the certificate is from another CA", func(t *testing.T) {
+		out, err := run(t, kafkatest.NewAuthority(t, "other"), token, address, "orders")
+		require.Error(t, err, out)
+		require.Contains(t, out, "certificate signed by unknown authority")
+	})
+	t.Run("the service does not respond", func(t *testing.T) {
+		silent, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		defer silent.Close()
+		out, err := run(t, ca, token, silent.Addr().String(), "orders")
+		require.Error(t, err, out)
+		require.Contains(t, out, "code = DeadlineExceeded")
+	})
+}
+
+// serveSecurely runs coordsvc with TLS and a token until the test ends, and returns its gRPC address.
+func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
+	t.Helper()
+	layout := democluster.Scene("staging")
+	layout.Alter = democluster.Scene("outage").Alter // denies the group "audit"
+	kafka, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(kafka.Close)
+
+	own := ca.Issue("coordsvc", "127.0.0.1")
+	loaded, err := config.Load(config.Sources{Environ: []string{
+		"COORDSVC_KAFKA_BROKERS=" + strings.Join(kafka.Addrs(), ","),
+		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0",
+		"COORDSVC_HTTP_ADDRESS=127.0.0.1:0",
+		"COORDSVC_ADMIN_ADDRESS=127.0.0.1:0",
+		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s",
+		"COORDSVC_TLS_ENABLED=true",
+		"COORDSVC_TLS_CERT_FILE=" + writeFile(t, "tls.crt", own.CertPEM),
+		"COORDSVC_TLS_KEY_FILE=" + writeFile(t, "tls.key", own.KeyPEM),
+		"COORDSVC_AUTH_TOKEN_FILE=" + writeFile(t, "tokens", []byte("reader:"+token)),
+	}})
+	require.NoError(t, err)
+	service, err := app.Open(loaded, app.Build{}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	stopped := make(chan error, 1)
+	go func() {
+		stopped <- service.Run(t.Context())
+	}()
+	t.Cleanup(func() {
+		defer service.Close()
+		require.NoError(t, <-stopped)
+	})
+	return service.GRPCAddr().String()
+}
+
+// writeFile writes a file into a new directory, and returns its path.
+func writeFile(t *testing.T, name string, content []byte) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	require.NoError(t, os.WriteFile(path, content, 0o600))
+	return path
 }

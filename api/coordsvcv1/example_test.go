@@ -13,7 +13,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// serviceConfig makes gRPC spread calls over the instances that are ready, and repeat calls that coordsvc
+// serviceConfig makes gRPC balance calls over the instances that are ready, and retry calls that coordsvc
 // could not answer, for example during a restart.
 const serviceConfig = `{"methodConfig": [{
 	"name": [{"service": "coordsvc.v1.CoordinatorService"}],
