@@ -51,7 +51,8 @@ func TestDocumentedCommands(t *testing.T) {
 			script.Write(block[1])
 		}
 	}
-	inRepository := regexp.MustCompile(`(?m)^(git clone|cd|go) .*\n`) // the demo and the tests have their own tests
+	// The demo, the image and the chart have their own tests.
+	inRepository := regexp.MustCompile(`(?m)^(git clone|cd|go|make|docker|helm) (.*\\\n)*.*\n`)
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
@@ -66,7 +67,7 @@ func TestDocumentedCommands(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s\n%s", commands, out)
 	got := string(out)
-	require.Contains(t, got, "KEYS  BROKER")
+	require.Regexp(t, `"verdict": "SAFE",\s+"summary": \{\s+"headline": "It is safe to stop broker 2`, got)
 	require.Contains(t, got, "SCRAM-SHA-512")
 	require.GreaterOrEqual(t, strings.Count(got, `"result":{"key":"orders","coordinator":`), 2, got)
 	require.Contains(t, got, `"key":"billing/eu west & co","coordinator":`)

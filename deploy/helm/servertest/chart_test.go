@@ -85,6 +85,7 @@ func TestChart(t *testing.T) {
 			for _, helm := range helms {
 				t.Run(helm, func(t *testing.T) { testChart(t, c, helm) })
 			}
+			t.Run("readme", func(t *testing.T) { testReadme(t, c) })
 			if t.Failed() {
 				return
 			}

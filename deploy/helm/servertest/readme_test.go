@@ -1,0 +1,56 @@
+//go:build linux
+
+package servertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+var helmBlock = regexp.MustCompile("(?s)```sh\n(helm .*?)```")
+
+// testReadme runs the helm command of the project's README exactly as it is printed, with each Helm.
+func testReadme(t *testing.T, c *controlPlane) {
+	text, err := os.ReadFile(filepath.Join(repository, "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := helmBlock.FindSubmatch(text)
+	if block == nil {
+		t.Fatal("README.md has no helm command")
+	}
+	// The shell gets the clone as $1, and the Helm to use as $2.
+	script := "cd \"$1\"\nprogram=$2\nhelm() { \"$program\" \"$@\"; }\n" + string(block[1])
+	for _, helm := range helms {
+		r := newRelease(t, c, helm, "coordsvc", plainValues)
+		r.namespace = "kafka-tools"
+		check(t, "the command of the README with "+helm, func(ctx context.Context) (string, error) {
+			out, err := c.run(ctx, "", "sh", "-ec", script, "sh", repository, filepath.Join(".tools", helm))
+			if err := errors.Join(err, warnings(out)); err != nil {
+				return "", err
+			}
+			if _, err := r.pods(ctx, 2, 30*time.Second); err != nil {
+				return "", err
+			}
+			out, err = c.kubectl(ctx, "-n", r.namespace, "get", "deployment", r.name, "-o", "jsonpath={..image}")
+			if err != nil {
+				return "", err
+			}
+			if image := strings.TrimSpace(out.stdout); image != "registry.example/coordsvc:VERSION" {
+				return "", fmt.Errorf("the Pods run the image %q, not the one that the README names", image)
+			}
+			if err := r.uninstall(ctx); err != nil {
+				return "", err
+			}
+			_, err = r.pods(ctx, 0, 30*time.Second) // so that the next Helm does not count them
+			return "2 Pods ready", err
+		})
+	}
+}
