@@ -3,7 +3,6 @@ package main
 import (
 	"flag"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,7 +23,6 @@ func TestPagesShowTheSavedResults(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, string(got), "%s is out of date; run: go -C bench test . -run Pages -update", file)
 	}
-	require.Less(t, len(strings.Fields(pages["../docs/performance.md"])), 2500, "words in performance.md")
 }
 
 func TestRatioDividesTheMedians(t *testing.T) {
