@@ -1,6 +1,6 @@
 apiVersion: v2
 name: coordsvc
-description: Tells which Kafka broker coordinates a consumer group, a transactional id or a share partition, over gRPC and REST.
+description: A gRPC and REST service that finds the coordinators of Kafka consumer groups, and checks whether it is safe to stop a broker.
 type: application
 version: 0.1.0
 # The tag of the image, unless image.tag is set.

@@ -1,9 +1,9 @@
-# -- The settings file of the service. Every key of docs/configuration.md works here. The chart reads ports, probes, the grace
-# period and the network policy from these settings. Do not put passwords here: use `secrets`.
+# -- The service's settings file. The chart derives its ports, probes, grace period and network policy from these settings.
+# Put passwords into `secrets`, not here. All settings: https://github.com/coordsvc/coordsvc/blob/main/docs/configuration.md
 config:
   kafka:
-    # Brokers to start from, as host:port. Required, here, in `configFrom.kafkaBrokers` or in `secrets.kafkaProperties`, unless
-    # `config.clusters` names clusters.
+    # Bootstrap servers, as host:port. Required, unless you set `configFrom.kafkaBrokers`, `secrets.kafkaProperties` or
+    # `config.clusters`.
     brokers: []
   log:
     format: json
@@ -11,96 +11,96 @@ config:
 # -- Settings from existing Secrets or ConfigMaps. Write each one as `secretKeyRef` or `configMapKeyRef` with `name` and `key`,
 # as in the `valueFrom` of an environment variable. After a change, run `kubectl rollout restart`.
 configFrom:
-  # -- Brokers to start from, separated by commas. Replaces `config.kafka.brokers`.
+  # -- Bootstrap servers, separated by commas. Replaces `config.kafka.brokers`.
   kafkaBrokers: {}
   # -- User name for SASL PLAIN and SCRAM. Replaces `config.kafka.sasl.username`.
   kafkaUsername: {}
-  # -- Client id at the token endpoint. Replaces `config.kafka.sasl.oauth.client-id`.
+  # -- OAuth client id. Replaces `config.kafka.sasl.oauth.client-id`.
   kafkaOAuthClientID: {}
 
 # -- Existing Secrets in the namespace of the release. The chart mounts each one as files and sets the paths of these files in
 # `config` (for example `config.tls.cert-file`). The service reads a changed Secret without a restart.
 secrets:
-  # -- Certificate and key of the gRPC port and the REST port, for `config.tls.enabled`. cert-manager and
+  # -- Server certificate and private key for the gRPC and REST ports, for `config.tls.enabled`. cert-manager and
   # `kubectl create secret tls` create such Secrets.
   serverTLS:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the certificate with its chain.
+    # -- Key in the Secret that holds the certificate chain.
     certKey: tls.crt
-    # -- Key of the private key.
+    # -- Key in the Secret that holds the private key.
     keyKey: tls.key
   # -- CA certificates that verify clients, for `config.tls.client-auth: require`.
   clientCA:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the CA certificates in PEM format.
+    # -- Key in the Secret that holds the CA certificates, in PEM format.
     key: ca.crt
   # -- Bearer tokens, one `name:token` per line (`config.auth.token-file`).
   tokens:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the tokens.
+    # -- Key in the Secret that holds the tokens.
     key: tokens
   # -- CA certificates that verify the OpenID Connect issuer (`config.auth.oidc.ca-file`).
   oidcCA:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the CA certificates in PEM format.
+    # -- Key in the Secret that holds the CA certificates, in PEM format.
     key: ca.crt
-  # -- Settings file of a Kafka client (`config.kafka.properties-file`). `config.kafka` overrides it.
+  # -- Kafka client properties file (`config.kafka.properties-file`). Settings in `config.kafka` take precedence over the file.
   kafkaProperties:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the settings file.
+    # -- Key in the Secret that holds the properties file.
     key: client.properties
   # -- CA certificates that verify the brokers (`config.kafka.tls.ca-file`).
   kafkaCA:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the CA certificates in PEM format.
+    # -- Key in the Secret that holds the CA certificates, in PEM format.
     key: ca.crt
   # -- Client certificate for the brokers (`config.kafka.tls.cert-file` and `key-file`).
   kafkaClientTLS:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the certificate with its chain.
+    # -- Key in the Secret that holds the certificate chain.
     certKey: tls.crt
-    # -- Key of the private key.
+    # -- Key in the Secret that holds the private key.
     keyKey: tls.key
   # -- Password for SASL PLAIN and SCRAM (`config.kafka.sasl.password-file`).
   kafkaPassword:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the password.
+    # -- Key in the Secret that holds the password.
     key: password
   # -- Token for SASL OAUTHBEARER (`config.kafka.sasl.token-file`).
   kafkaToken:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the token.
+    # -- Key in the Secret that holds the token.
     key: token
-  # -- Client secret for the token endpoint (`config.kafka.sasl.oauth.client-secret-file`).
+  # -- OAuth client secret (`config.kafka.sasl.oauth.client-secret-file`).
   kafkaOAuthClientSecret:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the client secret.
+    # -- Key in the Secret that holds the client secret.
     key: client-secret
-  # -- CA certificates that verify the token endpoint (`config.kafka.sasl.oauth.ca-file`).
+  # -- CA certificates that verify the OAuth token endpoint (`config.kafka.sasl.oauth.ca-file`).
   kafkaOAuthCA:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the CA certificates in PEM format.
+    # -- Key in the Secret that holds the CA certificates, in PEM format.
     key: ca.crt
-  # -- Keytab for SASL GSSAPI, which is Kerberos (`config.kafka.sasl.kerberos.keytab-file`).
+  # -- Kerberos keytab for SASL GSSAPI (`config.kafka.sasl.kerberos.keytab-file`).
   kafkaKeytab:
     # -- Name of the Secret.
     name: ""
-    # -- Key of the keytab.
+    # -- Key in the Secret that holds the keytab.
     key: krb5.keytab
 
-# -- Secrets of the Kafka clusters in `config.clusters`, by the name of the cluster. Each cluster can have the Secrets that begin with
-# `kafka` in `secrets`, for example `{prod-eu: {kafkaPassword: {name: kafka-eu, key: password}}}`. It uses those in `secrets` for the rest.
+# -- Secrets for individual clusters in `config.clusters`, by cluster name. A cluster can override any entry of `secrets` that begins
+# with `kafka`, and inherits the others. Example: `{prod-eu: {kafkaPassword: {name: kafka-eu, key: password}}}`.
 clusterSecrets: {}
 
 # -- The krb5.conf for all clusters whose `sasl.mechanism` in `config` is GSSAPI (`config.kafka.sasl.kerberos.config-file`). The
@@ -112,20 +112,20 @@ kerberos:
   configMap:
     # -- Name of the ConfigMap.
     name: ""
-    # -- Key of the krb5.conf.
+    # -- Key in the ConfigMap that holds the krb5.conf.
     key: krb5.conf
 
-# -- Rules that say which caller may look up which keys, as in the file of `config.auth.policy-file` (docs/security.md). The
-# service reads a changed policy without a restart. If empty, every caller may look up every key.
+# -- Rules that say which caller may look up which groups and other keys. If empty, every caller may look up every key. The service
+# reads a changed policy without a restart. The format: https://github.com/coordsvc/coordsvc/blob/main/docs/security.md#3-a-policy
 policy: {}
 
 # -- Container image.
 image:
   # -- Registry and name of the image. Set it to the registry that you copied the image to.
   repository: ghcr.io/coordsvc/coordsvc
-  # -- Tag. If empty, the chart's appVersion.
+  # -- Image tag. If empty, the chart's appVersion.
   tag: ""
-  # -- Digest (`sha256:...`). Replaces the tag.
+  # -- Image digest (`sha256:...`). If set, it is used instead of the tag.
   digest: ""
   # -- When to pull the image: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
@@ -142,9 +142,9 @@ replicaCount: 2
 
 # -- How a rolling update replaces Pods.
 rollingUpdate:
-  # -- Maximum number or percentage of additional Pods.
+  # -- Maximum number or percentage of extra Pods during an update.
   maxSurge: 25%
-  # -- Maximum number or percentage of missing Pods.
+  # -- Maximum number or percentage of unavailable Pods during an update.
   maxUnavailable: 0
 # -- Seconds that a new Pod must be ready before the update stops the next old Pod. If null, `config.shutdown.drain-delay` plus
 # 35 seconds. By then, gRPC clients have found the new Pod, because they resolve names at most every 30 seconds.
@@ -154,11 +154,11 @@ revisionHistoryLimit: 3
 
 # -- Seconds between the removal of a Pod from the Services and SIGTERM. Load balancers need this time to stop sending calls.
 preStopSleepSeconds: 5
-# -- Seconds until Kubernetes kills a stopping Pod. If null, 5 more than the sum of preStopSleepSeconds,
-# `config.shutdown.drain-delay` and `config.shutdown.drain-timeout`. Below this sum, Kubernetes may kill a Pod during a slow call.
+# -- Seconds until Kubernetes kills a stopping Pod. If null, the sum of preStopSleepSeconds, `config.shutdown.drain-delay` and
+# `config.shutdown.drain-timeout`, plus 5 seconds. If you set less than this sum, Kubernetes may kill a Pod during a slow call.
 terminationGracePeriodSeconds: null
 
-# -- CPU and memory of a Pod. The service keeps its heap below 90% of the memory limit (GOMEMLIMIT). It uses as many threads as
+# -- CPU and memory requests and limits of a Pod. The service keeps its heap below 90% of the memory limit (GOMEMLIMIT). It uses as many threads as
 # the CPU limit allows.
 resources:
   requests:
@@ -167,16 +167,16 @@ resources:
   limits:
     memory: 256Mi
 
-# -- PodDisruptionBudget.
+# -- PodDisruptionBudget, which keeps the service available while nodes are drained.
 podDisruptionBudget:
-  # -- Create it.
+  # -- Create the PodDisruptionBudget.
   enabled: true
   # -- Maximum number or percentage of Pods that node drains may evict at the same time.
   maxUnavailable: 1
 
 # -- HorizontalPodAutoscaler. If enabled, the Deployment has no `replicas`.
 autoscaling:
-  # -- Create it.
+  # -- Create the HorizontalPodAutoscaler.
   enabled: false
   # -- Minimum number of Pods.
   minReplicas: 2
@@ -186,45 +186,46 @@ autoscaling:
   targetCPUUtilizationPercentage: 70
   # -- Target memory usage, in percent of `resources.requests.memory`. null disables this metric.
   targetMemoryUtilizationPercentage: null
-  # -- More metrics, as in the HorizontalPodAutoscaler's `spec.metrics`.
+  # -- Additional metrics, as in the HorizontalPodAutoscaler's `spec.metrics`.
   metrics: []
   # -- Scaling speed, as in the HorizontalPodAutoscaler's `spec.behavior`.
   behavior: {}
 
-# -- Service.
+# -- The Service through which clients call coordsvc.
 service:
-  # -- ClusterIP, NodePort or LoadBalancer.
+  # -- Service type: ClusterIP, NodePort or LoadBalancer.
   type: ClusterIP
-  # -- gRPC port.
+  # -- The Service's gRPC port.
   grpcPort: 9090
-  # -- REST port.
+  # -- The Service's port for REST and the console.
   httpPort: 8080
-  # -- Annotations.
+  # -- Annotations of the Service.
   annotations: {}
-  # -- Labels of only this Service, and not of the headless one.
+  # -- Labels for this Service. The headless Service does not get them.
   labels: {}
-  # -- Pods to prefer: PreferClose, PreferSameZone or PreferSameNode, if the cluster supports it. If empty, no preference.
+  # -- Routes calls to nearby Pods: PreferClose, PreferSameZone or PreferSameNode, if your Kubernetes version supports it. If empty,
+  # all Pods are treated alike.
   trafficDistribution: ""
   # -- Source ranges that a LoadBalancer accepts.
   loadBalancerSourceRanges: []
   # -- A second Service with the suffix -headless. Its name resolves to the addresses of all Pods, so that gRPC clients can
   # balance calls with `dns:///...-headless:9090` and round_robin.
   headless:
-    # -- Create it.
+    # -- Create the headless Service.
     enabled: true
 
 # -- ServiceAccount. The Pods do not mount its token, because the service never calls the API server.
 serviceAccount:
-  # -- Create it.
+  # -- Create the ServiceAccount.
   create: true
-  # -- Name. If empty, the name of the release, or `default` if `create` is false.
+  # -- Name of the ServiceAccount. If empty, the name of the release, or `default` if `create` is false.
   name: ""
-  # -- Annotations.
+  # -- Annotations of the ServiceAccount.
   annotations: {}
 
-# -- NetworkPolicy.
+# -- NetworkPolicy, which restricts connections to and from the Pods.
 networkPolicy:
-  # -- Create it. By default, it opens the gRPC, REST and admin ports to everybody and closes all others.
+  # -- Create the NetworkPolicy. By default, it opens the gRPC, REST and admin ports to everybody and closes all others.
   enabled: true
   # -- Peers that may connect to the gRPC port, as in the NetworkPolicy's `from`. If empty, everybody.
   grpcFrom: []
@@ -232,12 +233,13 @@ networkPolicy:
   httpFrom: []
   # -- Peers that may connect to the admin port, which serves metrics. If empty, everybody. Kubelets can always connect.
   adminFrom: []
-  # -- More rules, as in the NetworkPolicy's `spec.ingress`. Istio's ambient mode needs `- ports: [{port: 15008}]`.
+  # -- Additional rules, as in the NetworkPolicy's `spec.ingress`. Istio's ambient mode needs `- ports: [{port: 15008}]`.
   extraIngress: []
   # -- Connections that the Pods may open.
   egress:
-    # -- Allow only DNS, the ports of the brokers and the KDC, and the ports of the issuer, the token endpoint and the collector in `config`. A
-    # policy sees the ports of Pods, so a Service with another port than its Pods needs `extra`.
+    # -- Allow outgoing connections only to DNS and to the ports of the brokers, the Kerberos KDC, the OpenID Connect issuer, the OAuth
+    # token endpoint and the trace collector in `config`. A NetworkPolicy matches Pod ports, so if one of these is behind a Service
+    # with a different port, add the Pod port to `extra`.
     enabled: false
     # -- Addresses of the brokers, as in the NetworkPolicy's `to`. If empty, all addresses.
     brokersTo: []
@@ -247,60 +249,60 @@ networkPolicy:
     kdcTo: []
     # -- Port of the KDCs. If a cluster uses GSSAPI, the policy allows it for TCP and UDP.
     kdcPort: 88
-    # -- More rules, as in the NetworkPolicy's `spec.egress`.
+    # -- Additional rules, as in the NetworkPolicy's `spec.egress`.
     extra: []
 
 # -- Ingresses. If the Pods use TLS (`config.tls.enabled`), most controllers need an annotation that says so.
 ingress:
   # -- Ingress for REST.
   http:
-    # -- Create it.
+    # -- Create the REST Ingress.
     enabled: false
-    # -- IngressClass. If empty, the default of the cluster.
+    # -- IngressClass. If empty, the cluster's default class.
     className: ""
-    # -- Annotations.
+    # -- Annotations of the REST Ingress.
     annotations: {}
-    # -- Labels.
+    # -- Labels of the REST Ingress.
     labels: {}
     # -- Host names.
     hosts: []
-    # -- Path. coordsvc serves at `/`, so the controller must remove any other prefix from requests. docs/kubernetes.md has an
-    # example.
+    # -- Path. coordsvc serves at `/`, so the controller must strip any other prefix. For an example, see
+    # https://github.com/coordsvc/coordsvc/blob/main/docs/kubernetes.md#serve-under-a-path-prefix
     path: /
-    # -- Exact, Prefix or ImplementationSpecific.
+    # -- Path type: Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
     # -- TLS, as in the Ingress's `spec.tls`.
     tls: []
   # -- Ingress for gRPC. Most controllers need TLS and an annotation (ingress-nginx:
   # `nginx.ingress.kubernetes.io/backend-protocol: GRPC`).
   grpc:
-    # -- Create it.
+    # -- Create the gRPC Ingress.
     enabled: false
-    # -- IngressClass. If empty, the default of the cluster.
+    # -- IngressClass. If empty, the cluster's default class.
     className: ""
-    # -- Annotations.
+    # -- Annotations of the gRPC Ingress.
     annotations: {}
-    # -- Labels.
+    # -- Labels of the gRPC Ingress.
     labels: {}
     # -- Host names.
     hosts: []
     # -- Path. gRPC clients cannot add a prefix, so it must match the paths of the methods, such as
     # `/coordsvc.v1.CoordinatorService`, and the controller must not change them.
     path: /
-    # -- Exact, Prefix or ImplementationSpecific.
+    # -- Path type: Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
     # -- TLS, as in the Ingress's `spec.tls`.
     tls: []
 
-# -- Routes of the Gateway API.
+# -- Gateway API routes.
 gateway:
   # -- HTTPRoute for REST.
   httpRoute:
-    # -- Create it.
+    # -- Create the HTTPRoute.
     enabled: false
-    # -- Annotations.
+    # -- Annotations of the HTTPRoute.
     annotations: {}
-    # -- Labels.
+    # -- Labels of the HTTPRoute.
     labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
@@ -311,11 +313,11 @@ gateway:
     path: /
   # -- GRPCRoute for gRPC.
   grpcRoute:
-    # -- Create it.
+    # -- Create the GRPCRoute.
     enabled: false
-    # -- Annotations.
+    # -- Annotations of the GRPCRoute.
     annotations: {}
-    # -- Labels.
+    # -- Labels of the GRPCRoute.
     labels: {}
     # -- Gateways, as in the route's `spec.parentRefs`.
     parentRefs: []
@@ -326,45 +328,45 @@ gateway:
 metrics:
   # -- ServiceMonitor. It finds the Pods through the headless Service.
   serviceMonitor:
-    # -- Create it.
+    # -- Create the ServiceMonitor.
     enabled: false
     # -- Labels that your Prometheus selects monitors by.
     labels: {}
-    # -- Interval between scrapes. If empty, the default of your Prometheus.
+    # -- Interval between scrapes. If empty, your Prometheus's default.
     interval: ""
-    # -- Timeout of a scrape. If empty, the default of your Prometheus.
+    # -- Timeout of a scrape. If empty, your Prometheus's default.
     scrapeTimeout: ""
   # -- PodMonitor. It works without the headless Service.
   podMonitor:
-    # -- Create it.
+    # -- Create the PodMonitor.
     enabled: false
     # -- Labels that your Prometheus selects monitors by.
     labels: {}
-    # -- Interval between scrapes. If empty, the default of your Prometheus.
+    # -- Interval between scrapes. If empty, your Prometheus's default.
     interval: ""
-    # -- Timeout of a scrape. If empty, the default of your Prometheus.
+    # -- Timeout of a scrape. If empty, your Prometheus's default.
     scrapeTimeout: ""
-  # -- PrometheusRule with the alerts of deploy/prometheus.
+  # -- PrometheusRule with coordsvc's alerts. Their runbooks: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md
   prometheusRule:
-    # -- Create it.
+    # -- Create the PrometheusRule.
     enabled: false
     # -- Labels that your Prometheus selects rules by.
     labels: {}
     # -- Names of alerts to omit.
     disabledAlerts: []
-  # -- ConfigMap with the dashboard of deploy/grafana, for Grafana's sidecar.
+  # -- ConfigMap with coordsvc's dashboard, for Grafana's sidecar.
   dashboard:
-    # -- Create it.
+    # -- Create the dashboard ConfigMap.
     enabled: false
     # -- Labels that the sidecar selects dashboards by.
     labels:
       grafana_dashboard: "1"
-    # -- Annotations, for example the sidecar's annotation for a folder.
+    # -- Annotations, for example to tell the sidecar which Grafana folder to use.
     annotations: {}
 
-# -- Probes on the admin port. Readiness depends on Kafka, liveness does not.
+# -- Probes on the admin port. A Pod is only ready while it can reach Kafka, but a Kafka outage never fails its liveness probe.
 probes:
-  # -- Kubernetes starts the other probes after this one succeeds (`/livez`).
+  # -- Startup probe (`/livez`). Kubernetes starts the other probes after it succeeds.
   startup:
     # -- Seconds between probes.
     periodSeconds: 1
@@ -372,7 +374,7 @@ probes:
     timeoutSeconds: 1
     # -- Consecutive failures before Kubernetes restarts the Pod.
     failureThreshold: 30
-  # -- The Services send calls only to ready Pods (`/readyz`).
+  # -- Readiness probe (`/readyz`). The Services send calls only to ready Pods.
   readiness:
     # -- Seconds between probes.
     periodSeconds: 2
@@ -380,7 +382,7 @@ probes:
     timeoutSeconds: 1
     # -- Consecutive failures before the Pod is not ready.
     failureThreshold: 2
-  # -- Kubernetes restarts a Pod if this probe fails (`/livez`).
+  # -- Liveness probe (`/livez`). Kubernetes restarts the container if it fails.
   liveness:
     # -- Seconds between probes.
     periodSeconds: 10
@@ -419,24 +421,24 @@ nodeSelector: {}
 tolerations: []
 # -- Affinity of the Pods.
 affinity: {}
-# -- How to spread the Pods. If null, over zones and nodes if possible. [] disables spreading.
+# -- Topology spread constraints. If null, the Pods are spread over zones and nodes where possible. [] disables spreading.
 topologySpreadConstraints: null
 
-# -- More environment variables, such as GOMEMLIMIT or HTTPS_PROXY. Settings (COORDSVC_...) belong in `config` or
-# `configFrom`, except `kafka.client-id` and those of `log`, `tracing`, `lookup`, `pool` and `limits`.
+# -- Additional environment variables, such as GOMEMLIMIT or HTTPS_PROXY. The only settings (COORDSVC_...) allowed here are
+# `kafka.client-id` and those under `log`, `tracing`, `lookup`, `pool` and `limits`. Put all others into `config` or `configFrom`.
 extraEnv: []
-# -- More volumes.
+# -- Additional volumes.
 extraVolumes: []
-# -- More volume mounts for the service's container.
+# -- Additional volume mounts for the service's container.
 extraVolumeMounts: []
-# -- More containers in the Pods.
+# -- Sidecar containers for the Pods.
 extraContainers: []
 # -- Containers that run before the service starts.
 extraInitContainers: []
-# -- More objects, as maps or as text. Both may contain template expressions.
+# -- Additional Kubernetes objects, as maps or as text. Both may contain template expressions.
 extraObjects: []
 
-# -- `helm test`.
+# -- The test that `helm test` runs.
 tests:
   # -- Create the Pod for `helm test`. It checks that the release is ready and that every broker responds.
   enabled: true

@@ -6,11 +6,11 @@
 {{- define "coordsvc.check.brokers" -}}
 {{- $brokers := include "coordsvc.brokers" . | fromJson }}
 {{- if not (or $brokers.addresses (.Values.config | default dict).clusters (include "coordsvc.reference" (list . "kafkaBrokers")) (include "coordsvc.kafkaProperties" .)) }}
-config.kafka.brokers: is empty; set the brokers to start from, for example with --set 'config.kafka.brokers={kafka-0:9092,kafka-1:9092}'
+config.kafka.brokers: is empty; set it to Kafka's bootstrap servers, for example with --set 'config.kafka.brokers={kafka-0:9092,kafka-1:9092}'
 {{- end }}
 {{- range $brokers.addresses }}
 {{- if not (regexMatch (printf "^(\\[[0-9a-fA-F:.]+(%%[^\\]]+)?\\]|%s+):[0-9]{1,5}$" (include "coordsvc.hostCharacter" $)) .) }}
-config.kafka.brokers: {{ quote . }} is not host:port; write for example kafka-0:9092 or [2001:db8::1]:9092
+config.kafka.brokers: {{ quote . }} is not host:port; use a value such as kafka-0:9092 or [2001:db8::1]:9092
 {{- else if or (gt (regexFind "[0-9]+$" . | atoi) 65535) (eq (regexFind "[0-9]+$" . | atoi) 0) }}
 config.kafka.brokers: the port of {{ quote . }} is not between 1 and 65535
 {{- end }}
@@ -22,7 +22,7 @@ config.kafka.brokers: the port of {{ quote . }} is not between 1 and 65535
 {{- if gt (len .) 1 }}
 config.kafka.brokers: the addresses have several protocols, {{ join " and " . }}; use the addresses of one listener
 {{- else if has $protocol (list "HTTP" "HTTPS") }}
-config.kafka.brokers: {{ lower $protocol }}:// is not a protocol of Kafka; write for example kafka-0:9092
+config.kafka.brokers: {{ lower $protocol }}:// is not a Kafka security protocol; use a value such as kafka-0:9092
 {{- else if has $protocol (list "PLAINTEXT" "SSL" "SASL_PLAINTEXT" "SASL_SSL") }}
 {{- if ne $tls (hasSuffix "SSL" $protocol) }}
 config.kafka.brokers: the protocol {{ $protocol }} contradicts config.kafka.tls.enabled, which is {{ $tls }}
@@ -51,15 +51,15 @@ only errors about missing and invalid values count for them.
 {{- $own := index $.Values.config.clusters .name | default dict }}
 {{- $secrets := dig .name dict ($.Values.clusterSecrets | default dict) }}
 {{- if has (lower .name) $names }}
-config.clusters.{{ .name }}: there is a cluster with this name already, because letter case does not matter
+config.clusters.{{ .name }}: another cluster has the same name; cluster names are not case-sensitive
 {{- end }}
 {{- $names = append $names (lower .name) }}
 {{- if not (or $own.brokers (index $own "properties-file") $secrets.kafkaProperties) }}
-config.clusters.{{ .name }}.brokers: is empty; set the brokers to start from
+config.clusters.{{ .name }}.brokers: is empty; set it to Kafka's bootstrap servers
 {{- end }}
 {{- range list "brokers" "inlineSecrets" "kafkaTLS" "kafkaSASL" }}
 {{- range include (printf "coordsvc.check.%s" .) $cluster | splitList "\n" }}
-{{- if regexMatch ": (needs|the port of|everybody)|is not host:port|is not a protocol|several protocols|[A-Z0-9_-]+ needs a" . }}
+{{- if regexMatch ": (needs|the port of|everybody)|is not host:port|is not a Kafka security protocol|several protocols|[A-Z0-9_-]+ needs a" . }}
 {{ . | replace "config.kafka." (printf "config.clusters.%s." $cluster.name) | replace "secrets.kafka" (printf "clusterSecrets.%s.kafka" $cluster.name) }}
 {{- end }}
 {{- end }}
@@ -67,7 +67,7 @@ config.clusters.{{ .name }}.brokers: is empty; set the brokers to start from
 {{- end }}
 {{- range $name, $secrets := .Values.clusterSecrets }}
 {{- if not (hasKey (($.Values.config | default dict).clusters | default dict) $name) }}
-clusterSecrets.{{ $name }}: config.clusters has no such cluster; write the name as it is there
+clusterSecrets.{{ $name }}: config.clusters has no such cluster; spell the name exactly as in config.clusters
 {{- end }}
 {{- end }}
 {{- range (.Values.policy | default dict).rules }}
@@ -85,7 +85,7 @@ policy.rules: config.clusters has no cluster {{ quote . }}
 {{- $address := include "coordsvc.address" (list $ $path $default) }}
 {{- $port := include "coordsvc.port" (list $ $path $default) }}
 {{- if not (regexMatch (printf "^(\\[[0-9a-fA-F:.]+(%%[^\\]]+)?\\]|%s*):[0-9]{1,5}$" (include "coordsvc.hostCharacter" $)) $address) }}
-config.{{ $path }}: {{ quote $address }} is not host:port; write for example {{ $default }}
+config.{{ $path }}: {{ quote $address }} is not host:port; use a value such as {{ $default }}
 {{- else if eq (atoi $port) 0 }}
 config.{{ $path }}: port 0 means a random port, which the Service cannot know; choose a port
 {{- else if gt (atoi $port) 65535 }}
@@ -97,7 +97,7 @@ config.{{ $path }}: config.{{ index $taken $port }} uses port {{ $port }} too; c
 {{- end }}
 {{- $behindSidecar := and $.Values.extraContainers (ne $path "admin.address") }}
 {{- if and (regexMatch "^(127\\.|localhost:|\\[::1\\])" $address) (not $behindSidecar) }}
-config.{{ $path }}: nobody outside the Pod can connect to {{ quote $address }}; remove the host
+config.{{ $path }}: nobody outside the Pod can connect to {{ quote $address }}; remove the host to listen on all interfaces
 {{- end }}
 {{- end }}
 {{- if eq (int .Values.service.grpcPort) (int .Values.service.httpPort) }}
@@ -431,7 +431,7 @@ config.kafka.sasl.oauth.extensions: has {{ $name }} twice
 {{- range list "auth.oidc.issuer" "kafka.sasl.oauth.token-endpoint-url" "tracing.endpoint" }}
 {{- $url := include "coordsvc.setting" (list $ . "") }}
 {{- if and $url (not (regexMatch "^https?://[^/@?# ]+([/?#][^ ]*)?$" $url)) }}
-config.{{ . }}: is not a URL, or contains a user name; write for example https://login.example/path
+config.{{ . }}: is not a URL, or contains a user name; use a value such as https://login.example/path
 {{- else if and (contains "?" $url | or (contains "#" $url)) (ne . "kafka.sasl.oauth.token-endpoint-url") }}
 config.{{ . }}: has a query or a fragment; remove the part after ? or #
 {{- else if gt (regexFind ":[0-9]+" (trimPrefix "https:" $url | trimPrefix "http:" | regexFind "^//[^/?#]*") | trimPrefix ":" | atoi) 65535 }}
@@ -478,7 +478,7 @@ config.limits.max-waiting-keys: is less than config.lookup.max-keys, which is {{
 {{- $memory := include "coordsvc.setting" (list . "limits.max-calls-memory" "0B") }}
 {{- $bytes := include "coordsvc.bytes" $memory | float64 }}
 {{- if and (gt $bytes 0.0) (lt $bytes $min) }}
-config.limits.max-calls-memory: {{ $memory }} is less than {{ divf $min 1048576 | ceil }}MiB, which a call with config.limits.max-message-bytes and config.lookup.max-keys needs
+config.limits.max-calls-memory: {{ $memory }} is less than {{ divf $min 1048576 | ceil }}MiB, which is needed for the largest call that config.limits.max-message-bytes and config.lookup.max-keys allow
 {{- end }}
 {{- if not (kindIs "invalid" .Values.terminationGracePeriodSeconds) }}
 {{- $beforeDrain := add .Values.preStopSleepSeconds (include "coordsvc.drainDelaySeconds" .) }}
@@ -507,7 +507,7 @@ terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} is no
 {{- $memory := dig "memory" nil (index $resources $kind | default dict) }}
 {{- $bytes := include "coordsvc.quantity" ($memory | default 0) | float64 }}
 {{- if and (gt $bytes 0.0) (lt $bytes 1048576.0) }}
-resources.{{ $kind }}.memory: {{ $memory }} is less than a megabyte; write a unit such as 256Mi (m means a thousandth)
+resources.{{ $kind }}.memory: {{ $memory }} is less than a megabyte; use a unit as in 256Mi (a lowercase m means a thousandth of a byte)
 {{- end }}
 {{- end }}
 {{- range $resource, $request := $resources.requests }}
@@ -551,7 +551,7 @@ rollingUpdate.maxUnavailable: is 0, and rollingUpdate.maxSurge is 0 too; an upda
 {{- if regexMatch "(/.*|^[^/.]+):[^/]*$" $repository }}
 image.repository: {{ quote $repository }} ends with a tag; move the tag to image.tag
 {{- else if not (regexMatch "^([^/]+[.:][^/]*/|localhost/)?[a-z0-9]+([-._/]+[a-z0-9]+)*$" $repository) }}
-image.repository: {{ quote $repository }} is not the name of an image; write for example registry.example:5000/tools/coordsvc, with only lowercase letters, digits and - . _ / after the registry
+image.repository: {{ quote $repository }} is not a valid image name; use a value such as registry.example:5000/tools/coordsvc, with only lowercase letters, digits and - . _ / after the registry
 {{- end }}
 {{- end }}
 
@@ -559,7 +559,7 @@ image.repository: {{ quote $repository }} is not the name of an image; write for
 {{- range $path, $hosts := dict "ingress.http.hosts" .Values.ingress.http.hosts "ingress.grpc.hosts" .Values.ingress.grpc.hosts "gateway.httpRoute.hostnames" .Values.gateway.httpRoute.hostnames "gateway.grpcRoute.hostnames" .Values.gateway.grpcRoute.hostnames }}
 {{- range $hosts }}
 {{- if regexMatch "^[0-9.]+$" . }}
-{{ $path }}: {{ . }} is an IP address; write a host name
+{{ $path }}: {{ . }} is an IP address; use a host name
 {{- end }}
 {{- end }}
 {{- end }}
@@ -675,13 +675,13 @@ metrics.prometheusRule.disabledAlerts: the alert {{ quote . }} does not exist; t
 {{- range .Values.extraEnv }}
 {{- /* The chart derives ports, probes, mounts and its checks of access from the other settings. */}}
 {{- if and (hasPrefix "COORDSVC_" .name) (not (regexMatch "^COORDSVC_((LOG|TRACING|LOOKUP|POOL|LIMITS)_|KAFKA_CLIENT_ID$)" .name)) }}
-extraEnv: {{ .name }} is a setting; use config, configFrom or secrets instead, so that the chart knows it
+extraEnv: {{ .name }} is a setting that the chart needs to know; set it in config, configFrom or secrets instead
 {{- end }}
 {{- if has .name $names }}
-extraEnv: has {{ .name }} twice
+extraEnv: {{ .name }} is listed twice
 {{- end }}
 {{- if and (eq .name "GOMEMLIMIT") (not (regexMatch "^(off|[0-9]+(B|[KMGT]iB)?)?$|[$][(]" (.value | default ""))) }}
-extraEnv: GOMEMLIMIT {{ quote .value }} is not valid in Go, and the service would not start; write for example 200MiB
+extraEnv: GOMEMLIMIT {{ quote .value }} is not in the format that Go expects, so the service would not start; use a value such as 200MiB
 {{- end }}
 {{- if and .value .valueFrom }}
 extraEnv: {{ .name }} has value and valueFrom; remove one of them
@@ -702,7 +702,7 @@ extraVolumes: {{ .name }} has several types: {{ omit . "name" | keys | sortAlpha
 {{- $mounted := list }}
 {{- range .Values.extraVolumeMounts }}
 {{- if has (clean .mountPath) $mounted }}
-extraVolumeMounts: has {{ .mountPath }} twice
+extraVolumeMounts: {{ .mountPath }} is listed twice
 {{- end }}
 {{- $mounted = append $mounted (clean .mountPath) }}
 {{- if not (has .name $volumes) }}

@@ -9,5 +9,5 @@ the value and the reason. The chart also refuses everything that the service wou
 {{- end -}}
 {{- end -}}
 {{- with compact $m | uniq -}}
-{{- fail (printf "\n\nthe values of coordsvc are wrong:\n  - %s\n" (join "\n  - " .)) -}}
+{{- fail (printf "\n\ninvalid values for the coordsvc chart:\n  - %s\n" (join "\n  - " .)) -}}
 {{- end -}}

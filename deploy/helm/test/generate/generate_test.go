@@ -218,7 +218,7 @@ func describe(o object) {
 	for name, m := range members {
 		member := m.(object)
 		if _, ok := member["description"]; !ok {
-			member["description"] = "The settings under " + name + ", see docs/configuration.md."
+			member["description"] = "The settings under " + name + ". See https://github.com/coordsvc/coordsvc/blob/main/docs/configuration.md"
 		}
 		describe(member)
 	}
