@@ -51,7 +51,7 @@ func TestSummaries(t *testing.T) {
 				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
 				"1 partition of topic __consumer_offsets is under-replicated on broker 3.",
 			},
-			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay under-replicated.", Down: []int32{3}, Leaderless: true,
+			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay offline or under-replicated.", Down: []int32{3}, Leaderless: true,
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
@@ -90,8 +90,9 @@ func TestSummaries(t *testing.T) {
 
 // Another reason comes first here, because waiting doesn't help against it.
 func TestEveryAdviceToStartMentionsAHungProcess(t *testing.T) {
-	hangs := func(c *cluster) { c.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true}) }
-	r := judge(two, topic("a", "24", "2", 1), topic("b", "2", "2", 1), hangs)
+	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
+	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true})
+	r := j.Stop(two)
 	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
 	require.Contains(t, r.Summary().Action, want)
 	require.Contains(t, r.Advice, want)
