@@ -125,7 +125,7 @@ func revocationCases() map[string]revocationCase {
 		expired = "has expired"
 		early   = "is not valid before"
 		others  = "is for other certificates"
-		partial = "has only some reasons"
+		partial = "covers only some revocation reasons"
 		hold    = 6
 		removed = 8
 	)
@@ -183,7 +183,7 @@ func revocationCases() map[string]revocationCase {
 
 		// OpenSSL accepts these brokers, although they are revoked or may be.
 		"damaged scope":           {lists: one(extended(asn1.ObjectIdentifier{2, 5, 29, 28}, true, null)), want: "damaged"},
-		"delta alone":             {lists: one(delta), want: "is a delta list"},
+		"delta alone":             {lists: one(delta), want: "is a delta CRL"},
 		"revoked in the base":     {lists: [][]listChange{{revokes}, {delta, newer}}, want: revoked},
 		"revoked for some reason": {lists: plainAnd(scoped(onlyStolen), revokes), want: revoked},
 		// OpenSSL refuses this broker, although the list has all certificates and all reasons.
