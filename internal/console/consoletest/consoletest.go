@@ -84,9 +84,32 @@ func (s *Site) delay(_ int32, resp kafkawire.Response) {
 // Start serves the console until the end of the test.
 func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	t.Helper()
-	site, cfg := new(Site), server.DefaultConfig()
+	site := new(Site)
+	site.serve(t, site.scenes(), changes...)
+	return site
+}
+
+// StartOutages serves the console with the clusters that Start leaves out, because few tests need them.
+func StartOutages(t *testing.T) *Site {
+	t.Helper()
+	twoDown := democluster.Scene("frozen")
+	twoDown.Crashed = []int32{2, 3}
+	large := democluster.Large(150, 10, 3, 2386)
+	largeOutage := large
+	largeOutage.Down = []int32{14, 15, 90}
+	site := new(Site)
+	site.serve(t, []scene{
+		{"two-down", twoDown}, {"cut-off", democluster.Scene("cut-off")}, {"behind", democluster.Scene("behind")},
+		{"large", large}, {"large-outage", largeOutage},
+	})
+	return site
+}
+
+func (s *Site) serve(t *testing.T, scenes []scene, changes ...func(*server.Config)) {
+	t.Helper()
+	cfg := server.DefaultConfig()
 	clusters := service.NewClusters(cfg.MaxCallsInFlight)
-	for _, scene := range site.scenes() {
+	for _, scene := range scenes {
 		clusters.Add(scene.name, scene.start(t))
 		cfg.Auth.Clusters = append(cfg.Auth.Clusters, scene.name)
 	}
@@ -103,8 +126,7 @@ func Start(t *testing.T, changes ...func(*server.Config)) *Site {
 	stopped := make(chan error, 1)
 	go func() { stopped <- running.Run(t.Context()) }()
 	t.Cleanup(func() { require.NoError(t, <-stopped) })
-	site.URL = "http://" + running.HTTPAddr().String()
-	return site
+	s.URL = "http://" + running.HTTPAddr().String()
 }
 
 // File returns the path of a new file with this content.
@@ -143,7 +165,7 @@ func (s scene) start(t *testing.T) *service.CoordinatorService {
 		return true
 	}, time.Minute, time.Millisecond)
 	stopped.Store(true)
-	if s.name != "gone" {
+	if s.name != "gone" && s.name != "cut-off" { // a broker that is cut off keeps listing itself
 		require.Eventually(t, func() bool {
 			unknown := int32(1000)
 			_, _ = cluster.AcquireFor(t.Context(), pool.Want{Node: &unknown}) // makes the pool ask for Metadata now
@@ -161,24 +183,32 @@ func (s scene) host(node int32) string {
 
 func (s scene) addr(node int32) string { return net.JoinHostPort(s.host(node), strconv.Itoa(port)) }
 
-// stopping returns the brokers that coordsvc sees go down.
+// stopping returns the brokers that coordsvc sees leave the cluster.
 func (s scene) stopping() []int32 {
-	if s.name == "healing" {
+	switch s.name {
+	case "healing":
 		return []int32{4} // it has no replica
+	case "cut-off":
+		return []int32{1}
+	default:
+		return s.layout.Down
 	}
-	return s.layout.Down
 }
 
 // listUntil adds the stopping brokers to Metadata until stopped is set.
 func (s scene) listUntil(stopped *atomic.Bool) func(int32, kafkawire.Response) {
 	return func(from int32, resp kafkawire.Response) {
-		if m, ok := resp.(*kafkawire.MetadataResponse); ok && !stopped.Load() {
-			for _, node := range s.stopping() {
-				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
-			}
-		}
 		if s.layout.Alter != nil {
 			s.layout.Alter(from, resp)
+		}
+		m, ok := resp.(*kafkawire.MetadataResponse)
+		if !ok || stopped.Load() {
+			return
+		}
+		for _, node := range s.stopping() {
+			if node != from {
+				m.Brokers = append(slices.Clip(m.Brokers), kafkawire.MetadataBroker{NodeID: node, Host: s.host(node), Port: port, Rack: "b"})
+			}
 		}
 	}
 }
