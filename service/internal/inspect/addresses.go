@@ -13,10 +13,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// An AddressProblem is an address that does not lead to the broker that it stands for.
+// An AddressProblem describes an address that does not lead to the expected broker or cluster.
 type AddressProblem = pool.AddressProblem //nolint:errname // callers get it as data
 
-// Mixed returns the problem of a bootstrap list that mixes clusters, or nil. It never waits.
+// Mixed returns the problem if the bootstrap addresses lead to different clusters, and nil otherwise. It never blocks.
 func (i *Inspector) Mixed() *AddressProblem {
 	all := i.cluster.AddressProblems()
 	if n := slices.IndexFunc(all, func(p AddressProblem) bool { return p.Kind == pool.MixedClusters }); n >= 0 {
@@ -25,8 +25,8 @@ func (i *Inspector) Mixed() *AddressProblem {
 	return nil
 }
 
-// confirm checks what one response cannot show: that the bootstrap list has one cluster, and that the
-// missing topics have no keys.
+// confirm checks two things that one Metadata response cannot show: that all bootstrap addresses lead to the same
+// cluster, and that no broker serves keys of a topic that seems to be missing.
 func (i *Inspector) confirm(ctx context.Context, view *View) {
 	i.confirmMissing(ctx, view)
 	i.cluster.CheckBootstrap(ctx)
@@ -35,7 +35,8 @@ func (i *Inspector) confirm(ctx context.Context, view *View) {
 	}
 }
 
-// askBehind is askNode, but if the address of the broker is at fault, it asks the broker that coordsvc reaches instead.
+// askBehind is like askNode, but has a fallback for an [AddressProblem]. It then asks whichever broker responds at the
+// node's advertised address, or any broker if that address is unreachable.
 func askBehind[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
 	p, misled := errors.AsType[*AddressProblem](err)
@@ -51,7 +52,8 @@ func askBehind[T any](ctx context.Context, cluster *pool.Cluster, view *View, no
 	return askAt(ctx, cluster, want, ask)
 }
 
-// Unidentified returns a gap for the brokers whose addresses may lead to other brokers, if an ACL would show it.
+// Unidentified returns a gap for the nodes whose addresses coordsvc could not verify because it lacks DESCRIBE_CONFIGS
+// on CLUSTER. Such an address may lead to another broker. The result is nil if there are no such nodes.
 func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if !i.cluster.IDsDenied() {
 		return nil
@@ -60,14 +62,14 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	if nodes == nil {
 		return nil
 	}
-	if i.mayDescribeConfigs(ctx) { // the brokers refuse for another reason
+	if i.mayDescribeConfigs(ctx) { // coordsvc has the ACL, so asking the user to grant it would not help
 		return nil
 	}
 	fact := "which broker responds at the " + english.Form(len(nodes), "address", "addresses") + " of " + english.Brokers(nodes)
 	return []Gap{{Kind: GapBroker, Fact: fact, Cause: missing(ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "CLUSTER"}), Brokers: nodes}}
 }
 
-// sample returns a few names from all parts of a list.
+// sample returns a few key names, spread evenly over the list.
 func sample(list []Key) (ids []string) {
 	const size = 7
 	for n := 0; n < len(list); n += (len(list) + size - 1) / size {
@@ -76,18 +78,19 @@ func sample(list []Key) (ids []string) {
 	return ids
 }
 
-// ownedBy reports whether Metadata confirms that a list is that of a broker.
+// ownedBy reports whether a list of keys seems to come from the given broker: the list is empty, or the broker leads the
+// partition of at least one sampled key.
 func (t *Topic) ownedBy(node int32, list []Key) bool {
 	return len(list) == 0 || slices.ContainsFunc(sample(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// mayMislead reports whether the keys behind the address of a broker can show something new about the address.
-// Other vendors have their own rules for which broker lists and serves a key.
+// mayMislead reports whether the broker's address is still unverified, and the keys listed there could reveal that it
+// leads to another broker. They can't with Redpanda or an Unlisted topic, because other vendors assign keys differently.
 func (i *Inspector) mayMislead(view *View, topic *Topic, node int32) bool {
 	return (topic.State == Present || topic.State == Hidden) && Listable(topic.KeyType) && !view.Redpanda && !i.cluster.Identified(node)
 }
 
-// misleads returns a problem if the list that came from the address of a broker is that of another broker.
+// misleads returns a problem if a list of keys shows that the node's address leads to another broker.
 func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, lease.Identify(ctx, t, sample(list))
@@ -96,9 +99,10 @@ func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int3
 	return p
 }
 
-// checkList drops the list of another broker.
+// checkList discards a broker's list of keys if it really came from another broker, because of a wrong address.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	mayBeWhole := keys.Incomplete == Cause{} || keys.Incomplete.unserved // another broker refuses the partitions of this one
+	// An unserved list is checked too, because a wrong broker would refuse this node's partitions.
+	mayBeWhole := keys.Incomplete == Cause{} || keys.Incomplete.unserved
 	if !mayBeWhole || topic.ownedBy(keys.Node, keys.List) || !i.mayMislead(view, topic, keys.Node) {
 		return
 	}
@@ -134,8 +138,9 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropCopies marks the list of a broker that equals the list of another one. Its address then leads to
-// that broker, which checkList cannot find out if coordsvc may not describe the keys.
+// dropCopies discards a broker's list, and marks it as incomplete, if another broker returned the same keys and this one
+// doesn't lead the first key's partition. Both addresses then lead to the same broker, which checkList cannot detect if
+// coordsvc may not describe the keys.
 func (t *Topic) dropCopies(all []Keys) {
 	for n := range all {
 		list := all[n].List

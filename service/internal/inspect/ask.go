@@ -35,7 +35,7 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// askAt sends a request to a broker that want accepts.
+// askAt sends a request to a broker that matches want.
 func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, ask request[T]) (value T, err error) {
 	lease, err := cluster.AcquireFor(ctx, want)
 	if err != nil {
@@ -74,7 +74,7 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, hedge, ask)
 }
 
-// askHedged is askAny, but sends the second request when hedge fires, even if there is only one broker.
+// askHedged is like askAny, but sends the second request when hedge fires, even if there is only one broker.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, hedge <-chan time.Time, ask request[T]) (T, error) {
 	type result struct {
 		value T
@@ -110,7 +110,7 @@ func askInTurn[T any](ctx context.Context, cluster *pool.Cluster, brokers *attem
 	for attempt := 1; ; attempt++ {
 		var lease *pool.Lease
 		lease, err = cluster.AcquireFor(ctx, brokers.next())
-		if err != nil && len(brokers.sources) < 2 { // the pool has tried all brokers that we may use
+		if err != nil && len(brokers.sources) < 2 { // the pool has tried every allowed broker, so a retry won't help
 			return value, err
 		}
 		if err == nil {

@@ -21,22 +21,22 @@ type Count struct {
 	// Incomplete are the brokers whose keys are not all counted, and Gaps say why.
 	Incomplete []int32
 	Gaps       []Gap
-	// Cut reports that a broker did not return its whole list: the request failed or ran out of time, or
-	// the broker is still loading. Keys that ACLs hide, or that the broker never lists, do not count.
+	// Cut reports that a broker did not return its whole list: the request failed or timed out, or the broker is still
+	// loading. Cut stays false if keys are only hidden by ACLs, or if the broker never lists them.
 	Cut bool
 
 	loading []int32
 	skipped []int32 // leaders that got no request
 }
 
-// Covers reports whether Keys has all keys of a partition.
+// Covers reports whether all keys of a partition were counted.
 func (c *Count) Covers(p *partitions.Partition) bool {
 	hidesKeys := func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, p.Leader) }
 	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
-// count counts the keys of the brokers that leaders returns for each topic of the view. It counts all
-// topics at the same time, so that a silent broker does not hide the keys of the others.
+// count counts the keys of each topic in the view, on the brokers that leaders selects for that topic. It counts all
+// topics in parallel, so that a silent broker does not use up the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
@@ -49,7 +49,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 		case !Listable(topic.KeyType):
 		case len(nodes) > 0:
 			wait.Go(func() { i.countTopic(ctx, view, topic, nodes, count) })
-		case topic.State != Missing && topic.Size() == 0: // view.Gaps say why
+		case topic.State != Missing && topic.Size() == 0: // the partitions are unknown, and view.Gaps already says why
 			count.Incomplete = view.Brokers
 		}
 	}
@@ -60,7 +60,7 @@ func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) 
 func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, nodes []int32, c *Count) {
 	all := i.Keys(ctx, view, topic, nodes)
 	c.Keys, c.Gaps = topic.Count(all)
-	// Other goroutines may still be writing the responses of the other leaders.
+	// Read only the responses of these nodes, because other goroutines may still be writing those of other leaders.
 	servesMadeUpKey := func(node int32) bool { return topic.ledWith(node, partitions.Serves) != nil }
 	if seesAllIDs := topic.KeyType == kafkawire.KeyTypeTransaction && slices.ContainsFunc(nodes, servesMadeUpKey); !seesAllIDs {
 		c.Gaps = append(c.Gaps, i.HiddenKeys(ctx, view, topic)...)
@@ -113,8 +113,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	return keys, gaps
 }
 
-// Leaderless says that no broker lists the keys of the chosen partitions without a leader. A
-// broker that starts is running before it leads its partitions. It returns nil if all have one.
+// Leaderless returns a gap for the chosen partitions that have no leader, because no broker lists their keys. This can
+// happen even if all brokers are up, since a broker starts before it leads. It returns nil if all have a leader.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	count := 0
 	var disks []int32
@@ -134,8 +134,8 @@ func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
 	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), why)}
 }
 
-// HiddenKeys says whether ACLs or the release may hide keys of the topic from coordsvc, and what to do
-// about it. It returns nil if they hide none.
+// HiddenKeys returns gaps for the keys of the topic that ACLs or an old Kafka version may hide from coordsvc. It returns
+// nil if no keys are hidden.
 func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []Gap {
 	switch {
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
@@ -157,7 +157,7 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
 }
 
-// hiddenGroups is for a view that does not show the permission to see all groups.
+// hiddenGroups returns the gap to report when coordsvc can't confirm that it is allowed to see all groups.
 func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	if i.cluster.OffersNoACLs() {
 		return topic.keysGap("that the brokers may hide", noPermissionsShown)
@@ -165,7 +165,8 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap in the keys of the topic. which follows the name of the keys in a sentence.
+// keysGap returns a gap for some keys of the topic. The argument which says what keys are meant: "of broker 2" gives the
+// fact "groups of broker 2".
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; ask again with a longer --timeout"

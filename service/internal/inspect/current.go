@@ -8,18 +8,20 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A viewPlan has the steps in which the callers of currentView differ. Only types and complete must be set.
+// A viewPlan lets a caller of currentView customize its steps. Only types and complete are required.
 type viewPlan struct {
 	types []kafkawire.KeyType
-	// afterFirst and afterRoll begin requests that need not wait for the view, which saves round trips.
+	// afterFirst runs after the first response, and afterRoll after the roll call. They start requests that don't need the
+	// finished view, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read replaces bareView, for a view that the first response did not bring.
+	// read is called instead of bareView when the view from the first response is missing or can't be trusted.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
-	// complete adds to the view while the quorum's response is on its way.
+	// complete adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes the roll call ask every broker. Otherwise it asks a few, and those that concerned returns.
+	// askAll makes the roll call ask every broker. Otherwise it asks a few random brokers, plus those that concerned
+	// selects.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 }
@@ -29,7 +31,7 @@ type quorumUse int
 
 const (
 	quorumIfAllowed quorumUse = iota // ask unless Kafka would deny it, and wait long enough to notice an outage
-	quorumIfQuick                    // the same, but wait only a few round trips
+	quorumIfQuick                    // like quorumIfAllowed, but wait only a few round trips
 	quorumAlways                     // ask even if Kafka will deny it, because a verdict must name the permission
 )
 
@@ -75,7 +77,8 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	return view, nil
 }
 
-// readPlanned returns a complete view that comes from a source and was requested after began.
+// readPlanned reads a view from a source, or reuses the view of the first response, and passes it to plan.complete. The
+// view comes from a request that was sent after began.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -106,9 +109,9 @@ func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, er
 	return view, err
 }
 
-// completeView adds the topic configs to a view, and confirms the view meanwhile.
+// completeView adds the topic configs to a view, and runs the checks of confirm in parallel.
 func (i *Inspector) completeView(ctx context.Context, view *View) error {
-	if view.unrestricted { // so Kafka is unlikely to deny and log the made-up keys
+	if view.unrestricted { // Kafka is unlikely to deny and log made-up keys, so skip the trial with one key
 		for t := range i.mayProbe {
 			i.mayProbe[t].Store(true)
 		}

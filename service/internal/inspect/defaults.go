@@ -10,13 +10,15 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A brokerDefault is the highest default of any broker for min.insync.replicas. It is zero if no broker has shown it.
+// A brokerDefault holds the highest default for min.insync.replicas among the brokers. It is zero if no broker reported
+// its default.
 type brokerDefault struct {
 	highest int32
 	notSeen Cause
 }
 
-// internalDefault returns the default if an internal topic inherits it, so that it need not wait for the topics of users.
+// internalDefault reads the brokers' default through an internal topic that inherits it, so that the read can start
+// before the user topics are known. It returns zero if no internal topic inherits the default.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -25,8 +27,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault needs a topic that inherits the default. It requests that topic only from the brokers that have not shown
-// their own settings, because with ZooKeeper only one broker at a time may get such a request.
+// readDefault returns the highest default of all brokers. If a broker has not reported the value in its broker configs,
+// readDefault asks it for the configs of topic, which must inherit the default. That is only the fallback, because with
+// ZooKeeper only one broker at a time may get a request for topic configs.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -45,7 +48,8 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 // beginOwnDefaults reads min.insync.replicas from the broker configs of all brokers that responded to the roll call. The
 // returned function waits for the values, which are 0 if a broker does not report them.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
-	// Servers of other vendors may close the connection, so we ask only brokers whose configs have shown their id.
+	// Servers of other vendors may close the connection on this request, so we ask only brokers that have already
+	// confirmed their id through their broker configs.
 	nodes := roll.responded()
 	if i.cluster.IDsDenied() || len(nodes) < 2 { // a single broker always counts as identified
 		nodes = nil
@@ -69,7 +73,8 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 	}
 }
 
-// brokerConfig returns the request for a broker config that is a positive number. Its result is 0 if there is none.
+// brokerConfig returns a request that reads one numeric broker config. The result is 0 if the value is missing or not
+// positive.
 func brokerConfig(name string) request[int32] {
 	return func(ctx context.Context, lease *pool.Lease) (int32, error) {
 		if lease.Node() == kafkawire.NoNode {
@@ -85,9 +90,10 @@ func brokerConfig(name string) request[int32] {
 	}
 }
 
-// highestDefault returns the highest min.insync.replicas that any of the brokers gives a topic without
-// a value of its own. The leader's value counts, and brokers disagree while a rolling restart changes
-// it. A broker that does not respond at all is left to the survey. If another one times out, notSeen says so.
+// highestDefault returns the highest min.insync.replicas that any of the brokers reports for a topic that inherits it.
+// Brokers disagree while a rolling restart changes the default, and any of them may become the leader, whose value
+// applies. notSeen is set if a broker responds to Metadata but times out on the configs. A broker that does not respond
+// at all is skipped, because the survey reports it.
 func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()

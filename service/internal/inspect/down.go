@@ -17,19 +17,20 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// A Roster knows the brokers that belong to a cluster although Metadata does not list them: they are down and still
-// have replicas. It also knows the brokers with a failed disk. Only Metadata of all topics shows both, so a Roster remembers it. It is safe for concurrent use.
+// A Roster tracks the brokers that are down but still have replicas, which Metadata omits from its broker list, and the
+// brokers with a failed disk. Finding either takes Metadata for all topics, which is expensive, so a Roster caches the
+// result. It is safe for concurrent use.
 type Roster struct {
 	cluster *pool.Cluster
 	memory  *reads.Memory
 
 	mu       sync.Mutex
-	members  *members      // of the last successful read
+	members  *members      // the result of the last successful read
 	err      error         // of the last read
-	failedAt []string      // the broker of the last read, if it failed
+	failedAt []string      // the address of the broker at which the last read failed
 	reading  chan struct{} // closed when the read ends; nil if none runs
 	began    time.Time     // of the last read
-	state    string        // of the pool's brokers at that time
+	state    string        // the pool's brokers and whether they were down, when the last read began
 }
 
 // members are the brokers of a cluster at one moment.
@@ -38,23 +39,23 @@ type members struct {
 	running    partitions.Nodes
 	all        map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
 	partitions int                                // of all topics
-	offline    partitions.Nodes                   // brokers with a replica that is offline and does not work
+	offline    partitions.Nodes                   // brokers with an offline replica: they are down or have a failed disk
 	hidden     bool                               // ACLs may hide all replicas of a broker that is down
 }
 
 const (
-	// rosterInterval is how long a read counts while the pool sees no change.
+	// rosterInterval is how long the result of a read stays valid, unless the pool sees a broker change.
 	rosterInterval = time.Minute
-	// rosterRetry is the same for a read that failed.
+	// rosterRetry is how long to wait before repeating a read that failed.
 	rosterRetry = 5 * time.Second
-	// pausePerPartition makes the read for failed disks cost the same in every cluster: one with 200,000 partitions
-	// gets it every 10 minutes.
+	// pausePerPartition scales the pause between checks for failed disks with the size of the cluster, so that the average
+	// load stays constant. A cluster with 200,000 partitions is checked at most every 10 minutes.
 	pausePerPartition = 3 * time.Millisecond
 	// rosterWait is how long callers wait for one read.
 	rosterWait = time.Second
 )
 
-// NewRoster returns a Roster that has read nothing yet. The cluster remains the caller's.
+// NewRoster returns a Roster that has read nothing yet. The caller still owns the cluster, and must close it.
 func NewRoster(cluster *pool.Cluster, memory *reads.Memory) *Roster {
 	return &Roster{cluster: cluster, memory: memory}
 }
@@ -85,7 +86,8 @@ func (r *Roster) Refresh(ctx context.Context) []Gap {
 	return []Gap{gap}
 }
 
-// begin returns the read in progress, or nil. If disks is true, it also reads although no broker has changed.
+// begin starts a read if one is due. It returns a channel that is closed when the current read ends, or nil if none is
+// running. If disks is true, a read is also due when it is time to check for failed disks.
 func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
 	var states []string
 	for _, b := range r.cluster.Brokers() {
@@ -111,7 +113,8 @@ func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
 	return r.reading, r.began
 }
 
-// read sends one request at a time, because the response may have megabytes. After a failure, the next read avoids the broker.
+// read updates the roster from one broker. It doesn't ask a second broker in parallel, because the response may be
+// megabytes long. If the read fails, the next read avoids that broker.
 func (r *Roster) read(before *members, avoid []string) {
 	a := r.memory.NewAccount()
 	defer a.Release()
@@ -133,7 +136,8 @@ func (r *Roster) read(before *members, avoid []string) {
 	r.reading = nil
 }
 
-// readMembers requests all topics only if other brokers run than before, or if replicas have been offline for a while.
+// readMembers reads the members from Metadata for all topics. To save that large request, it returns before if that
+// result still holds and the same brokers are running.
 func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*members, error) {
 	if before != nil && before.holds() && speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		now, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
@@ -164,7 +168,8 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 	return m, m.addFenced(ctx, lease)
 }
 
-// holds reports whether m is probably still true if the same brokers run.
+// holds reports whether m can be reused as long as the same brokers are running. If m has a broker that is down or an
+// offline replica, it expires after rosterInterval.
 func (m *members) holds() bool {
 	allWork := len(m.all) == len(m.running) && m.offline == nil
 	return allWork || time.Since(m.at) < rosterInterval
@@ -204,13 +209,14 @@ func (r *eachTopic) Decode(src []byte, v kafkawire.Version) error {
 // KeepsNoTopics tells package reads that the response needs memory only while it is decoded.
 func (*eachTopic) KeepsNoTopics() {}
 
-// add adds the brokers with replicas of a topic. If coordsvc sees the topic of groups, which has replicas on nearly
-// every broker, we take it that no broker is hidden.
+// add records the brokers that have replicas of a topic. If coordsvc can see __consumer_offsets, which has replicas on
+// nearly every broker, we assume that ACLs hide no broker.
 func (m *members) add(t *kafkawire.MetadataTopic) {
 	m.hidden = m.hidden && t.Name != partitions.Topic(kafkawire.KeyTypeGroup)
 	m.partitions += len(t.Partitions)
 	for i := range t.Partitions {
-		// The brokers of the response are not known yet, so FailedDisks leaves out those that are down.
+		// We don't know yet which brokers are running, so treat every offline replica as a failed disk. FailedDisks later
+		// filters out the brokers that are down.
 		reader := partitions.Reader{Release: partitions.Release{Metadata: namesTopics}, Running: t.Partitions[i].OfflineReplicas}
 		m.offline = insertAll(m.offline, reader.Read(&t.Partitions[i]).OnFailedDisk)
 		for _, node := range t.Partitions[i].Replicas {

@@ -11,12 +11,12 @@ import (
 // a key.
 var ErrNoTopic = errors.New("the cluster has no internal topic yet")
 
-// A WrongPartitionError says that a topic does not have a partition.
+// A WrongPartitionError says that the caller named a partition that the topic does not have.
 type WrongPartitionError struct{ Problem string }
 
 func (e *WrongPartitionError) Error() string { return e.Problem }
 
-// A WrongBrokersError says that a question names a broker that does not run.
+// A WrongBrokersError says that the caller named a broker that is not running.
 type WrongBrokersError struct{ Problem string }
 
 func (e *WrongBrokersError) Error() string { return e.Problem }

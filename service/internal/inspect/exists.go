@@ -20,7 +20,7 @@ type seen [kafkawire.KeyTypeShare + 1]atomic.Bool
 type Absence struct {
 	// Hidden means that the topic may exist, although coordsvc can neither see it nor find a coordinator.
 	Hidden bool
-	// Denied has the keys that Kafka does not allow coordsvc to see. It is only filled if the topic is Hidden.
+	// Denied has the keys that Kafka does not allow coordsvc to see. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
 }
 
@@ -48,7 +48,7 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	return absence, err
 }
 
-// absence is TopicAbsent for the only topic of a view.
+// absence does the work of TopicAbsent for a view that has exactly one topic.
 func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
 	topic := &view.Topics[0]
 	a := &Absence{Hidden: topic.State == Hidden}
@@ -65,8 +65,8 @@ func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Ab
 // confirmTimeout limits the delay that a silent broker adds to a view with a missing topic.
 const confirmTimeout = time.Second
 
-// confirmMissing asks the brokers about each topic that Metadata calls unknown. Some vendors serve keys
-// without such a topic.
+// confirmMissing checks whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
+// some vendors do. If so, it marks the topic as Unlisted.
 func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -79,7 +79,7 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 			continue
 		}
 		topic.State = Unlisted
-		if !view.Redpanda { // which has this gap already
+		if !view.Redpanda { // newView has already added such a gap for Redpanda
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + topic.Name, Topic: topic,
 				Cause: Cause{Text: "the brokers serve " + Plural(topic.KeyType) + ", but do not show this topic"}})
 		}
@@ -89,9 +89,8 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 // probesPerRound is the number of keys after which anyServes checks whether another broker has ended the search.
 const probesPerRound = 100
 
-// anyServes reports whether a broker serves or loads one of the keys, or lists any key. If none does,
-// it also returns the keys that Kafka denies. No key can stand for the others, because ACLs and
-// leaders differ by key.
+// anyServes reports whether any broker serves or is loading one of the keys, or lists any key. If none does, it also
+// returns the keys that Kafka denies. It probes every key rather than a sample, because ACLs and leaders differ by key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, keys []string) (bool, map[string]kafkawire.ErrorCode) {
 	if !Listable(topic.KeyType) {
 		return false, nil

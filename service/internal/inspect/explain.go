@@ -57,37 +57,42 @@ type Explanation struct {
 	// DescriptionNotSeen says why, or what the description lacks.
 	Description        *Description
 	DescriptionNotSeen *Gap
-	// CommitsNotSeen is the gap because of which Serving may really be CommitsFail.
+	// CommitsNotSeen says why coordsvc could not check whether commits work. If set, Serving may really be CommitsFail.
 	CommitsNotSeen *Gap
-	// SettingsNotSeen is the gap that an outage of ZooKeeper causes, whatever the finding is.
+	// SettingsNotSeen says that the topic configs could not be read, usually because ZooKeeper is down. It can accompany
+	// any finding.
 	SettingsNotSeen *Gap
-	// TopicNotSeen is the gap because of which a topic that seems to be missing may exist.
+	// TopicNotSeen says why coordsvc could not check whether the topic exists. If set, TopicMissing may be wrong.
 	TopicNotSeen *Gap
-	// AddressNotSeen is the gap because of which NotServing may really be an address that leads to another broker.
+	// AddressNotSeen says why coordsvc could not verify the coordinator's address. If set, NotServing may only mean that
+	// the address leads to another broker.
 	AddressNotSeen *Gap
-	// AtCoordinator is for the finding PartitionsChanged. It is the finding that the coordinator alone gives, or "".
+	// AtCoordinator is set only with PartitionsChanged. It is the finding from asking the coordinator that Kafka named, or
+	// "" if coordsvc did not ask it.
 	AtCoordinator Finding
-	// OnlyPinged means that the coordinator responds, but has no request that shows whether it serves the key.
+	// OnlyPinged means that the coordinator responds, but coordsvc could not check whether it serves the key.
 	OnlyPinged bool
 
-	// MissingACL is for the finding NotAllowed. Denial is Kafka's code for the key, if Found is nil.
+	// MissingACL is the permission that coordsvc lacks if the finding is NotAllowed. Denial is the error code with which
+	// Kafka denied the key, and is set only if Found is nil.
 	MissingACL ACL
 	Denial     kafkawire.ErrorCode
 	// Factor and Brokers are the topic's configured replication factor and the number of
 	// brokers that can get a replica, if the finding is TopicCannotBeCreated.
 	Factor  int32
 	Brokers int
-	// StoppedNotSeen says that Brokers lacks stopped brokers, although they can get a replica.
+	// StoppedNotSeen means that Brokers may be too low: KRaft can place replicas on stopped brokers, but this Kafka
+	// version doesn't list them.
 	StoppedNotSeen bool
 	// Coordinator has the state of the coordinator, if it is the cause of the finding Unreachable or NotChecked.
 	Coordinator partitions.Broker
 
-	response partitions.Response // of the leader, about the whole partition
+	response partitions.Response // what the leader's response says about the key's whole partition
 }
 
 const (
-	// settleAttempts is how often Explain reads the cluster if the leader of a partition is
-	// not the coordinator of its keys. Leaders move within a second.
+	// settleAttempts is how many times Explain reads the cluster while a key's coordinator differs from the leader of its
+	// partition. If the leader is only moving, the two agree again within a second.
 	settleAttempts = 4
 	settlePause    = 500 * time.Millisecond
 )
@@ -99,7 +104,7 @@ type Question struct {
 	LookUp  LookUp
 	// MaySee reports whether the caller may see the name of another key. Nil allows all names.
 	MaySee func(key string) bool
-	// Caller is the same for all questions with the same MaySee. It may be "".
+	// Caller identifies the caller, so questions with the same Caller must have the same MaySee. It may be "".
 	Caller string
 	// MaySeeTopic reports whether the caller may see the name of a user's topic. Nil allows all names.
 	MaySeeTopic func(topic string) bool
@@ -113,7 +118,8 @@ func (q *Question) detail() detail {
 	return how
 }
 
-// MaxDetailed is the maximum number of keys in a Question whose descriptions have members and similar keys.
+// MaxDetailed is the most keys that a Question may have and still get group members and similar keys in its
+// descriptions.
 const MaxDetailed = 20
 
 // Explain finds out whether each key has a coordinator that serves it, and if not, why.
@@ -141,7 +147,7 @@ func (i *Inspector) Explain(ctx context.Context, q Question) ([]Explanation, err
 			i.askOtherCoordinators(ctx, view, all, q.detail())
 			return all, nil
 		}
-		for n := range all { // a leader may only be moving
+		for n := range all { // there was no time to look again, so we can't rule out a moving leader
 			if all[n].Finding == PartitionsChanged {
 				all[n].Finding = NotChecked
 			}
@@ -186,7 +192,7 @@ func (i *Inspector) explain(ctx context.Context, view *View, q Question) ([]Expl
 	return all, nil
 }
 
-// setFinding also names the ACL that a denied key lacks.
+// setFinding sets the finding. For NotAllowed, it also records the ACL that coordsvc lacks.
 func (e *Explanation) setFinding(f Finding) {
 	e.Finding = f
 	if f == NotAllowed {
@@ -194,8 +200,8 @@ func (e *Explanation) setFinding(f Finding) {
 	}
 }
 
-// addHealth records what the coordinator said about the key's partition. If that is all it takes to commit, the key
-// stays Serving.
+// addHealth records the coordinator's response in the topic, and then checks the health of the key's partition. It
+// changes Serving to CommitsFail if the partition cannot accept commits.
 func (e *Explanation) addHealth(view *View) {
 	if view.noConfigs.Failed {
 		e.SettingsNotSeen = view.gap(GapPartitions, GapMinInSync)
@@ -250,7 +256,7 @@ func compare(p *partitions.Partition, c *Found) Finding {
 	case p.Leader == kafkawire.NoNode:
 		return NoLeader
 	case c.ErrorCode != kafkawire.ErrNone && c.ErrorCode != kafkawire.ErrCoordinatorNotAvailable:
-		return NotServing // another number of partitions does not cause this error
+		return NotServing // a changed partition count would not cause this error
 	case c.ErrorCode != kafkawire.ErrNone, c.NodeID != p.Leader:
 		return PartitionsChanged
 	default:

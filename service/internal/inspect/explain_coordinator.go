@@ -30,13 +30,14 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 	wait.Wait()
 }
 
-// askOtherCoordinators asks the coordinators that do not lead the partitions of their keys. The findings remain.
+// askOtherCoordinators asks the coordinators of the keys with the finding PartitionsChanged. It stores the results in
+// AtCoordinator, and leaves Finding unchanged.
 func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	asked := make([]Explanation, len(all))
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // the coordinator has it in another partition
+			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // no Partition: the coordinator uses another one
 		}
 	}
 	i.askCoordinators(ctx, view, asked, how)
@@ -54,7 +55,8 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 		return nil, probeAll(ctx, lease, t, withFinding(all, ""))
 	})
 	open := withFinding(all, "")
-	if errors.Is(err, errUnanswered) && len(open) < len(all) { // it has answered for other keys, so there are just too many
+	// If the coordinator answered for some keys, it isn't silent. There were just too many keys for the time.
+	if errors.Is(err, errUnanswered) && len(open) < len(all) {
 		err = context.DeadlineExceeded
 	}
 	state := i.note(view, node, err)
@@ -86,8 +88,9 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	}
 }
 
-// askShareCoordinator is for keys whose lookup has just succeeded, so coordsvc has CLUSTER_ACTION. It sends made-up keys
-// of the same partitions, because the topics of the keys may not exist.
+// askShareCoordinator checks whether a share coordinator serves the partitions of the keys. That needs CLUSTER_ACTION,
+// which the successful lookup has just proven. It sends made-up keys from the same partitions, because the topics that
+// the real keys name may not exist.
 func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
@@ -114,10 +117,11 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 	return slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Finding != f })
 }
 
-// probeAll asks a coordinator whether it serves the keys. It loads and serves whole partitions, so one key of
-// each is enough, unless its code concerns only that key.
+// probeAll asks a coordinator whether it serves the keys. A coordinator loads and serves whole partitions, so probeAll
+// sends one key per partition. It probes the other keys only if that key's error code says nothing about the partition.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	if !Listable(t) { // the probe of a share partition cannot tell a silent broker from a waiting commit
+	// A share probe also times out behind a pending commit, so only a ping shows whether the broker is silent.
+	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}
 	var first []*Explanation
@@ -147,7 +151,7 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 	return err
 }
 
-// probeEach sets the findings of the keys that get a code.
+// probeEach probes every key, and sets the finding of each key for which the coordinator returns a code.
 func probeEach(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) ([]kafkawire.ErrorCode, error) {
 	codes, err := probe(ctx, lease, t, keysOfAll(all))
 	for n, code := range codes {
@@ -179,7 +183,8 @@ func findingOf(code kafkawire.ErrorCode) Finding {
 	}
 }
 
-// ping checks that a coordinator responds. With Kafka before 0.10, only the connection shows this.
+// ping checks only that a coordinator responds, and marks the keys as Serving and OnlyPinged. Before Kafka 0.10 it sends
+// no request, and takes the open connection as proof.
 func ping(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
 	if speaks(lease, kafkawire.APIKeyMetadata, 1) { // v0 would list all topics
 		if err := lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse)); err != nil {
@@ -188,7 +193,7 @@ func ping(ctx context.Context, lease *pool.Lease, all []*Explanation) error {
 	}
 	for _, e := range all {
 		e.Finding, e.OnlyPinged = Serving, true
-		e.response = partitions.Serves // as far as it can tell
+		e.response = partitions.Serves // assumed, because a ping shows nothing more
 	}
 	return nil
 }

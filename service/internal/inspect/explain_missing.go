@@ -30,8 +30,8 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// Each broker uses its own settings. If the caller may not read them, the reason
-	// remains open.
+	// Read the replication factor from the broker configs of any one broker, although brokers may differ. If coordsvc may
+	// not read them, the finding stays TopicMissing.
 	type facts struct {
 		factor  int32
 		brokers int
@@ -51,9 +51,8 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	return e
 }
 
-// registered returns the number of brokers that are registered with KRaft, which also places
-// replicas on those that do not run. It returns 0 if the broker does not list them: before
-// Kafka 4.0, and with ZooKeeper.
+// registered returns the number of brokers that are registered with KRaft. That includes stopped brokers, because KRaft
+// also places replicas on them. It returns 0 before Kafka 4.0 and with ZooKeeper, where brokers don't report this.
 func registered(ctx context.Context, lease *pool.Lease) int {
 	const withFenced kafkawire.Version = 2
 	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {

@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// OtherType returns the type with which people confuse a listable type.
+// OtherType returns the key type that a user may have meant instead: transaction for group, and group otherwise.
 func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	if t == kafkawire.KeyTypeGroup {
 		return kafkawire.KeyTypeTransaction
@@ -16,8 +16,9 @@ func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
 	return kafkawire.KeyTypeGroup
 }
 
-// checkOtherType sets Description.OtherType for keys that do not exist. It asks every broker, because a lookup could
-// create the other internal topic. A caller with a filter learns nothing, because the filter is for one type.
+// checkOtherType sets Description.OtherType for each key that does not exist with the requested type, but does with the
+// other type. It asks every broker, because looking up the coordinator could create the other internal topic. It does
+// nothing if q.MaySee is set, because that filter covers only the requested type.
 func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explanation, q Question) {
 	var absent []int
 	for n, e := range all {
@@ -40,12 +41,12 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	}
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
-		asked, _ := askBehind(ctx, i.cluster, view, node, ask) // after an error, only the hint is missing
+		asked, _ := askBehind(ctx, i.cluster, view, node, ask) // ignore errors, because this is only a hint
 		return asked
 	}) {
 		for k, e := range asked {
 			if e.Description != nil && e.Description.Exists {
-				all[absent[k]].Description = &Description{OtherType: true} // a new one, because keys can share the old one
+				all[absent[k]].Description = &Description{OtherType: true} // replace it, because keys can share a Description
 			}
 		}
 	}

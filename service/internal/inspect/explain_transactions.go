@@ -12,11 +12,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file finds transactions that do not end. Every healthy transaction holds offsets for a moment, and passes
-// through PrepareCommit. So these states count only if they last.
+// This file finds stuck transactions. Every healthy transaction keeps offsets pending for a moment, and passes through
+// PrepareCommit, so these states are a problem only if they persist.
 
 const (
-	// A state must last for mustLast. If the call has little time left, minLast is enough.
+	// mustLast is how long a state must persist to count as stuck. A call that is short of time waits less, but at least
+	// minLast.
 	mustLast = 2 * time.Second
 	minLast  = 500 * time.Millisecond
 	// firstPause is the time between the first two looks. Each further pause is twice as long.
@@ -30,11 +31,11 @@ func lastingGap(t kafkawire.KeyType, why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
-// A look asks a coordinator about keys, and returns those whose state lasts so far. With an error, it returns those
-// that it could not clear.
+// A look asks a coordinator about keys once, and returns the keys that still seem stuck. On an error, it also returns
+// the keys that it could not check.
 type look func(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error)
 
-// checkTransactions sets Description.Blocked.
+// checkTransactions sets Description.Blocked for the keys that have a stuck transaction.
 func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation) {
 	t := view.Topics[0].KeyType
 	tooMany := lastingGap(t, tooManyGroups)
@@ -68,7 +69,8 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// lasting repeats a look until no key is left, or the state has lasted. It has no connection during the pauses.
+// lasting repeats a look until no key seems stuck or enough time has passed, and returns the keys that are still stuck.
+// It releases the connection during the pauses.
 func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation, look look) ([]*Explanation, error) {
 	window := mustLast
 	if deadline, ok := ctx.Deadline(); ok {
@@ -93,7 +95,8 @@ func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation
 // isEnding reports whether the coordinator has decided a transaction, and has yet to write its markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the look at transactional ids. Another start time means another transaction.
+// stillEnding is the look for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
+// PrepareAbort. An id whose start time has changed has begun a new transaction, so it isn't stuck.
 func stillEnding(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
 	for some := range slices.Chunk(distinctKeys(open), describedPerRequest) {

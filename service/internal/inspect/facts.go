@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// AllKeyTypes are in the order in which responses list them.
+// AllKeyTypes has every key type, in the order in which coordsvc's responses list them.
 var AllKeyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
 
 // Facts are everything that a verdict needs. [Inspector.Facts] reads the view and the quorum, which say
@@ -31,16 +31,17 @@ type Facts struct {
 	TopicsNotSeen Cause
 	Visibility    map[int32]Visibility
 	Moves         Moves
-	// DefaultsNotSeen is not zero if a broker may have a higher default for min.insync.replicas than the topics show.
+	// DefaultsNotSeen says why a broker's default for min.insync.replicas could not be read. If it is set, the real value
+	// may be higher than the topics show.
 	DefaultsNotSeen Cause
-	// Resizes has an entry for each internal topic that exists, if brokers may stop.
+	// Resizes has an entry for each internal topic that exists. It is empty unless the call names brokers to stop.
 	Resizes []Resize
 	// AddressProblems may be why coordsvc could not check a broker.
 	AddressProblems []AddressProblem
 
 	snapshot    *snapshot              // nil until a fact needs one
 	ownDefaults func() map[int32]int32 // see beginOwnDefaults
-	fenced      []int32                // only if a node that is not listed follows the quorum
+	fenced      []int32                // fenced brokers; read only if Metadata omits a quorum observer
 }
 
 // Facts reads the quorum and the internal topics of all key types. On a slow link, every request that waits for
@@ -72,7 +73,8 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	return f, nil
 }
 
-// readSmallView returns nil if the broker would have to list all topics, because calls share that read as a snapshot.
+// readSmallView reads a view by requesting the internal topics by name. It returns nil if the broker is too old for
+// that. The caller then uses a snapshot of all topics, which concurrent calls can share.
 func readSmallView(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
 		return nil, nil //nolint:nilnil // the caller then takes the view of a snapshot
@@ -88,14 +90,15 @@ func (view *View) clone() *View {
 	return &c
 }
 
-// Complete surveys all running brokers, and reads the topics of users. brokers are those that may stop.
-// counted returns the brokers whose keys of a topic the survey counts.
+// Complete adds the remaining facts to f: it surveys all running brokers, and reads the user topics. brokers are the
+// brokers that may stop. For each internal topic, counted selects the brokers whose keys are counted.
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) partitions.Nodes, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
 	var raised []int32
 	if len(brokers) > 0 && !f.Redpanda {
-		if !f.ZooKeeper.Failed { // a broker that has missed the creation of a topic would try to create it
+		// Skip these lookups while ZooKeeper is down: a broker that missed a topic's creation would try to create it.
+		if !f.ZooKeeper.Failed {
 			survey.Go(func() { f.Resizes = i.resizes(ctx, f.View, lookUp) })
 		}
 		raised = i.readUserTopics(ctx, f, brokers)
@@ -120,7 +123,8 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 // memoryPerTopic is what readUserTopics allocates for each topic, in bytes.
 const memoryPerTopic = 128
 
-// readUserTopics returns min.insync.replicas for each topic of the view, which the survey still reads.
+// readUserTopics fills in the user topics of f, with their configs, visibility and reassignments. It returns the final
+// min.insync.replicas of each internal topic instead of storing it, because the survey is still reading f.Topics.
 func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int32) (internal []int32) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -171,7 +175,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	return internal
 }
 
-// agreedSettings is settings, with the highest default of any broker for topics that inherit their minimum.
+// agreedSettings is like settings, but a topic that inherits min.insync.replicas gets the highest default of any broker.
 func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []string, internal <-chan brokerDefault) (_ []Settings, defaultsNotSeen Cause) {
 	list := i.settings(ctx, f, topics)
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file turns the error of a request into the cause of a gap. states.go decides what it says about the broker.
+// This file turns the error of a request into the cause of a gap. states.go decides what the error means for the broker.
 
 // failed returns the cause of a gap that a failed request leaves.
 func failed(err error) Cause {
@@ -51,7 +51,7 @@ func timedOut(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) || pool.KindOf(err) == pool.Timeout
 }
 
-// isPlainTimeout reports whether a request timed out although neither a quota nor a lane held it back.
+// isPlainTimeout reports whether a request timed out for a reason other than a Kafka quota or a [pool.OverdueError].
 func isPlainTimeout(err error) bool {
 	return timedOut(err) && !isThrottled(err) && !failed(err).Overdue
 }

@@ -1,20 +1,20 @@
 package inspect
 
-// A Gap is a fact that coordsvc could not see.
+// A Gap is a fact that coordsvc could not check.
 type Gap struct {
 	Kind GapKind
 	// Fact names the fact, such as "groups of broker 2".
 	Fact  string
 	Cause Cause
-	// Topic and Brokers are nil if the gap is not limited to some of them.
+	// Topic and Brokers narrow the gap to one topic and to some brokers. Nil means no such limit.
 	Topic   *Topic
 	Brokers []int32
 }
 
-// String returns the entry of not_seen.
+// String formats the gap as an entry of the API field not_seen.
 func (g Gap) String() string { return g.Fact + ": " + g.Cause.Text }
 
-// A GapKind is a value of Gap.kind in the API, which describes them.
+// A GapKind classifies a gap. The API documents the values at Gap.kind.
 type GapKind string
 
 // The kinds of gaps.
@@ -43,13 +43,13 @@ type Cause struct {
 	MissingACL ACL // zero if no ACL helps
 	// Failed reports that a request failed, so another attempt may show the fact.
 	Failed bool
-	// Overdue reports that a broker owes a response, so a longer timeout does not help. ZooKeeper and Final are
-	// those of [pool.OverdueError].
+	// Overdue reports that a broker has yet to answer an earlier request, so a longer timeout does not help. ZooKeeper and
+	// Final are copied from [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
 
-	late, throttled bool // the request timed out, and a quota was the cause
+	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
 	loading         bool // the broker is still loading its keys
-	unserved        bool // it has returned the keys of all partitions that it serves
+	unserved        bool // the broker returned its list, but refuses some partitions that it leads
 	unlisted        bool // the broker never lists the keys
 }
 

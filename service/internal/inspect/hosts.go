@@ -16,13 +16,14 @@ import (
 // Hosts are the nodes with replicas. Such a node is a broker, even if Metadata does not list it: it is down, or it
 // lacks the listener of coordsvc.
 type Hosts struct {
-	// All have any replica, InSync one that is in sync, and FailedDisks one in a log directory that has failed.
+	// All are the nodes with any replica, InSync are those with an in-sync replica, and FailedDisks are those with a
+	// replica in a failed log directory.
 	All, InSync, FailedDisks partitions.Nodes
-	// Working have an in-sync replica of a partition that has a leader.
+	// Working are the nodes with an in-sync replica of a partition that has a leader.
 	Working partitions.Nodes
 }
 
-// add keeps the lists sorted.
+// add records the nodes that have replicas of p, and keeps the lists sorted.
 func (h *Hosts) add(p *partitions.Partition) {
 	h.All = insertAll(h.All, p.Replicas)
 	h.InSync = insertAll(h.InSync, p.InSync)
@@ -32,7 +33,7 @@ func (h *Hosts) add(p *partitions.Partition) {
 	h.FailedDisks = insertAll(h.FailedDisks, p.OnFailedDisk)
 }
 
-// maxMembers limits the brokers that we take from the replicas.
+// maxMembers limits how many broker ids we collect from the replica lists in Metadata.
 const maxMembers = 2000
 
 func insertAll(sorted, nodes []int32) []int32 {
@@ -69,7 +70,8 @@ func (i *Inspector) beginSnapshot(ctx context.Context, first firstResponse, bega
 
 var errNoCurrentSnapshot = errors.New("only a broker that is not up to date has listed the topics")
 
-// currentSnapshot returns a snapshot from a source, if there is one. Calls share snapshots, also those of beginSnapshot.
+// currentSnapshot returns a snapshot that came from a source, or from any broker if there are no sources. A shared
+// snapshot, such as the one from beginSnapshot, may come from a broker that is not a source, and is then read again.
 func (i *Inspector) currentSnapshot(ctx context.Context, roll *rollCall, began time.Time) (*snapshot, error) {
 	for attempt := range maxAttempts {
 		s, err := i.snapshot(ctx, roll.sources, began)
@@ -84,7 +86,7 @@ func (i *Inspector) currentSnapshot(ctx context.Context, roll *rollCall, began t
 	return nil, errNoCurrentSnapshot
 }
 
-// ReadHosts fills f.Hosts. It reads all topics, unless the facts have them.
+// ReadHosts fills f.Hosts. It reads Metadata for all topics, unless f already has a snapshot.
 func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 	if f.snapshot == nil {
 		s, err := i.currentSnapshot(ctx, f.roll, f.began)
@@ -98,7 +100,8 @@ func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 	return nil
 }
 
-// CheckObservers sets f.HostsNotSeen. It needs [Inspector.ReadHosts].
+// CheckObservers sets f.HostsNotSeen if one of the nodes looks like a mere quorum observer, but may be a broker whose
+// replicas are hidden by ACLs. Call [Inspector.ReadHosts] first.
 func (i *Inspector) CheckObservers(ctx context.Context, f *Facts, nodes []int32) {
 	if !f.snapshot.authorizer || !slices.ContainsFunc(nodes, f.OnlyObserves) {
 		return
@@ -119,8 +122,8 @@ func (f *Facts) OnlyObserves(node int32) bool {
 	return slices.Contains(f.Quorum.observers, node) && !slices.Contains(f.Quorum.Voters, node) && !f.IsBroker(node)
 }
 
-// findFenced tells a broker that is starting from a controller without a vote, from Kafka 4.0 on. Both follow the
-// quorum, and Metadata lists neither.
+// findFenced sets f.fenced, which distinguishes a starting broker from a non-voting controller. The two look alike,
+// because both follow the quorum and Metadata lists neither. It needs Kafka 4.0 or later.
 func (i *Inspector) findFenced(ctx context.Context, f *Facts) {
 	if !slices.ContainsFunc(f.Quorum.observers, func(node int32) bool { return !slices.Contains(f.Brokers, node) }) {
 		return

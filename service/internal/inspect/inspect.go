@@ -53,8 +53,8 @@ import (
 type Inspector struct {
 	cluster    *pool.Cluster
 	seen       seen
-	mayProbe   [kafkawire.KeyTypeShare + 1]atomic.Bool // Kafka allowed the last made-up key
-	kraft      atomic.Bool                             // a broker does not use ZooKeeper
+	mayProbe   [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: Kafka allowed the last request for a made-up key
+	kraft      atomic.Bool                             // a broker has shown that it runs in KRaft mode
 	searches   searches
 	quorumWait quorumWait
 
@@ -64,10 +64,10 @@ type Inspector struct {
 	stored    *reads.Shared[int32, []string] // names of topics, by broker
 }
 
-// New returns an Inspector. The cluster remains the caller's.
+// New returns an Inspector. The caller still owns the cluster, and must close it.
 func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, reads.Unlimited()) }
 
-// NewWithin is New with a limit for the responses of shared reads.
+// NewWithin is like New, but counts the responses that calls share against the memory limit m.
 func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 	return &Inspector{
 		cluster:   cluster,

@@ -21,18 +21,18 @@ type Key struct {
 	Type  string // of a group, such as "consumer"; "" if the broker's release does not return it
 }
 
-// Keys are those that one broker coordinates.
+// Keys holds the keys that one broker coordinates.
 type Keys struct {
 	Node int32
 	List []Key // sorted by ID
 	// Incomplete says why the list may lack keys. It is zero if the list is complete.
 	Incomplete Cause
 
-	doubts   []Gap // the list may be that of another broker
+	doubts   []Gap // set if the list may have come from another broker
 	notAsked bool  // coordsvc may not ask whether the broker serves its partitions
 }
 
-// cut reports whether the broker did not return its whole list. Keys that ACLs hide do not count.
+// cut reports whether the broker did not return its whole list. A missing ACL or mayBeStarting doesn't count as cut.
 func (k *Keys) cut() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
@@ -43,7 +43,7 @@ var mayBeStarting = Cause{Text: "the list is empty, and this Kafka version doesn
 type listID struct {
 	node    int32
 	keyType kafkawire.KeyType
-	// loadingOnly is for a list without keys, which only says whether the broker is loading.
+	// loadingOnly marks a request that only checks whether the broker is loading, and returns no keys.
 	loadingOnly bool
 }
 
@@ -75,12 +75,13 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 // loadingPause is the time between two requests to a broker that loads its keys.
 const loadingPause = 250 * time.Millisecond
 
-// keysOf repeats the request while the broker loads its keys. A list lacks the partitions that the broker does not
-// serve, without an error. In the first second after its start, these are all. So keysOf asks for each partition.
+// keysOf lists the keys of one broker, and retries while the broker is loading. A broker silently omits the keys of
+// partitions that it does not serve, which in its first second means all keys. So keysOf also asks the broker whether it
+// serves each partition that it leads.
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
-	verified := !topic.leads(node) // before the list was requested
+	verified := !topic.leads(node) // true once no partition is left to check before the next list
 	for {
 		var why Cause
 		var late bool
@@ -92,7 +93,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		asking.Wait()
 		switch {
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
-			return keys // what the broker returned before the deadline says more
+			return keys // the previous attempt's result is more useful than a timeout
 		case err != nil:
 			keys.Incomplete = Cause{Text: i.stateAfter(view, node, err).Cause, unlisted: pool.KindOf(err) == pool.Unsupported}
 			return keys
@@ -106,7 +107,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		keys.List = l.keys
 		final := keys.checkServing(topic, why, l.loading)
 		verified = !final && keys.Incomplete == (Cause{})
-		mayBeOlder := len(l.keys) == 0 || late // than the moment at which the broker began to serve
+		mayBeOlder := len(l.keys) == 0 || late // the list may predate the moment when the broker began to serve
 		if final || verified && !mayBeOlder {
 			return keys
 		}
@@ -117,8 +118,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets why a list may lack the keys of a partition. why is the result of askLeader. If final is true,
-// another attempt gives the same result.
+// checkServing sets k.Incomplete if the list may lack the keys of a partition. why is the result of askLeader. It
+// returns true if another attempt would give the same result.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)
@@ -138,7 +139,7 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 		return false
 	case why == Cause{}:
 		k.Incomplete = Cause{Text: "it leads " + topic.Names(refused) + ", but does not serve " + english.Form(len(refused), "it", "them"), unserved: true}
-	case len(k.List) > 0: // at least the broker has started
+	case len(k.List) > 0: // we can't check the partitions, but the broker has started, so accept its list
 	case k.notAsked:
 		k.Incomplete = why
 		k.Incomplete.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
@@ -148,7 +149,7 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 	return true
 }
 
-// Plural returns the name of the keys of a type.
+// Plural returns the plural noun for keys of a type, such as "groups".
 func Plural(t kafkawire.KeyType) string {
 	if t == kafkawire.KeyTypeTransaction {
 		return "transactional ids"

@@ -22,7 +22,7 @@ type PlacedKey struct {
 // A Listing has the keys of some brokers. It never changes. It does not copy the brokers' lists, so
 // concurrent calls need memory only for their pages.
 type Listing struct {
-	// Began is before all requests to Kafka that the listing comes from.
+	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
 	Gaps  []Gap
 	// Incomplete reports that a broker did not return its whole list, or that a selected partition has no leader.
@@ -33,11 +33,11 @@ type Listing struct {
 	lists   []Keys
 }
 
-// From returns the keys whose name is first or sorts after it, by name. A key that moves can be in the
-// lists of two brokers, and appears once.
+// From returns the keys in order of their names, starting at first. A key that is moving can be in the lists of two
+// brokers, but is returned only once.
 func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	return func(yield func(PlacedKey) bool) {
-		var rests []Keys // not empty, and sorted by their first keys
+		var rests []Keys // the unread part of each list; none is empty, and they are sorted by first key
 		add := func(rest Keys) {
 			if len(rest.List) == 0 {
 				return
@@ -85,7 +85,8 @@ func (l *Listing) Stateless() []Gap {
 	return []Gap{l.topic.keysGap("of "+english.Brokers(nodes), why, nodes...)}
 }
 
-// Bytes estimates the memory of the listing. A key keeps its row and its part of the broker's response.
+// Bytes estimates the memory that the listing uses. Each key costs one Key struct, plus its part of the broker's
+// response, which its strings keep in memory.
 func (l *Listing) Bytes() (n int64) {
 	const row, restOfResponse = 48, 16
 	for _, of := range l.lists {

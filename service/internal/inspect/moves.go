@@ -11,7 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Moves are the reassignments in progress. Metadata doesn't tell a replica that they add from one that has fallen behind.
+// Moves are the reassignments in progress. We need them because in Metadata, a replica that a reassignment is adding
+// looks the same as a replica that has fallen behind.
 type Moves struct {
 	ByTopic map[string]map[int32]kafkawire.Reassignment
 	// NotSeen is zero if the list is complete, or if the Kafka version has no such list.
@@ -24,7 +25,7 @@ type replica struct {
 	partition, node int32
 }
 
-// laggingReplicas returns up to limit replicas that are not in sync, and that keep accepts.
+// laggingReplicas returns up to limit out-of-sync replicas for which keep returns true.
 func laggingReplicas(topics []kafkawire.MetadataTopic, limit int, keep func(replica) bool) (list []replica) {
 	for _, t := range topics {
 		for _, p := range t.Partitions {
@@ -41,7 +42,8 @@ func laggingReplicas(topics []kafkawire.MetadataTopic, limit int, keep func(repl
 	return list
 }
 
-// moves asks the controller only if a replica lags, and only once for a snapshot.
+// moves returns the reassignments in progress. It asks the controller only if a replica is out of sync, and caches the
+// result in the snapshot.
 func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 	s := f.snapshot
 	lags := laggingReplicas(s.Topics, 1, func(replica) bool { return true }) != nil
@@ -65,14 +67,15 @@ func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 	return *s.moves
 }
 
-// addEnded adds the reassignments that ended between the snapshot and the list of reassignments. Their new replicas
-// have since caught up. If very many replicas lag, a broker is catching up, and a second look would change nothing.
+// addEnded adds the reassignments that finished after the snapshot was taken, but before moves was read. Otherwise their
+// new replicas would seem to lag. It finds them by reading Metadata again, except when very many replicas lag: then a
+// broker is catching up, and a second read would change nothing.
 func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	const (
 		tooMany   = 1000
 		witnesses = 3
 	)
-	// The brokers learn of the end after the controller, and busy brokers even later.
+	// Wait a moment first, because brokers learn later than the controller that a reassignment has finished.
 	spreading := min(max(100*time.Millisecond, 3*f.pace().ask), 500*time.Millisecond)
 	open := laggingReplicas(f.snapshot.Topics, tooMany, func(r replica) bool {
 		mayBeNamed := f.version >= namesTopics || !IsInternal(r.topic)
@@ -118,8 +121,8 @@ func (m *metadata) hasCaughtUp(r replica) bool {
 	})
 }
 
-// addMoves tells the internal topics which of their replicas are still being copied. It asks only if that can
-// decide whether a partition has a second copy.
+// addMoves records which replicas of the internal topics a reassignment is still copying. It asks the controller only if
+// a partition has several replicas but just one in sync, because only then can the result affect LacksReplicas.
 func (i *Inspector) addMoves(ctx context.Context, view *View) {
 	inDoubt := func(t Topic) bool {
 		return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return len(p.InSync) == 1 && len(p.Replicas) > 1 })
@@ -129,7 +132,7 @@ func (i *Inspector) addMoves(ctx context.Context, view *View) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, view.pace().enoughForRequest())
 	defer cancel()
-	moves, _ := i.readMoves(ctx, view) // after an error, only a warning is missing
+	moves, _ := i.readMoves(ctx, view) // ignore errors, because the result is only used for a warning
 	view.setMoves(moves)
 }
 

@@ -28,7 +28,7 @@ func (f *Facts) lacksListener(node int32) bool {
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
-// MayReturn reports whether a broker that Metadata does not list may be starting.
+// MayReturn reports whether some broker that Metadata omits might be starting up.
 func (f *Facts) MayReturn() bool {
 	absent := func(node int32) bool { return !slices.Contains(f.Brokers, node) }
 	return f.Quorum.NotSeen.Failed || slices.ContainsFunc(slices.Concat(f.Hosts.All, f.Quorum.observers, f.Quorum.Lagging), absent)
@@ -41,8 +41,8 @@ func (view *View) HasReplica(node int32) bool {
 	})
 }
 
-// CheckNode returns an error unless the node is a running broker or a controller. While the quorum is
-// silent, any other node may be a controller. For a node that Metadata does not list, it needs f.Hosts.
+// CheckNode returns an error unless the node is a running broker or a controller. If the request for the quorum failed,
+// it also accepts unknown nodes, because they may be controllers. f.Hosts must be filled if Metadata omits the node.
 func (f *Facts) CheckNode(node int32) error {
 	valid := "running brokers: " + english.And(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
@@ -69,8 +69,8 @@ func (f *Facts) CheckNode(node int32) error {
 	}
 }
 
-// NodesAt returns the running brokers and the controllers that advertise a host, given as host or host:port.
-// If none has this name, it returns those whose name begins with its labels.
+// NodesAt returns the running brokers and the controllers that advertise a host, given as host or host:port. Without an
+// exact match, it accepts a short name, so that "kafka-1" finds "kafka-1.example.com".
 func (f *Facts) NodesAt(given string) []int32 {
 	host, port, err := net.SplitHostPort(given)
 	if err != nil {
@@ -98,7 +98,7 @@ func (f *Facts) NodesAt(given string) []int32 {
 
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ".") }
 
-// NodeAt returns the only node of NodesAt, or an error that lists the valid addresses.
+// NodeAt is like NodesAt, but expects exactly one node. Otherwise it returns an error that lists the valid addresses.
 func (f *Facts) NodeAt(host string) (int32, error) {
 	switch nodes := f.NodesAt(host); len(nodes) {
 	case 1:
@@ -113,7 +113,7 @@ func (f *Facts) NodeAt(host string) (int32, error) {
 	}
 }
 
-// listAddresses returns one address of each of the nodes, or of all nodes.
+// listAddresses formats one address per node for an error message. If nodes is nil, it lists all nodes.
 func (f *Facts) listAddresses(nodes []int32) string {
 	all := slices.Concat(f.addresses, f.Quorum.addresses)
 	slices.SortStableFunc(all, func(a, b kafkawire.MetadataBroker) int { return int(a.NodeID) - int(b.NodeID) })
@@ -123,12 +123,12 @@ func (f *Facts) listAddresses(nodes []int32) string {
 			texts = append(texts, fmt.Sprintf("%s (%d)", net.JoinHostPort(a.Host, decimal(a.Port)), a.NodeID))
 		}
 	}
-	const maxListed = 50 // a gRPC status has a few kilobytes
+	const maxListed = 50 // a gRPC status is limited to a few kilobytes
 	return english.Some(texts, maxListed, len(texts))
 }
 
-// BrokersOf returns the running brokers of a rack, or an error that lists the valid racks. The letter
-// case matters only if two racks differ in nothing else.
+// BrokersOf returns the running brokers of a rack, or an error that lists the valid racks. It ignores case, unless two
+// rack names differ only in case.
 func (view *View) BrokersOf(rack string) ([]int32, error) {
 	byRack := map[string][]int32{}
 	var racks []string

@@ -11,7 +11,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// probe is [pool.Lease.Probe], also for the empty transactional id.
+// probe is like [pool.Lease.Probe], but also handles the empty transactional id, by sending likeEmpty in its place.
 func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if t == kafkawire.KeyTypeTransaction {
 		keys = slices.Clone(keys)
@@ -22,12 +22,13 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout limits the wait for a share coordinator. It refuses a key immediately. But if it serves the key, it
-// responds only after the earlier writes to the partition, and these may wait for a dead replica.
+// shareTimeout limits the wait for a share coordinator. A coordinator refuses a key immediately. But for a key that it
+// serves, it first waits for earlier writes to the partition, which may be stuck on a dead replica.
 const shareTimeout = time.Second
 
-// probeShares is [pool.Lease.Probe] for share partitions of one topic, which must exist. An error says nothing
-// about the broker. The request holds no thread of the broker, and its lane keeps it from piling up.
+// probeShares is like [pool.Lease.Probe] for share partitions, which must all belong to one existing topic. An error
+// doesn't mean that the broker is unhealthy (see shareTimeout). A waiting request blocks no broker thread, and the
+// pool's lane keeps such requests from piling up.
 func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
@@ -67,7 +68,8 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafka
 	return codes, nil
 }
 
-// shareCode returns an error for a code that shows nothing. COORDINATOR_NOT_AVAILABLE may be a write that timed out.
+// shareCode returns the partition's error code, or an error if the code doesn't show whether the broker serves the
+// partition. For example, COORDINATOR_NOT_AVAILABLE may only mean that a write timed out.
 func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int32) (kafkawire.ErrorCode, error) {
 	n := slices.IndexFunc(resp.Partitions, func(p kafkawire.ShareStateSummary) bool { return p.Partition == partition })
 	if n < 0 {
@@ -88,7 +90,7 @@ const likeEmpty = "f5a5a608"
 // probeKey is a key that nobody uses.
 const probeKey = pool.MadeUpKey
 
-// served reports whether a broker that returns the code to a probe serves the key.
+// served reports whether the error code from a probe means that the broker serves the key.
 func served(code kafkawire.ErrorCode) bool {
 	return code == kafkawire.ErrNone
 }

@@ -10,25 +10,26 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A broker reads the number of partitions of an internal topic only when it starts. If the number has changed since,
-// a restart assigns the keys to other partitions, which lack their state. No response has the number that a broker
-// uses. But the broker then names coordinators that do not lead the partitions of their keys.
+// A broker reads the partition count of an internal topic only when it starts. If the count has changed since then, a
+// restart assigns the keys to other partitions, which lack their state. Kafka doesn't report the count that a broker
+// uses, so we detect a change by its symptom: the broker names coordinators that do not lead the partitions of their
+// keys.
 
 // A Resize says whether a restart would assign the keys of a topic to other partitions.
 type Resize struct {
 	Topic *Topic
-	// Changed reports that a broker names other coordinators than its own Metadata. A proxy that changes the keys
-	// has the same effect.
+	// Changed reports that a broker names coordinators that differ from the leaders in its own Metadata. A proxy that
+	// rewrites keys has the same effect.
 	Changed bool
-	// NotSeen says why no broker has shown it.
+	// NotSeen says why coordsvc could not check this.
 	NotSeen Cause
 }
 
-// sampleSize is the number of keys that each broker gets. If a quarter of all keys would get another coordinator,
-// such a sample misses them once in 10,000 clusters.
+// sampleSize is the number of keys that we look up at each broker. If a quarter of all keys would get another
+// coordinator, the chance that the sample has none of them is 1 in 10,000.
 const sampleSize = 32
 
-// resizes checks each topic of the view that exists.
+// resizes checks each existing topic of the view for a changed partition count.
 func (i *Inspector) resizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
 	existing := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.Size() == 0 })
 	return each(existing, func(t *Topic) Resize {
@@ -37,7 +38,8 @@ func (i *Inspector) resizes(ctx context.Context, view *View, lookUp LookUp) []Re
 	})
 }
 
-// resized asks all brokers, because some may have restarted already. It leaves a silent one to the survey.
+// resized reports whether any broker still uses an old partition count for the topic. It asks all brokers, because some
+// may have restarted already. It skips a broker that does not respond, because the survey reports that.
 func (i *Inspector) resized(ctx context.Context, topic *Topic, brokers []int32, lookUp LookUp) (changed bool, notSeen Cause) {
 	s := newKeySample(topic.KeyType, lookUp)
 	half, cancel := halfOf(ctx)
@@ -63,7 +65,7 @@ func (i *Inspector) resized(ctx context.Context, topic *Topic, brokers []int32, 
 			return false, failed(err)
 		case current.Changed:
 			return true, Cause{}
-		case current.Topic.Size() > 0: // the newer leaders probably explain the other brokers too
+		case current.Topic.Size() > 0: // leaders have moved, so compare the remaining brokers with the new leaders
 			topic = current.Topic
 		}
 	}
@@ -93,13 +95,14 @@ func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
 // onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// A sampleReply has the coordinators that one broker names for a sample, or says why it names none.
+// A sampleReply has the coordinators that one broker returned for the sample keys, or the reason why it returned none.
 type sampleReply struct {
 	found   []Found
 	notSeen Cause
 }
 
-// lookUpAll sends one key first, unless Kafka allowed the last made-up key, because Kafka logs each key that it denies.
+// lookUpAll returns a request that looks up all sample keys. Kafka logs each key that it denies, so the request tries a
+// single key first, unless Kafka allowed the last made-up key.
 func (s *keySample) lookUpAll(allowed *atomic.Bool) request[sampleReply] {
 	return func(ctx context.Context, lease *pool.Lease) (sampleReply, error) {
 		if !allowed.Load() {
@@ -132,8 +135,8 @@ func (s *keySample) whyNotFound(found []Found, err error) Cause {
 	}
 }
 
-// disagrees reports whether the coordinator of a key is not its leader in any of the topics. A broker that is
-// starting names no coordinator at all.
+// disagrees reports whether some key's coordinator differs from its partition's leader in all given copies of the topic.
+// It returns false if the broker named no coordinator at all, because that broker is probably just starting.
 func (s *keySample) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false

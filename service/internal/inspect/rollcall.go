@@ -24,7 +24,7 @@ type rollCall struct {
 	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
 	// random, except that the broker of the first response comes last, because it may still be busy.
 	sources []int32
-	// view is that of the first response, or nil unless it came from a source.
+	// view is the view from the first response. It is nil unless that response came from a source.
 	view *View
 }
 
@@ -33,7 +33,7 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
-	// ask is the whole time of the reply, and request the part after the pool had a connection.
+	// ask is the total time until the reply. request leaves out the wait for a connection.
 	ask, request time.Duration
 }
 
@@ -41,18 +41,20 @@ type rollReply struct {
 type firstResponse struct {
 	nodes partitions.Nodes
 	view  *View // nil if the broker would have to list all topics
-	// node and addr are those of the connection. node may be NoNode.
+	// node and addr identify the broker that responded. node may be NoNode.
 	node int32
 	addr string
 	took time.Duration
 }
 
-// askFirst asks any broker. The response also has the topics of the key types, which saves a request if the broker is
-// up to date.
+// askFirst gets the list of brokers from any broker. It also requests the internal topics of the key types, which saves
+// a request later if that broker turns out to be up to date.
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		if !lease.UsesZooKeeper() { // else a lookup would wait behind this call twice, the first time to learn that
+		// Record KRaft now, so that lookups can skip CheckCreation. Otherwise a lookup could wait behind this call twice:
+		// once for that check, and once for its keys.
+		if !lease.UsesZooKeeper() {
 			i.kraft.Store(true)
 		}
 		first.node = lease.Node()
@@ -68,7 +70,8 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// callRoll asks the witnesses. If one of them fails or disagrees with the first response, it asks all brokers.
+// callRoll asks the witnesses for their broker lists. If a witness fails or disagrees with the first response, it asks
+// all brokers.
 func (i *Inspector) callRoll(ctx context.Context, first firstResponse, witnesses partitions.Nodes) *rollCall {
 	r := &rollCall{first: first, replies: map[int32]rollReply{}}
 	i.widenRoll(ctx, r, witnesses)
@@ -83,8 +86,8 @@ func (i *Inspector) widenRoll(ctx context.Context, r *rollCall, witnesses partit
 	}
 }
 
-// askForLists waits only briefly for silent brokers. Before Kafka 0.10 it only connects to them, because each response
-// would have all topics.
+// askForLists asks the nodes that r has no reply from for their broker lists, and waits only briefly for silent ones.
+// Before Kafka 0.10 it only connects to them, because each response would include all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -93,7 +96,7 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	if nodes == nil && len(r.replies) > 0 {
 		return
 	}
-	const slowFactor = 3 // a command dials the other brokers now, which takes as long as the first one
+	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
 	wait := max(minSilence, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
@@ -107,7 +110,7 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	r.chooseSources()
 }
 
-// isUnanimous reports whether all brokers that were asked have returned the list of the first response.
+// isUnanimous reports whether every broker that was asked returned the same broker list as the first response.
 func (r *rollCall) isUnanimous() bool {
 	for _, reply := range r.replies {
 		if reply.err != nil || !slices.Equal(reply.listed, r.first.nodes) {
@@ -117,7 +120,8 @@ func (r *rollCall) isUnanimous() bool {
 	return true
 }
 
-// chooseSources sets r.sources and r.view.
+// chooseSources sets r.sources to the brokers that responded and are in every reply's list. It sets r.view if the first
+// response came from one of them.
 func (r *rollCall) chooseSources() {
 	sources := r.responded()
 	for _, reply := range r.replies {
@@ -147,7 +151,8 @@ func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {
 	return reply
 }
 
-// paceOf takes the medians of the brokers that responded, so that one slow broker does not excuse all others.
+// paceOf returns the median times of the brokers that responded, so that one slow broker does not raise the timeouts for
+// all others.
 func paceOf(replies []rollReply, dial time.Duration) pace {
 	var asks, requests []time.Duration
 	for _, reply := range replies {
@@ -170,7 +175,7 @@ func (r *rollCall) responded() partitions.Nodes {
 	return partitions.NodesOf(slices.Collect(maps.Keys(r.replies))).Where(func(node int32) bool { return r.replies[node].err == nil })
 }
 
-// listBrokers returns sorted node ids.
+// listBrokers returns the sorted ids of the brokers in Metadata. Before Kafka 0.10 it sends nothing and returns nil.
 func listBrokers(ctx context.Context, lease *pool.Lease) (nodes []int32, err error) {
 	if !speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		return nil, nil
@@ -195,7 +200,7 @@ func (r *rollCall) dropBehind(q *Quorum) {
 	}
 }
 
-// isSource reports whether the broker at an address may give facts.
+// isSource reports whether the broker at an address is one of the sources.
 func (r *rollCall) isSource(addr string) bool {
 	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.replies[node].addr == addr })
 }
@@ -206,7 +211,7 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-// addRollCall gives each broker its state. It needs the quorum in the view.
+// addRollCall sets the state of each broker from its reply to the roll call. Call view.addQuorum first.
 func (i *Inspector) addRollCall(view *View) {
 	r := view.roll
 	for node, reply := range r.replies {
@@ -234,8 +239,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// pace is zero for a bare view.
+// pace returns the typical response times from the roll call, or zero if the view had no roll call.
 func (view *View) pace() pace { return cmp.Or(view.roll, new(rollCall)).pace }
 
-// Doubted reports whether the view may be old, or that of another cluster.
+// Doubted reports whether the view may be stale, or may describe another cluster.
 func (view *View) Doubted() bool { return view.Mixed != nil || view.gap(GapMetadata) != nil }

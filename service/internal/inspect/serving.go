@@ -20,7 +20,7 @@ func (t *Topic) Health(p *partitions.Partition) partitions.Health {
 	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// ledWith returns the indexes of the partitions that a broker leads, and for which it gave the response.
+// ledWith returns the indexes of the partitions that node leads and whose recorded response is r.
 func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {
 		if p := &t.Partitions[n]; p.Leader == node && t.Responses.Of(p.Index) == r {
@@ -40,8 +40,8 @@ func (t *Topic) Names(indexes []int32) string {
 	return english.Some(names, maxNamed, len(names))
 }
 
-// Responses has what the leaders of a topic said, by the index of the partition. Only the goroutine that asks a
-// leader uses the elements of its partitions.
+// Responses has what the leaders of a topic said, by partition index. It needs no lock, because each goroutine uses only
+// the elements for the partitions of the leader that it asks.
 type Responses []partitions.Response
 
 // Of returns the response for a partition.
@@ -60,12 +60,12 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 	}
 }
 
-// refusalTimeout is how long a leader may refuse a partition before coordsvc believes it. A new leader learns of
-// its partitions a moment after Metadata names it.
+// refusalTimeout is how long coordsvc retries a partition that its leader refuses. A new leader learns of its partitions
+// only a moment after Metadata names it.
 const refusalTimeout = 2 * time.Second
 
-// askLeader records which of its partitions a broker serves. If the broker does not tell, the cause says why. late
-// reports that it refused some at first.
+// askLeader asks a broker whether it serves the partitions that it leads, and records the results in topic.Responses.
+// why is set if coordsvc could not find out. late reports that the broker refused some partitions at first.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -95,7 +95,8 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 			return why, late
 		}
 		open = topic.ledWith(node, partitions.Refuses)
-		if topic.ledWith(node, partitions.Loads) != nil { // before Kafka 4.0, the other partitions wait in a queue
+		// Before Kafka 4.0, a broker refuses the partitions that are queued for loading, so count them as loading too.
+		if topic.ledWith(node, partitions.Loads) != nil {
 			topic.Responses.set(open, partitions.Loads)
 			return Cause{}, late
 		}
@@ -121,7 +122,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	case pool.KindOf(err) == pool.Unsupported:
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
-	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may work, see shareTimeout
+	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see shareTimeout
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return Cause{Text: "broker " + decimal(node) + " did not answer, perhaps because it is waiting for a commit: " + reason(err)}, nil
 	case err != nil:
@@ -147,8 +148,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	return Cause{}, nil
 }
 
-// allowForCreation is for share partitions that a broker does not serve yet, because it is still creating them. That can take
-// seconds. A partition in its first leader epoch was empty when its leader got it, so its load cannot have failed.
+// allowForCreation keeps new share partitions from being reported as broken, because creating them can take seconds. If
+// all unserved partitions of the broker are in their first leader epoch, it marks them CannotTell and returns the cause.
+// Such partitions were empty when their leader got them, so loading them cannot have failed.
 func (t *Topic) allowForCreation(node int32) Cause {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return Cause{}
@@ -162,9 +164,10 @@ func (t *Topic) allowForCreation(node int32) Cause {
 	return Cause{Text: "broker " + decimal(node) + " is probably still creating its partitions"}
 }
 
-// probeIfAllowed sends one key first, unless Kafka allowed the last probe, because Kafka logs each key that it denies.
+// probeIfAllowed probes the keys. Kafka logs each key that it denies, so probeIfAllowed tries a single key first, unless
+// Kafka allowed the last probe.
 func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
-	if t == kafkawire.KeyTypeShare { // the caller has seen the permission
+	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
 		codes, err := probeShares(ctx, lease, keys)
 		if slices.Contains(codes, kafkawire.ErrClusterAuthorizationFailed) {
 			i.mayProbe[t].Store(false)
@@ -187,8 +190,9 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kaf
 	return append(codes, rest...), err
 }
 
-// checkLeadership is for partitions whose keys a broker refuses because it names another coordinator. Either it no
-// longer leads them, or it puts the keys into other partitions (resized.go). Its own Metadata shows which.
+// checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If its
+// own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads it, the broker
+// hashes keys to other partitions (see resized.go), so the probe proved nothing and the response becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
 	if indexes == nil {
 		return
@@ -212,7 +216,7 @@ func responseOf(code kafkawire.ErrorCode) partitions.Response {
 		return partitions.Loads
 	case kafkawire.ErrNotCoordinator, kafkawire.ErrCoordinatorNotAvailable:
 		return partitions.Refuses
-	default: // it concerns only this key
+	default: // the error concerns only this key, and says nothing about the partition
 		return partitions.NotAsked
 	}
 }
@@ -230,8 +234,8 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node
 }
 
-// madeUpKeys returns a key in each of the partitions, which must be sorted. It is very unlikely that they exist. For a
-// partition that no key can have, because a broker left out other partitions, the key is in any partition.
+// madeUpKeys returns one unused key for each of the partitions, whose indexes must be sorted. If no key hashes to a
+// partition, because Metadata left out other partitions, that partition gets probeKey, which may hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
@@ -246,8 +250,9 @@ func (t *Topic) madeUpKeys(indexes []int32) []string {
 	return keys
 }
 
-// madeUpKey returns another key for each n. A share partition names a partition of the internal topic itself, because
-// Kafka logs an error for a partition that does not exist. Many have the same group, so they fit into one request.
+// madeUpKey returns a different key for each n. A share key must name a real partition, or Kafka logs an error, so it
+// names a partition of the internal topic itself. Consecutive share keys have the same group, so that they fit into one
+// request.
 func (t *Topic) madeUpKey(n int) string {
 	if t.KeyType != kafkawire.KeyTypeShare {
 		return probeKey + "-" + strconv.Itoa(n)
@@ -256,7 +261,7 @@ func (t *Topic) madeUpKey(n int) string {
 	return kafkawire.SharePartition{GroupID: probeKey + "-" + strconv.Itoa(n/size), TopicID: t.id, Partition: t.Partitions[n%size].Index}.String()
 }
 
-// servingGap says why coordsvc has no word from some leaders.
+// servingGap returns the gap to report when coordsvc could not check whether some leaders serve their partitions.
 func (t *Topic) servingGap(why Cause) Gap {
 	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: why, Topic: t}
 }

@@ -19,7 +19,7 @@ const (
 	uncleanSetting   = "unclean.leader.election.enable"
 )
 
-// Settings are those of one topic that matter for a stop.
+// Settings are the topic configs that matter when a broker stops.
 type Settings struct {
 	// MinInSync is min.insync.replicas. If it is 0, NotSeen says why.
 	MinInSync int32
@@ -39,7 +39,7 @@ func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics [
 	return askAny(ctx, i.cluster, sources, describeInTime(topics))
 }
 
-// describeInTime returns a request for topic configs that waits for ZooKeeper for half of the remaining time at most.
+// describeInTime returns a request for topic configs. With ZooKeeper, the request gets only half of the remaining time.
 func describeInTime(topics []string) request[map[string]Settings] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
 		if lease.UsesZooKeeper() {
@@ -75,7 +75,7 @@ func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (
 	return all, nil
 }
 
-// Thousands of topics share each cause.
+// These causes are allocated once, because thousands of topics may point to each of them.
 var (
 	notReturned    = &Cause{Text: "the broker doesn't report it"}
 	settingsDenied = new(missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", "*"}))
@@ -112,7 +112,7 @@ func positive(settings []kafkawire.ConfigSetting, name string) int32 {
 }
 
 const (
-	// topicsPerRequest keeps a request for topic configs near a tenth of a second of a KRaft broker's time.
+	// topicsPerRequest limits a request for topic configs, so that a KRaft broker needs about 0.1 s for it.
 	topicsPerRequest = 1000
 	// requestsInFlight is the maximum number of such requests of one snapshot. Each goes to another broker, if possible.
 	requestsInFlight = 6
@@ -196,15 +196,16 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 	return nil
 }
 
-// nextSize returns the number of topics for the next request, after the broker has worked that long on the last one.
+// nextSize returns the number of topics for the next request, given the size of the last request and how long the broker
+// worked on it.
 func nextSize(size int, worked time.Duration) int {
 	const maxGrowth = 4
 	fitting := int(time.Duration(size) * zooKeeperHold / max(worked, time.Millisecond))
 	return max(firstFromZooKeeper, min(fitting, maxGrowth*size, topicsPerRequest))
 }
 
-// confirmDeleted asks the broker of the snapshot about the topics that another broker does not know. Only a broker that
-// has listed a topic shows that it is deleted. Any other one may not have heard of it yet.
+// confirmDeleted rechecks the topics that a broker reported as unknown, because that broker may just not have heard of
+// them yet. It asks the broker that listed them in the snapshot. If that broker no longer knows a topic, it was deleted.
 func (i *Inspector) confirmDeleted(ctx context.Context, s *snapshot, read map[string]Settings) {
 	var unknown []string
 	for topic, settings := range read {

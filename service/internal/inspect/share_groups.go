@@ -8,8 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// checkShareGroups looks at the second internal topic that share groups need. Without it, their
-// members join, but get no records.
+// checkShareGroups checks the share state topic, which share groups need in addition to __consumer_offsets. If that
+// topic does not work, members can join but get no records.
 func (i *Inspector) checkShareGroups(ctx context.Context, all []Explanation) {
 	isShareGroup := func(e Explanation) bool { return e.Description != nil && e.Description.Type == ShareGroup }
 	if !slices.ContainsFunc(all, isShareGroup) {
@@ -26,7 +26,8 @@ func (i *Inspector) checkShareGroups(ctx context.Context, all []Explanation) {
 	}
 }
 
-// shareState returns the worst finding of the topic, or nil. Kafka does not say which of its partitions a group uses.
+// shareState returns the worst finding for the share state topic, or nil if it finds no problem. It checks all
+// partitions, because Kafka doesn't report which of them a group uses.
 func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	view, err := i.View(ctx, kafkawire.KeyTypeShare)
 	if err != nil {

@@ -17,7 +17,7 @@ type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
-	// Gaps name the topics whose leaders coordsvc cannot or may not ask.
+	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
 }
 
@@ -51,7 +51,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	untold := make([]Cause, len(view.Topics))
 	for t := range view.Topics {
 		topic := &view.Topics[t]
-		var asked []int32 // together with their lists
+		var asked []int32 // count already probes these leaders while it lists their keys
 		if Listable(topic.KeyType) {
 			asked = leaders(topic)
 		}
@@ -80,8 +80,8 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders asks the leaders of a topic at the same time, except some. If a leader may not or cannot tell, the
-// cause says why. A leader whose request failed shows in the responses of the topic.
+// askLeaders calls askLeader in parallel for all leaders of a topic that are not in except. It returns a cause if
+// coordsvc lacks a permission or a leader cannot tell. Failed requests are recorded only in topic.Responses.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -101,27 +101,27 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discount is for a topic whose number of partitions has changed. Until it restarts, a broker may then refuse our
-// made-up keys. A transaction coordinator also never finishes loading a partition.
+// discount discards the survey's results for a topic whose partition count has changed, because they mislead. Until it
+// restarts, a broker may refuse our made-up keys, and a transaction coordinator never finishes loading a partition.
 func (s *Survey) discount(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return
 	}
 	for _, node := range s.Counts[topic.KeyType].loading {
-		n := slices.Index(s.Loading, node) // it has one entry for each type of keys
+		n := slices.Index(s.Loading, node) // a node appears once per key type, so remove only one entry
 		s.Loading = slices.Delete(s.Loading, n, n+1)
 	}
 }
 
-// askLoading returns a list without keys. A broker returns an error for its whole list of groups
-// while it loads one partition.
+// askLoading checks whether a broker is still loading groups, and returns a keyList without keys. It uses ListGroups,
+// which returns an error as long as any partition is loading.
 func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	var resp kafkawire.ListGroupsResponse
 	if v, err := lease.Version(kafkawire.APIKeyListGroups); err == nil { // Kafka 0.9 and later
 		req := new(kafkawire.ListGroupsRequest)
 		if v >= 4 {
-			req.States = []string{"Dead"} // almost none, which keeps the response short
+			req.States = []string{"Dead"} // almost no group is in this state, so the response stays short
 		}
 		if err := lease.Do(ctx, req, &resp); err != nil {
 			return nil, err

@@ -39,7 +39,7 @@ func (s *snapshot) lock(ctx context.Context) error {
 
 func (s *snapshot) unlock() { <-s.locked }
 
-// snapshot returns Metadata that was requested after the call began.
+// snapshot returns Metadata for all topics, from a request that was sent after began.
 func (i *Inspector) snapshot(ctx context.Context, sources []int32, began time.Time) (*snapshot, error) {
 	s, err := i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
 		return i.readSnapshot(ctx, sources, a)
@@ -47,8 +47,9 @@ func (i *Inspector) snapshot(ctx context.Context, sources []int32, began time.Ti
 	return s, i.cluster.NameQuota(err, pool.Want{})
 }
 
-// readSnapshot asks a second broker if the first does not respond to a small request. The large request
-// goes to one broker at a time, because it may take seconds and megabytes.
+// readSnapshot reads a snapshot from one of the sources. It sends a small request first, and tries a second broker if
+// that gets no response. The request for all topics goes to one broker at a time, because it may take seconds and return
+// megabytes.
 func (i *Inspector) readSnapshot(ctx context.Context, sources []int32, a *reads.Account) (*snapshot, error) {
 	turn := make(chan struct{}, 1)
 	return askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (_ *snapshot, err error) {
@@ -118,7 +119,8 @@ func NewUserTopic(t *kafkawire.MetadataTopic, r *partitions.Reader) UserTopic {
 	return UserTopic{Name: t.Name, described: t, reader: r}
 }
 
-// All returns the partitions. They are made one by one, because a cluster has up to hundreds of thousands.
+// All returns the partitions. It builds them one at a time to save memory, because a cluster can have hundreds of
+// thousands.
 func (t *UserTopic) All() iter.Seq[partitions.Partition] {
 	return func(yield func(partitions.Partition) bool) {
 		for i := range t.described.Partitions {

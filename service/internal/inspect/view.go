@@ -13,14 +13,15 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A View is what one broker knows about the internal topics at one moment, and what the others add to it.
+// A View is one broker's Metadata for the internal topics at one moment, plus what coordsvc learned about the other
+// brokers.
 type View struct {
 	// Brokers are the brokers that Metadata lists.
 	Brokers partitions.Nodes
 	Topics  []Topic
 	// ClusterID is "" before Kafka 0.10.1.
 	ClusterID string
-	// Mixed is not nil if the view may be of another cluster than the caller means.
+	// Mixed is set if the bootstrap addresses lead to different clusters, so the view may describe the wrong cluster.
 	Mixed *AddressProblem
 	// Gaps are the facts that the view lacks. They keep a verdict from being SAFE.
 	Gaps []Gap
@@ -36,15 +37,15 @@ type View struct {
 	// Quorum is nil if coordsvc did not ask for it, because Kafka would deny the request.
 	Quorum *Quorum
 
-	roll       *rollCall // nil in a bare view
+	roll       *rollCall // nil if the view came from bareView alone
 	noted      *notedFailures
 	version    kafkawire.Version // of Metadata
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
 	noConfigs  Cause // why the pool did not ask for topic configs
-	unclear    bool  // only the settings of the Hidden topics show whether they are Missing
-	unknowable bool  // nothing shows whether the Hidden topics are Missing
+	unclear    bool  // the Hidden topics may be Missing, and only DescribeConfigs can tell
+	unknowable bool  // the Hidden topics may be Missing, and no request can tell
 	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
 	unrestricted bool
 }
@@ -58,26 +59,26 @@ type Topic struct {
 	Partitions []partitions.Partition
 	// MinInSync is min.insync.replicas, or 0 if it is not known.
 	MinInSync int32
-	// SeveralBrokers reports that the cluster has brokers for more than one replica.
+	// SeveralBrokers reports that the cluster has more than one broker, so a partition could have several replicas.
 	SeveralBrokers bool
-	// Responses and Evidence are for Health.
+	// Responses has what the leaders said about their partitions, and Evidence has the broker states. Health uses both.
 	Responses Responses
 	Evidence  *partitions.Evidence
 
 	id             [16]byte
 	moves          map[int32]kafkawire.Reassignment // by partition, as far as the call has read them
 	inFirstEpoch   []int32                          // partitions that still have their first leader
-	clusterAction  bool                             // coordsvc has this permission on the cluster
+	clusterAction  bool                             // coordsvc has CLUSTER_ACTION on CLUSTER
 	noMinInSync    Cause                            // why MinInSync is 0
 	inherited      bool                             // MinInSync is the default of a broker
-	settingsDenied bool                             // recently, so a Watch does not ask again
+	settingsDenied bool                             // Kafka recently denied the configs, so a Watch skips them
 }
 
 // Size returns the number of partitions.
 func (t *Topic) Size() int32 { return int32(len(t.Partitions)) }
 
-// LacksReplicas reports whether a partition has only one copy, although it could have more. A replica that a
-// reassignment adds is no copy until it is in sync.
+// LacksReplicas reports whether a partition has only one replica, although the cluster has several brokers. A replica
+// that a reassignment is adding doesn't count until it is in sync.
 func (t *Topic) LacksReplicas(p *partitions.Partition) bool {
 	copying := partitions.NodesOf(t.moves[p.Index].Adding).Without(p.InSync)
 	return len(p.Replicas)-len(copying) == 1 && t.SeveralBrokers
@@ -110,8 +111,8 @@ const (
 	Present TopicState = iota
 	// Missing means that the topic does not exist.
 	Missing
-	// Hidden means that coordsvc may not describe the topic, or that the broker's
-	// release does not show whether this is so. The topic may be missing, too.
+	// Hidden means that coordsvc may not describe the topic, or that this Kafka version reports a denied topic and a
+	// missing topic in the same way. In both cases, the topic may not exist.
 	Hidden
 	// Unlisted means that Metadata does not know the topic, although the brokers serve its keys.
 	Unlisted
@@ -139,7 +140,7 @@ func readView(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType)
 	return view, view.checkAuthorizer(ctx, lease)
 }
 
-// Partitions returns the partitions behind the keys of a type, or nothing if coordsvc cannot see them.
+// Partitions returns the coordinator partitions for a key type, or nil if coordsvc cannot see them.
 func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]partitions.Partition, error) {
 	return askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) ([]partitions.Partition, error) {
 		topic, err := readTopic(ctx, lease, t)
@@ -150,7 +151,7 @@ func (i *Inspector) Partitions(ctx context.Context, t kafkawire.KeyType) ([]part
 	})
 }
 
-// readTopic returns only what Metadata shows.
+// readTopic reads one internal topic from Metadata, without its configs.
 func readTopic(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType) (*Topic, error) {
 	types := []kafkawire.KeyType{t}
 	m, err := readInternalTopics(ctx, lease, types)
@@ -160,7 +161,8 @@ func readTopic(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType) (*To
 	return &newView(m, types).Topics[0], nil
 }
 
-// allOnCluster has every operation on a cluster: CREATE, and ALTER to IDEMPOTENT_WRITE.
+// allOnCluster has the bits of all operations on a cluster: CREATE (bit 5), and ALTER through IDEMPOTENT_WRITE (7 to
+// 12).
 const allOnCluster kafkawire.ACLOperations = 1<<5 | 0b111111<<7
 
 func newView(m *metadata, types []kafkawire.KeyType) *View {
@@ -206,7 +208,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 	return view
 }
 
-// readIdentity sets id and inFirstEpoch.
+// readIdentity copies the topic's id from Metadata, and records which partitions are in their first leader epoch.
 func (t *Topic) readIdentity(m *metadata) {
 	n := slices.IndexFunc(m.Topics, func(listed kafkawire.MetadataTopic) bool { return listed.Name == t.Name })
 	if n < 0 {
@@ -220,7 +222,7 @@ func (t *Topic) readIdentity(m *metadata) {
 	}
 }
 
-// forgetEvidence gives the view and its topics evidence of their own, which is empty.
+// forgetEvidence resets the broker states and the leaders' responses, so that a cloned view doesn't share them.
 func (view *View) forgetEvidence() {
 	view.Evidence = new(partitions.Evidence)
 	view.noted = new(notedFailures)
@@ -261,8 +263,8 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 	return nil
 }
 
-// findMissing tells missing topics from hidden ones if Metadata does not. DescribeConfigs checks the
-// permission first, and never creates a topic.
+// findMissing finds out which Hidden topics are really Missing, if Metadata could not show that. It uses
+// DescribeConfigs, which checks the permission before it reports a topic as unknown, and never creates a topic.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	if !view.unclear {
 		return nil
@@ -276,8 +278,9 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 	return view.noteZooKeeper(err)
 }
 
-// noteZooKeeper returns err, unless the pool is holding back requests that need ZooKeeper. The view then only lacks
-// the topic configs.
+// noteZooKeeper handles the error of a request for topic configs. If the pool reports the request as overdue, usually
+// because ZooKeeper is down, it records that and returns nil, so the call goes on without the configs. It returns other
+// errors unchanged.
 func (view *View) noteZooKeeper(err error) error {
 	if err == nil || !failed(err).Overdue {
 		return err
@@ -305,7 +308,7 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the names of the topics in a state.
+// names returns the names of the topics in a state, except those whose configs Kafka has recently denied.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -315,8 +318,8 @@ func (view *View) names(state TopicState) (names []string) {
 	return names
 }
 
-// addSettings completes a bare view. It must get the context of a call, so that the call has time to report
-// an outage of ZooKeeper. It calls meanwhile, which may change the view, while it waits for the settings.
+// addSettings adds the topic configs to a view. ctx must belong to a call, not to a shared read, so that the call has
+// time left to report a ZooKeeper outage. While it waits for the configs, it runs meanwhile, which may change the view.
 func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
 	if view.Redpanda {
 		meanwhile()
@@ -348,7 +351,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	return nil
 }
 
-// reportHidden names what the view lacks.
+// reportHidden adds a gap for each topic that is Hidden, or whose min.insync.replicas is unknown.
 func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]

@@ -14,22 +14,23 @@ import (
 // Visibility says whether ACLs hide topics of a broker. Metadata omits them without an error.
 // The zero value means that they hide none.
 type Visibility struct {
-	// Hidden are the names of the hidden topics. No response may contain them.
+	// Hidden are the names of the hidden topics. They must never appear in a response of coordsvc.
 	Hidden []string
 	// Unlisted is not zero if the broker did not list what it stores, so Hidden is not known.
 	Unlisted Cause
-	// Likely reports that an Unlisted broker probably hides nothing, because coordsvc may describe
-	// a topic of a random name. Only an ACL that denies single topics can then hide some.
+	// Likely reports that probably no topic is hidden although Unlisted is set, because coordsvc may describe a topic with
+	// a random name. Only a DENY ACL for specific topics could still hide some.
 	Likely bool
-	// NoACLs reports that the brokers offer no API for ACLs, so ACLs are only one way in which they may hide topics.
+	// NoACLs reports that the brokers don't support Kafka's ACL APIs, so they may hide topics through another kind of
+	// authorization.
 	NoACLs bool
 }
 
-// DescribeTopics is the cause of topics that ACLs hide.
+// DescribeTopics is the cause to report when ACLs may hide topics from coordsvc.
 var DescribeTopics = missing(ACL{"DESCRIBE", "TOPIC", "*"})
 
-// visibility compares Metadata with the log directories of the brokers, which list every topic
-// whatever the ACLs of topics say.
+// visibility finds the topics that ACLs hide on each broker. It compares Metadata with the broker's log directories,
+// which list every topic regardless of topic ACLs.
 func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) map[int32]Visibility {
 	all := map[int32]Visibility{}
 	if !f.snapshot.authorizer {
@@ -49,7 +50,8 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 	return all
 }
 
-// guess completes the visibility of a broker that did not list its topics.
+// guess estimates the visibility for a broker that did not list its topics. wildcard and err are the result of checking
+// whether coordsvc may describe a topic with a random name.
 func (v Visibility) guess(wildcard bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
@@ -77,7 +79,7 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	}
-	// A topic is also missing if somebody has just created or deleted it. So we ask again, by name.
+	// Metadata also omits a topic that was just created or deleted, so we ask by name to see which topics are denied.
 	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {
@@ -94,7 +96,7 @@ func readStored(ctx context.Context, lease *pool.Lease) (topics []string, err er
 		return nil, err
 	case resp.ErrorCode != kafkawire.ErrNone:
 		return nil, codeError(resp.ErrorCode)
-	case len(resp.Dirs) == 0: // below v3, the response has no error code
+	case len(resp.Dirs) == 0: // below v3 there is no error code, and a denial looks like an empty response
 		return nil, codeError(kafkawire.ErrClusterAuthorizationFailed)
 	}
 	for _, dir := range resp.Dirs {

@@ -9,12 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A Watch reads the health of the internal topics again and again, without a caller. It lists no keys and creates no
-// topic. Kafka logs each request that it denies, so a Watch does not repeat such a request for a while.
+// A Watch repeatedly reads the health of the internal topics, for the metrics. It lists no keys and creates no topic.
+// Kafka logs each request that it denies, so a Watch does not repeat a denied request for a while.
 type Watch struct {
 	inspector *Inspector
 	deniedFor time.Duration
-	denied    map[watchedFact]time.Time // when it may be asked again
+	denied    map[watchedFact]time.Time // when each denied fact may be requested again
 }
 
 // A watchedFact is one kind of fact about one internal topic.
@@ -23,7 +23,8 @@ type watchedFact struct {
 	kind    GapKind
 }
 
-// NewWatch returns a Watch for one goroutine.
+// NewWatch returns a Watch that waits for deniedFor before it repeats a denied request. It is not safe for concurrent
+// use.
 func (i *Inspector) NewWatch(deniedFor time.Duration) *Watch {
 	return &Watch{inspector: i, deniedFor: deniedFor, denied: map[watchedFact]time.Time{}}
 }
@@ -36,7 +37,7 @@ func (w *Watch) deny(t kafkawire.KeyType, kind GapKind) {
 	w.denied[watchedFact{t, kind}] = time.Now().Add(w.deniedFor)
 }
 
-// Read returns a view whose topics know their health.
+// Read returns a current view, with everything that [Topic.Health] needs.
 func (w *Watch) Read(ctx context.Context) (*View, error) {
 	ctx = pool.OneHandler(ctx)
 	types := slices.DeleteFunc(slices.Clone(AllKeyTypes), func(t kafkawire.KeyType) bool { return !w.mayAsk(t, GapPartitions) })

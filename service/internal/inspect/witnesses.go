@@ -8,11 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// If every broker lists all brokers, the bytes of a roll call grow with the square of the cluster. A verdict accepts
-// that, because it needs the state of each broker anyway. Other answers ask a few witnesses, and ask everybody only at
-// a sign of a fault.
+// A roll call of all brokers is expensive: each broker lists all the others, so the bytes grow with the square of the
+// cluster size. A verdict accepts that, because it needs the state of each broker anyway. Other calls ask only a few
+// brokers, the witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is the number of brokers that a small roll call asks, in addition to those that concern the answer.
+// fewWitnesses is the number of brokers that a small roll call asks, in addition to those that viewPlan.concerned
+// selects.
 const fewWitnesses = 5
 
 // witnesses returns the brokers for the first round of a roll call.
@@ -37,7 +38,7 @@ func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes 
 	return plan.concernedIn(view)
 }
 
-// concernedIn returns nil if the view is nil, or if no broker matters more than the others.
+// concernedIn returns the brokers that plan.concerned selects in the view, or nil if the view or that function is nil.
 func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	if view == nil || plan.concerned == nil {
 		return nil
