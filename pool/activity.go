@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// clock counts nanoseconds from one start for the whole cluster. It is never 0, which means "not yet".
+// clock counts nanoseconds from a start time that the whole cluster shares. It never returns 0, so 0 can mean "not yet".
 type clock struct{ start time.Time }
 
 func (c clock) now() int64 { return int64(time.Since(c.start)) + 1 }
@@ -18,20 +18,20 @@ func (c clock) at(t time.Time) int64 { return int64(t.Sub(c.start)) + 1 }
 // to the broker update it, without a lock.
 type activity struct {
 	clock          clock
-	inFlight       atomic.Int32  // exchanges
-	waitingSince   atomic.Int64  // when the first of them began, or the last response came
+	inFlight       atomic.Int32  // exchanges in progress
+	waitingSince   atomic.Int64  // when the first of those exchanges began, or the last response came
 	respondedAt    atomic.Int64  // when the last response came
 	dialedAt       atomic.Int64  // when the first dial after a response began
 	abandoned      atomic.Int64  // the longest wait that ended without a response, since the last response
-	latency        atomic.Int64  // of responses, see Took
-	throttledUntil atomic.Int64  // a quota of the broker throttles us
+	latency        atomic.Int64  // the average response time, see Took
+	throttledUntil atomic.Int64  // when the broker's quota stops throttling us
 	cluster        *atomic.Int64 // when any broker last responded on a ready connection
 	requests       *requestCounts
 }
 
-// Begin implements [kafkaconn.Observer], as the methods below do.
+// Begin notes the start of an exchange. It and the exported methods below implement [kafkaconn.Observer].
 func (a *activity) Begin() {
-	if a.inFlight.Load() == 0 { // before it is raised, or the time since the last exchange would count
+	if a.inFlight.Load() == 0 { // set waitingSince first, or silentFor could count the idle time as silence
 		a.waitingSince.Store(a.clock.now())
 	}
 	a.inFlight.Add(1)
@@ -68,7 +68,7 @@ func (a *activity) Took(d time.Duration) {
 	}
 }
 
-// Throttled notes that a quota throttles us. No response is due meanwhile.
+// Throttled notes that a quota throttles us for d. That time does not count as silence.
 func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
 
 // Sent counts requests.
@@ -93,7 +93,7 @@ func (a *activity) unansweredDial() int64 {
 	return 0
 }
 
-// silentFor returns for how long a response has been due, over all connections.
+// silentFor returns how long the broker has kept requests waiting without responding on any connection.
 func (a *activity) silentFor(now int64) time.Duration {
 	if a.inFlight.Load() == 0 {
 		return 0
@@ -101,7 +101,8 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence is silentFor, but also counts dials and the waits that have ended. It lasts until the next response.
+// silence is like silentFor, but also counts unanswered dials, and waits that ended without a response. The next
+// response resets it.
 func (a *activity) silence(now int64) time.Duration {
 	silence := max(a.silentFor(now), time.Duration(a.abandoned.Load()))
 	if dialed := a.unansweredDial(); dialed != 0 {

@@ -33,10 +33,11 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach calls f for all brokers at the same time. It ends the wait for the check if that takes too long.
+// forEach calls f concurrently for all brokers, and waits for the calls. If they take too long, it releases the callers
+// that wait for k, while the calls continue.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
-		if c.IDsDenied() { // the keys of a broker need two looks
+		if c.IDsDenied() { // allow more time: identifyBy may probe a broker twice, settlePause apart
 			time.AfterFunc(settlePause+checkTimeout, k.end)
 		} else {
 			k.end()
@@ -78,7 +79,8 @@ func (c *Cluster) checkBootstrap() *check {
 	return c.bootstrapCheck
 }
 
-// compareBootstrap learns the id of the cluster first, so that no connection to another cluster enters the pool.
+// compareBootstrap finds out which cluster each bootstrap address leads to. It learns our own cluster id first, so that
+// no connection to another cluster enters the pool.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
 		if _, err := c.learnBrokers(c.base); err != nil {
@@ -94,7 +96,7 @@ func (c *Cluster) compareBootstrap(k *check) {
 	c.forEach(k, c.brokersWith(unchecked), func(b *broker) {
 		lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
 		if err != nil {
-			return // the dial has noted the error, and the id of another cluster
+			return // the dial has already recorded the error, and the cluster id if it was a foreign one
 		}
 		defer lease.Release()
 		if slices.Contains(c.brokersWith(unchecked), b) {
@@ -132,8 +134,8 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	}
 }
 
-// recheckBootstrap is for a cluster that may have been created again. A mixed list keeps its problem, because the pool
-// may now switch to the other cluster. c.mu is held.
+// recheckBootstrap makes the pool check the bootstrap addresses again, because the cluster may have been recreated. If
+// they led to different clusters, that problem stays reported, because the pool may now switch clusters. c.mu is held.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
@@ -145,7 +147,7 @@ func (c *Cluster) recheckBootstrap() {
 	c.bootstrapCheck = nil
 }
 
-// CheckAddresses is CheckBootstrap, and also asks the connected brokers for their ids, once per connection. Afterwards,
+// CheckAddresses runs CheckBootstrap, and then asks the connected brokers for their ids, once per connection. Afterwards,
 // [Cluster.AddressProblems] has every problem that the pool can see. If no broker responds, it returns immediately.
 func (c *Cluster) CheckAddresses(ctx context.Context) {
 	if !c.Ready() {
@@ -201,7 +203,7 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 	return lease, nil
 }
 
-// requireNode returns an error if the connection to a node leads to another one.
+// requireNode returns an error if found, the broker that responds on the lease, is known and differs from node.
 func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil

@@ -15,11 +15,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file tells clusters apart that have the same id, or none. Their lists of brokers have no address in common. But
-// the same is true for two listeners of one cluster, so the pool also compares settings and topics.
+// This file detects bootstrap addresses of different clusters that have the same cluster id, or none. The sign is that
+// their broker lists have no address in common. But that is also true for two listeners of one cluster, so the pool
+// also compares broker configs and topics.
 
 const (
-	// compareAgainAfter is how long a comparison counts that found a problem or failed. Others count for askAgainAfter.
+	// compareAgainAfter is when to repeat a comparison that failed or found a problem. A clean result lasts for
+	// askAgainAfter.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
 	// comparePause is the time that a new topic gets to reach all brokers.
@@ -29,7 +31,7 @@ const (
 // comparison is the state of the comparison of bootstrap addresses that list different brokers. [Cluster.mu] guards it.
 type comparison struct {
 	of      []*broker
-	first   *check // callers do not wait for later comparisons of the same addresses
+	first   *check // the first comparison of these addresses; callers do not wait for repeats
 	running bool
 	due     int64
 	problem *AddressProblem
@@ -53,7 +55,7 @@ func (list brokerList) has(addr string) bool {
 	return found
 }
 
-// addrOf returns "" if the list lacks the broker.
+// addrOf returns the address of a node, or "" if the list lacks it.
 func (list brokerList) addrOf(node int32) string {
 	for addr, id := range list {
 		if id == node {
@@ -72,8 +74,8 @@ func overlap[K comparable, V any](a, b map[K]V) bool {
 	return false
 }
 
-// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. It returns immediately, unless bootstrap addresses have
-// listed no broker in common and the pool has not compared their clusters yet.
+// CheckBrokerLists is the last step of [Cluster.CheckBootstrap]. If bootstrap addresses have returned broker lists with
+// no broker in common, it waits for the first comparison of their clusters. Otherwise it returns immediately.
 func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBrokerLists()
@@ -106,7 +108,7 @@ func (c *Cluster) checkBrokerLists() *check {
 	return m.first
 }
 
-// sides returns bootstrap addresses of which no two have listed the same address. c.mu is held.
+// sides returns one bootstrap address for each suspected cluster: no two of their broker lists overlap. c.mu is held.
 func (c *Cluster) sides() (sides []*broker) {
 	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
@@ -146,7 +148,8 @@ func (c *Cluster) compare(sides []*broker) {
 	c.noteProblems()
 }
 
-// comparePair returns a problem if the settings prove it, or if a difference lasts.
+// comparePair returns a problem if two addresses lead to different clusters. Either their listener configs prove that,
+// or a difference in their topics or brokers is still there after comparePause.
 func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
 	a, b, err := c.readProfiles(ctx, first, second, (*profile).readListeners)
 	switch {
@@ -184,7 +187,7 @@ type profile struct {
 	topics   map[uint64]bool // hashes of the name, the id and the replicas
 }
 
-// readProfiles reads the brokers behind two addresses, and then calls read.
+// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls read to add the rest.
 func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
@@ -252,7 +255,7 @@ func (r *topicsInto) Decode(src []byte, v kafkawire.Version) error {
 			r.profile.topicIDs[t.TopicID] = true
 		}
 		sum := hashOf(t.Name, t.TopicID)
-		for i := range t.Partitions { // in any order
+		for i := range t.Partitions { // a sum, so that the order of the partitions does not matter
 			sum += hashOf(t.Partitions[i].Partition, t.Partitions[i].Replicas)
 		}
 		r.profile.topics[sum] = true
@@ -265,25 +268,26 @@ func hashOf(values ...any) uint64 {
 	return h.Sum64()
 }
 
-// apartFrom is false for a broker that has just started and lists no broker.
+// apartFrom reports whether the two broker lists have no address in common. It is false if a list is empty, as it is
+// for a broker that has just started.
 func (p *profile) apartFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether a list has the broker at one of its own listeners.
+// advertises reports whether the address that list has for p's node id is one of p's own listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the other cluster has another broker with the same node id. A proxy that rewrites
-// addresses proves nothing, because even its own list lacks the listeners.
+// contradicts reports whether the other cluster has a different broker with p's node id. It is false behind a proxy
+// that rewrites addresses, where even p's own broker list does not match p's listeners.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
-// differences returns a hash for each sign of two clusters.
+// differences returns a hash for each difference which suggests that the profiles come from two clusters.
 func (p *profile) differences(other *profile) map[uint64]bool {
-	if !p.apartFrom(other) || overlap(p.topicIDs, other.topicIDs) { // Kafka chooses the id of a topic at random
+	if !p.apartFrom(other) || overlap(p.topicIDs, other.topicIDs) { // topic ids are random, so a shared id proves that it is one cluster
 		return nil
 	}
 	signs := map[uint64]bool{}
@@ -295,7 +299,8 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// A release without cluster ids has one listener for each security protocol, and the pool speaks only one.
+	// Disjoint broker lists are suspicious if the node ids differ too, or if Kafka is too old for cluster ids. Such a
+	// version has only one listener per security protocol, so a second listener cannot explain the lists.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

@@ -17,7 +17,7 @@ import (
 
 // This file decides which addresses do not lead to their brokers, from what the pool has seen. It has no I/O.
 
-// An AddressProblemKind is a stable name for programs.
+// An AddressProblemKind names a type of problem. Its values are stable, so programs can compare them.
 type AddressProblemKind string
 
 // The kinds of [AddressProblem].
@@ -44,7 +44,7 @@ type AddressProblem struct { //nolint:errname // most callers get it as data
 
 func (p *AddressProblem) Error() string { return p.Message + ". " + p.Advice }
 
-// asError returns the error of AcquireFor.
+// asError wraps the problem in the error that AcquireFor returns.
 func (p *AddressProblem) asError() error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: kafkaconn.Advise(p, "")}
 }
@@ -98,7 +98,8 @@ func (c *Cluster) noteProblems() {
 
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters."
 
-// differentIDs returns one problem or none. address_mixed.go is for clusters that have the same id. c.mu is held.
+// differentIDs returns one problem if the bootstrap addresses have different cluster ids, and otherwise nil.
+// address_mixed.go handles separate clusters that have the same id. c.mu is held.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
@@ -157,7 +158,8 @@ func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
 	return p
 }
 
-// listedWhileDown is longer than Metadata lists a broker that has crashed: 9 seconds with KRaft, 18 with ZooKeeper.
+// listedWhileDown is how long Metadata must keep listing a broker to prove that it is running. A crashed broker stays
+// listed for only 9 seconds with KRaft, and 18 with ZooKeeper.
 const listedWhileDown = time.Minute
 
 // advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached, as a single problem.
@@ -165,7 +167,7 @@ const listedWhileDown = time.Minute
 // network is at fault. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
-	tunneled := false // the address map leads to another broker
+	tunneled := false // at least one broker is reachable through the address map
 	for _, b := range c.brokers {
 		switch {
 		case b.neverReached() && b.sharedBy == nil:
@@ -223,7 +225,8 @@ func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	return nil
 }
 
-// tunnelAdvice prints the whole address map, because the flag replaces the one in use. c.mu is held.
+// tunnelAdvice returns advice with a value for --kafka-address-map. The value includes the existing entries, because
+// the flag replaces the whole map. c.mu is held.
 func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	targets := map[string]string{}
 	maps.Copy(targets, c.cfg.AddressMap)
@@ -249,8 +252,8 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// notGiven returns the problem of a listed broker that the pool may not dial, because discovery is off, while it uses
-// an address that no broker advertises. Otherwise it returns nil. c.mu is held.
+// notGiven returns a problem if Metadata lists node, but the pool may not dial it because discovery is off, and the
+// pool is connected through a bootstrap address that no broker advertises. Otherwise it returns nil. c.mu is held.
 func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })

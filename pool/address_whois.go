@@ -19,14 +19,14 @@ import (
 //  2. From Kafka 4.4 on, a broker refuses ApiVersions with the id of another broker (KIP-1242). That needs no ACL.
 //  3. A broker serves only the keys that it coordinates, see address_whois_keys.go.
 
-// askAgainAfter is how long the pool does not ask brokers that cannot tell their id. Kafka logs each denial.
+// askAgainAfter is how long the pool stops asking for broker ids after a refusal, because Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
 
-// unexpectedID matches the refusals of Kafka and of Redpanda.
+// unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on the connection of a lease, or NoNode if the broker cannot tell. It asks
-// once per connection. If the broker is the expected one, it sees no error.
+// identify returns the id of the broker on the connection of a lease, or NoNode if it cannot find out. It asks once per
+// connection. It asks for the expected broker's configs, so the request causes no error if the address is right.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
@@ -43,8 +43,8 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32
 	return c.noteID(l, node), nil
 }
 
-// noteID notes which broker responds on the connection of a lease. For NoNode, it returns what another connection to
-// the address has shown.
+// noteID records which broker responds on the connection of a lease, and returns its id. If node is NoNode, it returns
+// the id that another connection to the same address has found, if any.
 func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	b, cn := l.broker, l.conn
 	c.mu.Lock()
@@ -56,9 +56,9 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 	changed := b.identified != cn || cn.leadsTo != node
 	isExpected := node == b.node.Load() && node != kafkawire.NoNode && !c.misleads(b)
 	cn.identified, cn.leadsTo = true, node
-	if changed && (b.identified == cn || !c.misleads(b)) { // behind a load balancer, one wrong connection is enough
+	if changed && (b.identified == cn || !c.misleads(b)) { // keep a wrong connection as evidence, even if later ones are right
 		b.identified = cn
-		if !isExpected { // noteProblems visits all brokers, and a verdict identifies several connections to each
+		if !isExpected { // skip the usual case: noteProblems scans all brokers, and ok-to-stop identifies many connections
 			c.noteProblems()
 		}
 	}
@@ -71,8 +71,8 @@ func (c *Cluster) Identified(node int32) bool {
 	return len(c.listedNodes()) < 2 || len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && c.leadsTo(b) != kafkawire.NoNode })) > 0
 }
 
-// IDsDenied reports whether Kafka denied the last request for the settings of a broker. DESCRIBE_CONFIGS on the cluster
-// would then identify every broker.
+// IDsDenied reports whether Kafka denied the last request for a broker's configs. If so, granting DESCRIBE_CONFIGS on
+// the cluster would let the pool identify every broker.
 func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
 
 // listedNodes returns the ids of the brokers whose addresses the pool knows.
@@ -90,7 +90,8 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 	return nodes
 }
 
-// describeBroker returns nil if the broker does not offer its settings, or has refused them recently.
+// describeBroker reads the named configs of a broker. It returns nil if the broker does not offer DescribeConfigs, or
+// if a broker has recently refused such a request.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.clock.now() < c.noIDsUntil.Load() {
@@ -117,7 +118,7 @@ func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (
 	c.idsDenied.Store(r.ErrorCode == kafkawire.ErrClusterAuthorizationFailed)
 	switch r.ErrorCode {
 	case kafkawire.ErrNone:
-		// A proxy may return settings for any id.
+		// Check the id in the response, because a proxy may return configs for any id.
 		if slices.ContainsFunc(r.Settings, func(s kafkawire.ConfigSetting) bool { return s.Value == strconv.Itoa(int(expected)) }) {
 			return expected, nil
 		}
@@ -133,7 +134,8 @@ func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (
 	return kafkawire.NoNode, nil
 }
 
-// askByVersions believes a broker only if it also refuses an id, because a proxy may accept all of them.
+// askByVersions identifies a broker by sending ApiVersions with each node id until the broker accepts one. It tries a
+// nonexistent id first and gives up unless that id is refused, because a proxy may accept every id.
 func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	const withNodeID, nobody = 5, math.MaxInt32
 	id := c.id.id.Load()
@@ -166,8 +168,8 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 	return b.identified.leadsTo
 }
 
-// acquireIdentified is acquire and identify. Some servers close the connection at a request that they do not like, so
-// after two lost connections it does without the id.
+// acquireIdentified acquires a connection and identifies its broker. Some servers close the connection when they get a
+// request that they don't support, so after two lost connections it stops asking, and returns the lease without an id.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

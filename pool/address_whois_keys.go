@@ -12,15 +12,16 @@ import (
 // key, it is broker 2. Both responses come from one connection, so a broker with stale metadata still agrees with itself.
 
 const (
-	// settlePause is longer than a broker serves a partition after it has named the next leader.
+	// settlePause is the pause between two probes. It outlasts the time for which a broker may still serve a partition
+	// after it has named the new leader.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how long a connection remains open if its keys are those of another broker. The next connection
-	// gets a new check, so a mistake does not last.
+	// inferredFor is how long a connection stays open after its keys have shown that it leads to the wrong broker. The
+	// next connection is checked again, so a wrong conclusion does not last.
 	inferredFor = time.Minute
 )
 
-// madeUpGroups are groups that nobody uses, one in each of the 50 partitions that Kafka has by default. Their hashes
-// are two runs of 25 numbers, which are 25 × 31 apart.
+// madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default. Each prefix
+// gives 25 consecutive hashes. The two runs are 25 × 31 apart, which is 25 modulo 50, so they cover all partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -31,8 +32,8 @@ var madeUpGroups = func() (keys []string) {
 }()
 
 // Identify finds out which broker responds on the connection, from a few groups or transactional ids that this broker
-// has listed. Call it unless [Cluster.Identified] is true. If the keys show another broker than [Lease.Node], the
-// error wraps a *[AddressProblem]. If they show no broker, it is nil.
+// has listed. Call it unless [Cluster.Identified] is true. If the keys point to a broker other than [Lease.Node], the
+// error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -41,7 +42,8 @@ func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string
 	return l.cluster.requireNode(l, l.node, l.cluster.noteID(l, seen.node))
 }
 
-// askByGroups needs DESCRIBE on all groups, and a broker that leads a partition of them.
+// askByGroups identifies a broker by probing madeUpGroups. That works only with DESCRIBE on all groups, and only if the
+// broker leads a partition of __consumer_offsets.
 func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if c.clock.now() < c.noProbesUntil.Load() {
 		return kafkawire.NoNode, nil
@@ -63,7 +65,8 @@ type keyEvidence struct {
 	denied  bool
 }
 
-// identifyBy believes another broker than the expected one only if a second look agrees.
+// identifyBy identifies a broker by the keys that it serves. If they point to an unexpected broker, it probes again
+// after settlePause and believes the result only if both probes agree, because a partition may just have moved.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	first, err := l.look(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
@@ -83,8 +86,9 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// look probes 1, 2, 4 and more keys at a time. So an ACL that denies all keys costs one line in the broker's log, and
-// the expected broker refuses only a few keys.
+// look finds out which keys the broker serves, and which broker it names as their coordinator. It probes in batches of
+// 1, 2, 4 and so on, and stops early. So an ACL that denies all keys costs only one line in the broker's log, and the
+// expected broker has to refuse only a few keys.
 func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
@@ -105,7 +109,7 @@ func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, k
 				served = append(served, some[n])
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
-			default: // a broker that loads one partition can be minutes late in giving up another one
+			default: // inconclusive: a broker that is loading a partition may serve others that it lost minutes ago
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}
@@ -122,7 +126,8 @@ func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, k
 	return seen, nil
 }
 
-// coordinators returns NoNode for a key with an error. The broker must serve the keys, or the lookup may create their topic.
+// coordinators looks up the coordinator of each key, with NoNode for a key that has an error. Pass only keys that the
+// broker serves, because otherwise the lookup might create their internal topic.
 func (l *Lease) coordinators(ctx context.Context, t kafkawire.KeyType, keys []string) ([]int32, error) {
 	if len(keys) == 0 {
 		return nil, nil

@@ -19,7 +19,8 @@ import (
 //  3. If only the new connection gets a response, it replaces the old one, and the pool closes the others to that broker.
 //     It also pings the other brokers now, because they are probably behind the same firewall.
 
-// overtakeBy is how long the old connection may respond after the new one. After a pause, a broker serves both together.
+// overtakeBy is how long the pool still waits for the old connection after the new connection has responded. A broker
+// that was only paused responds on both at about the same time.
 const overtakeBy = 50 * time.Millisecond
 
 var errForgotten = errors.New("a new connection has replaced this one")
@@ -28,7 +29,7 @@ var errForgotten = errors.New("a new connection has replaced this one")
 // block the request's lane. A response within the last two round trips is as good as a ping, which saves much time on
 // a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
-	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // as a read-only lookup does
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // a read-only lookup sends such a request to find its topic
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
@@ -36,12 +37,12 @@ func (l *Lease) needsPing(kind requestKind) bool {
 	return l.cluster.clock.now()-l.conn.respondedAt >= min(2*l.broker.activity.latency.Load(), int64(time.Second))
 }
 
-// manyBrokers is the number of brokers from which their list is larger than a response to ApiVersions.
+// manyBrokers is the cluster size at which the broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping makes sure that the broker responds on the connection. It asks for the list of brokers, which also shows who is
-// cut off. But if every broker of a large cluster listed all the others, the bytes would grow with the square of the
-// cluster. There, the lists that discovery reads are enough, and the ping is ApiVersions.
+// ping makes sure that the broker responds on the connection. It normally asks for the broker list, which also shows
+// which brokers are cut off. In a large cluster it sends ApiVersions instead, because fetching the list from every
+// broker would cause quadratic traffic, and the lists that discovery reads are enough.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -77,11 +78,11 @@ func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, e
 	return &resp.MetadataResponse, nil
 }
 
-// exchangeOrReplace exchanges one small request. If only a new connection gets a response, the lease continues on
-// that connection.
+// exchangeOrReplace exchanges one small request. If the response is late, it repeats the request on a new connection.
+// If only the new connection gets a response, the lease continues on that connection.
 func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, err error) {
 	c, old := l.cluster, l.conn.Conn
-	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline is no fault of the dial
+	trial, endTrial := context.WithCancel(context.WithoutCancel(ctx)) // the caller's deadline must not count as a failed dial
 	var fresh *conn
 	tried := make(chan struct{})
 	late := time.AfterFunc(hedgeAfter+2*time.Duration(l.broker.activity.latency.Load()), func() {
@@ -110,8 +111,8 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew sends a request on a new connection, and returns the connection overtakeBy after the response. It returns
-// nil if the request fails, or if ctx ends first.
+// tryOnNew sends a request on a new connection. After the response, it waits for overtakeBy and then returns the
+// connection. It returns nil if the request fails, or if ctx ends first.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {

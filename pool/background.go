@@ -10,16 +10,16 @@ import (
 const (
 	// pingInterval is how often the pool pings a broker without traffic.
 	pingInterval = 5 * time.Second
-	// unhealthyPingInterval is the same for an unhealthy broker.
+	// unhealthyPingInterval is how often the pool pings an unhealthy broker.
 	unhealthyPingInterval = time.Second
 	// readyFor is how long one response keeps the cluster ready. Up to two pings may be lost.
 	readyFor = 15 * time.Second
-	// maxBackgroundDials is the maximum number of concurrent dials of the background.
+	// maxBackgroundDials is the maximum number of concurrent background dials.
 	maxBackgroundDials = 16
-	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials.
-	// Metadata may list thousands of brokers that refuse connections.
+	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
+	// paced because Metadata may list thousands of brokers that refuse connections.
 	backgroundDialEvery = 5 * time.Millisecond
-	// minRound is the minimum time between two rounds.
+	// minRound is the minimum time between two scheduled runs of [Cluster.round].
 	minRound = 20 * time.Millisecond
 )
 
@@ -105,7 +105,7 @@ func (c *Cluster) round() int64 {
 				next = min(next, max(b.health.noDialUntil, paced))
 			default:
 				c.warmAt = max(c.warmAt, now) + int64(backgroundDialEvery)
-				c.dial(b) // its end wakes us
+				c.dial(b) // the dial wakes this goroutine when it ends
 			}
 		}
 		if !c.wantsPings(b, now) {
@@ -114,13 +114,13 @@ func (c *Cluster) round() int64 {
 		switch due := c.pingDue(b, now); {
 		case now < due:
 			next = min(next, due)
-		case !refreshing: // which may be about to take the same connection
+		case !refreshing: // don't ping if a refresh has just begun, because it may need this connection
 			b.pinging, b.pingedAt = true, now
 			c.work.Add(1)
 			go c.ping(b, c.takeFrom(b, &Want{}, now).res)
 		}
 	}
-	c.serveQueue() // time changes which brokers the pool avoids
+	c.serveQueue() // a backoff may have ended, or a broker may have gone silent
 	return next
 }
 
@@ -137,7 +137,7 @@ func (c *Cluster) reach(now int64) int64 {
 		}
 	}
 	if c.dialing > c.slow {
-		return now + int64(pingInterval) // its end wakes us
+		return now + int64(pingInterval) // the running dial wakes this goroutine when it ends
 	}
 	if b := c.nextDial(&Want{}, now); b != nil {
 		c.dial(b)
@@ -145,8 +145,8 @@ func (c *Cluster) reach(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool always keeps a connection to the broker. If discovery finds the brokers, it
-// does not for bootstrap addresses.
+// keepsWarm reports whether the pool always keeps a connection to the broker. While discovery works, the pool keeps no
+// such connection to an address that is only a bootstrap address.
 func (c *Cluster) keepsWarm(b *broker) bool {
 	return b.discovered || !c.cfg.DiscoverBrokers || c.onBootstrap()
 }
@@ -160,14 +160,14 @@ func (c *Cluster) onBootstrap() bool {
 	return !slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && (b.health.connected || b.health.failedDials == 0) })
 }
 
-// wantsPings reports whether to ping the broker. If all its connections are in use, the traffic shows its health.
-// An unused bootstrap address may become idle and close.
+// wantsPings reports whether to ping the broker. If all its connections are in use, the traffic already shows its
+// health. An unused bootstrap address gets no pings, so that its connections can expire.
 func (c *Cluster) wantsPings(b *broker, now int64) bool {
 	return b.idle > 0 && !b.pinging && (c.keepsWarm(b) || c.discovered == 0 || b.health.unhealthy(now))
 }
 
 func (c *Cluster) pingDue(b *broker, now int64) int64 {
-	if !c.cfg.DiscoverBrokers && !c.Ready() { // only a ping can make it ready; else discovery does
+	if !c.cfg.DiscoverBrokers && !c.Ready() { // without discovery, only a ping can make the cluster ready
 		if b.pingedAt == 0 {
 			return now
 		}
@@ -178,12 +178,12 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	}
 	every := c.pingEvery()
 	switch {
-	case !b.health.accepted && b.pingedAt == 0 && !c.discovery.running: // a refresh uses one of them
+	case !b.health.accepted && b.pingedAt == 0 && !c.discovery.running: // test a new broker now, unless a refresh may do so
 		return now
 	case !b.health.accepted || b.health.unhealthy(now):
 		every = min(every, unhealthyPingInterval)
 	}
-	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // only pings show that a busy broker is cut off
+	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, to notice one that is cut off
 		return b.pingedAt + int64(every)
 	}
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
@@ -225,7 +225,7 @@ func (c *Cluster) sweepBroker(b *broker) {
 	c.mu.Unlock()
 
 	now := c.clock.now()
-	for _, res := range slices.Backward(all) { // the last one returned is used first
+	for _, res := range slices.Backward(all) { // backward keeps the order, because puddle is a stack
 		if why := res.Value().expired(now, &c.cfg); why != keep {
 			c.closeInUse(b, res, why)
 		} else {
@@ -234,8 +234,8 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a session is due, and returns when to look again. Connections report later
-// sessions when they come back.
+// renewalsDue reports whether a SASL session must be renewed now, and returns when to check again. Only the earliest
+// renewal is stored; giveBack schedules the next one as connections return to the pool.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,10 +18,10 @@ import (
 // warnEvery is the minimum time between two warnings about a broker that the pool cannot connect to.
 const warnEvery = 10 * time.Second
 
-// broker is one address with its connections. [Cluster.mu] guards the fields below mu.
+// broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// Puddle keeps the connections. It gets them when they are ready, and all its methods are called with the
-// lock held, so idle and inUse always equal its counts. They exist because [puddle.Pool.Stat] allocates.
+// The puddle pool stores the connections once they are ready. All its methods are called with the lock held, so idle
+// and inUse always equal its own counts. These two fields exist because [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
 	host     string
@@ -30,8 +30,8 @@ type broker struct {
 	dialer   *kafkaconn.Dialer
 	activity *activity
 	pool     *puddle.Pool[*conn]
-	base     context.Context // of dials
-	leave    func()          // ends base: the broker has left the cluster
+	base     context.Context // the context of dials
+	leave    func()          // cancels base when the broker has left the cluster
 	node     atomic.Int32    // id; -1: not known
 
 	// Under mu:
@@ -43,8 +43,8 @@ type broker struct {
 	removed          bool
 	listedAt         int64                      // when Metadata first listed it
 	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; node is then -1
-	identified       *conn                      // shows where the address leads, see [Cluster.leadsTo]
-	clusterID        string                     // behind a bootstrap address, see [Cluster.sawCluster]
+	identified       *conn                      // the connection that shows which broker is at the address, see [Cluster.leadsTo]
+	clusterID        string                     // the cluster behind a bootstrap address, see [Cluster.sawCluster]
 	listed           brokerList                 // the brokers that it last listed
 	witness          witness                    // the list of another broker, which shows whether this one is cut off
 	cutOff           bool                       // see cutoff.go
@@ -55,15 +55,15 @@ type broker struct {
 	dialing          int
 	slow             int   // dials that take longer than hedgeAfter
 	epoch            int64 // see [Cluster.reset]
-	newest           *conn // nil before the first; may be closed
+	newest           *conn // the latest connection, which may be closed; nil before the first
 	pinging          bool
 	pingedAt         int64
 	state            brokerChange // see noteState
 	previous         brokerChange
 	lastError        *BrokerError
-	recovered        bool   // a dial has succeeded since
-	logged           bool   // a warning that the cannot connect to the broker, without a recovery since
-	loggedError      string // of the last warning
+	recovered        bool   // a dial has succeeded since lastError
+	logged           bool   // a connection failure was logged as a warning, and no recovery has been logged since
+	loggedError      string // the error in the last warning
 	loggedAt         int64
 	throttleLoggedAt int64
 }
@@ -73,8 +73,8 @@ func (b *broker) open() int { return b.idle + b.inUse }
 // version returns the FindCoordinator version of the newest connection, which must exist.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }
 
-// cost estimates how long one more caller waits: the latency, for each connection in use. Differences below a
-// millisecond do not count.
+// cost estimates how long one more caller would wait: the latency times the connections in use, including that
+// caller's. All latencies below a millisecond count as equal.
 func (b *broker) cost() int64 {
 	return max(b.activity.latency.Load(), int64(time.Millisecond)) * int64(b.inUse+1)
 }
@@ -89,17 +89,17 @@ func (b *broker) dialSucceeded(cn *conn) {
 func (b *broker) dialFailed(err error, now int64) {
 	b.note(err)
 	if b.open() == 0 {
-		b.witness = witness{} // the broker will start with new Metadata
+		b.witness = witness{} // a restarted broker has fresh Metadata, so forget the old evidence
 	}
 	kind := KindOf(err)
-	if IsLoginOutage(err) { // nobody has refused the credentials, so no account can be locked
+	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked
 		kind = Unreachable
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
 	b.logTrouble("cannot connect to the broker", err, now)
 }
 
-// released learns from a connection that a caller has used.
+// released updates the broker's health when a connection comes back to the pool.
 func (b *broker) released(cn *conn) {
 	if cn.Accepted() {
 		b.health.accept()
@@ -145,15 +145,15 @@ func (b *broker) note(err error) {
 	b.lastError = &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: time.Now(), err: err}
 }
 
-// trouble says why the broker has no connection. The error of the last dial may be old, so it is not
-// the error of a dial that is in progress.
+// trouble returns an error that says why the broker has no connection. While a dial is in progress, it takes care not
+// to present the error of an earlier dial as the result of this dial.
 func (b *broker) trouble() error {
 	switch {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
 		return b.dialer.NoResponseYet()
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("still connecting")}
-	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // those say as much
+	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // these two kinds are still accurate during a dial
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err
@@ -162,7 +162,7 @@ func (b *broker) trouble() error {
 	}
 }
 
-// BrokerError is an error met with a broker.
+// BrokerError describes a failed dial or request to a broker.
 type BrokerError struct {
 	Kind    ErrorKind
 	Message string

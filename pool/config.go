@@ -32,13 +32,13 @@ type Config struct {
 	SoftwareName    string
 	SoftwareVersion string
 
-	// DiscoverBrokers uses all brokers that Metadata lists, and the bootstrap addresses only if it can connect to none
-	// of them. If it is false, the pool uses only the bootstrap addresses. [DefaultConfig] has true.
+	// DiscoverBrokers makes the pool use all brokers that Metadata lists, and fall back to the bootstrap addresses only if it
+	// can connect to none of them. If it is false, the pool uses only the bootstrap addresses. [DefaultConfig] sets it.
 	DiscoverBrokers bool
 
 	// DialTimeout is the maximum time for each step of a new connection: the TCP dial, the TLS handshake, and each
-	// request of ApiVersions and SASL. Default 5s. Kafka 0.9.0 never responds to ApiVersions. It costs the first
-	// connection one DialTimeout and up to two seconds, and the pool remembers that for ten minutes.
+	// ApiVersions or SASL request. Default 5s. Kafka 0.9.0 never responds to ApiVersions, so the first connection to such a
+	// broker takes one DialTimeout plus up to two seconds. The pool then skips ApiVersions there for ten minutes.
 	DialTimeout time.Duration
 
 	// RequestTimeout is the maximum wait for each response. If requests are pipelined, it begins with the previous
@@ -58,8 +58,8 @@ type Config struct {
 	// use.
 	MaxIdleTime time.Duration
 
-	// MaxLifetime is the maximum age of a connection. Default 1h. Each connection gets 90 to 100 % of it, at random, so
-	// that they do not expire together. It never ends an exchange.
+	// MaxLifetime is the maximum age of a connection. Default 1h. Each connection gets a random 90 to 100% of it, so
+	// that connections do not expire together. Expiry never interrupts an exchange.
 	MaxLifetime time.Duration
 
 	// AcquireTimeout is the maximum wait for a connection. Default 2s. The caller's context may end the wait earlier.
@@ -76,8 +76,8 @@ type Config struct {
 	// SASL says how connections authenticate. Nil means that they do not.
 	SASL *SASL
 
-	// Protocol is Kafka's name for the choice of TLS and SASL, if the user wrote it before the addresses: SSL for
-	// SSL://host:9093. Errors then advise to change it. Empty means that the user set TLS and SASL otherwise.
+	// Protocol is the security protocol that the user wrote as a prefix of the addresses, such as SSL in
+	// SSL://host:9093. Errors then advise changing that prefix. Empty means that TLS and SASL come from other settings.
 	Protocol string
 
 	// Dial opens the transport connection. It gets "tcp" and host:port, should try every address of a name, and must
@@ -88,8 +88,8 @@ type Config struct {
 	// after about 250 ms, the pool tries the next one as well. Nil means that Dial gets the name.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
-	// AddressMap changes where the pool dials, for bootstrap and advertised addresses. Keys and values are host:port,
-	// and the letter case of keys does not matter. Errors, results and TLS keep the address of the key.
+	// AddressMap redirects dials from a bootstrap or advertised address (the key) to another address (the value). Both
+	// are host:port, and keys are case-insensitive. Errors, results and TLS still use the original address.
 	AddressMap map[string]string
 
 	// Proxy is a SOCKS5 proxy for all connections. The pool uses its host:port, user and password. The proxy resolves
@@ -99,12 +99,12 @@ type Config struct {
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
 	MaxListBytes int
 
-	// OneHandler keeps the pool from holding a second thread of the brokers while ZooKeeper is down. If a request that
-	// has waited for ZooKeeper loses its connection, no other follows it. By default, one follows after a pause.
+	// OneHandler keeps the pool from blocking more than one broker thread while ZooKeeper is down. If a request that waits
+	// for ZooKeeper loses its connection, the pool sends no more such requests. By default, it tries again after a pause.
 	OneHandler bool
 
-	// SettingNames changes the texts of errors, which name settings of coordsvc such as kafka.tls.ca-file. It must
-	// return its own results unchanged. Nil changes nothing.
+	// SettingNames rewrites error texts, so that a program can rename the coordsvc settings in them, such as
+	// kafka.tls.ca-file. Applying it twice must give the same result as applying it once. Nil changes nothing.
 	SettingNames func(text string) string
 
 	// Logger gets what an operator should know. Nil means no log.
@@ -232,7 +232,7 @@ func (cfg *Config) Validate() error {
 	return errors.Join(wrong...)
 }
 
-// maxConnectionsPerBroker is far more than helps, because a broker has few request threads.
+// maxConnectionsPerBroker caps Config.MaxConnectionsPerBroker. It is generous, because a broker has few request threads.
 const maxConnectionsPerBroker = 1000
 
 // splitAddr splits host:port and checks both.

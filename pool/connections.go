@@ -16,11 +16,11 @@ import (
 // This file makes connections, takes them back from callers, and closes them. It and queue.go call each other:
 // each change here may serve a waiter, and waiters need dials.
 
-// connectSteps is more dial timeouts than [kafkaconn.Dialer.Connect] can take.
+// connectSteps times DialTimeout limits a whole dial. It is more than [kafkaconn.Dialer.Connect] can need for all its steps.
 const connectSteps = 20
 
-// hedgeAfter is how long callers wait for a dial before the pool dials another broker, too. A host that drops
-// packets costs a whole dial timeout.
+// hedgeAfter is how long callers wait for a dial before the pool dials another broker, too. Otherwise, a host that
+// drops packets would delay them for a whole dial timeout.
 const hedgeAfter = 250 * time.Millisecond
 
 // dial begins a dial in the background. The first waiter that the connection suits gets it. c.mu is held, and
@@ -108,8 +108,8 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 // put adds a ready connection to the idle ones of b. c.mu is held.
 func (c *Cluster) put(b *broker, cn *conn) {
 	b.dialSucceeded(cn)
-	if err := b.pool.CreateResource(context.Background()); err != nil { // it takes b.newest
-		panic("pool: " + err.Error()) // only if it is closed or full, which we have checked
+	if err := b.pool.CreateResource(context.Background()); err != nil { // the constructor returns b.newest, which is now cn
+		panic("pool: " + err.Error()) // only if the puddle pool is closed or full, which we have ruled out
 	}
 	b.idle++
 	c.idle++
@@ -120,8 +120,7 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack returns a connection to the idle ones, or closes it if it must not be used again. used resets its idle
-// time.
+// giveBack makes a connection idle again, or closes it if it must not be reused. If used is true, its idle time restarts.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()
@@ -242,7 +241,7 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed is exchangeFailed for an exchange of a caller.
+// lookupFailed handles a failed exchange of a caller. It calls exchangeFailed, and counts the failure for lookupBackoff.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return
@@ -295,11 +294,11 @@ func (c *Cluster) sessionLost(b *broker, cn *conn) {
 	c.wake()
 }
 
-// reset closes all connections to a broker after one was lost: the idle ones now, and those in use when they come
-// back. Most likely all are lost, and each would fail one caller. c.mu is held.
+// reset closes all connections to a broker after one was lost: idle connections now, and those in use when they come
+// back. They are most likely dead too, and each would make one caller fail. c.mu is held.
 func (c *Cluster) reset(b *broker, lost *conn) {
 	if lost.epoch != b.epoch || b.removed || c.closed {
-		return // an earlier loss has done it
+		return // the connections have been reset or drained already
 	}
 	b.epoch++
 	for _, res := range c.takeAll(b) {
@@ -312,8 +311,7 @@ func (c *Cluster) reset(b *broker, lost *conn) {
 	b.health.connectionLost()
 }
 
-// noteRenewal wakes the background when the session of the connection is due.
-// c.mu is held.
+// noteRenewal schedules the background goroutine for when the connection's SASL session must be renewed. c.mu is held.
 func (c *Cluster) noteRenewal(cn *conn) {
 	s := cn.session.Load()
 	if s == nil || s.renewAt == 0 || c.renewalAt != 0 && c.renewalAt <= s.renewAt {
@@ -353,7 +351,7 @@ func (c *Cluster) runRenewal(b *broker, res *puddle.Resource[*conn]) {
 	c.closeInUse(b, res, closedSession)
 }
 
-// drain closes the idle connections of a broker, and waits in the background for the others. c.mu is held.
+// drain closes the idle connections of a broker, and waits in the background for those in use to come back. c.mu is held.
 func (c *Cluster) drain(b *broker) {
 	c.idle -= b.idle
 	b.idle = 0

@@ -11,16 +11,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A Contact has the pool's evidence about whether a broker is alive. The error of one request is no such evidence,
-// because the request may have waited in our own queue, or a proxy may have cut its connection.
+// A Contact has the pool's evidence about whether a broker is alive. A single failed request proves nothing, because
+// the request may have waited in our own queue, or a proxy may have cut its connection.
 type Contact struct {
-	// Worked reports that the broker has once accepted the pool.
+	// Worked reports that the broker has, at some point, authenticated the pool or responded to more than ApiVersions.
 	Worked bool
 	// Silence is how long dials or small requests have waited since the broker's last response of any kind.
 	Silence time.Duration
 	// DialError is nil unless the last dial failed.
 	DialError *BrokerError
-	// Unanswered reports that this dial failed before the broker had responded to anything.
+	// Unanswered reports that the dial in DialError failed without any response from the broker.
 	Unanswered bool
 }
 
@@ -49,7 +49,7 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a new connection may go without a response, in addition to the time of two normal dials.
+// lostAfter is how long a dial may get no response before the broker counts as lost, on top of twice the usual dial time.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.
@@ -78,8 +78,8 @@ func (c *Cluster) Lost() (lost []LostBroker) {
 	return lost
 }
 
-// whyLost returns "" unless the broker is lost. Only a new connection shows that, because a firewall may have
-// forgotten the old ones.
+// whyLost returns why the broker counts as lost, or "" if it does not. Only an unanswered dial is evidence, because old
+// connections also go silent when a firewall drops them.
 func (c *Cluster) whyLost(b *broker, now int64) string {
 	dialed := b.activity.unansweredDial()
 	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
@@ -126,7 +126,7 @@ func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
 	if !c.cfg.DiscoverBrokers && len(c.brokersWith(isGiven)) == 0 {
 		return ErrUnknownBroker
 	}
-	apart := &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests} // it must not make the pool ready
+	apart := &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests} // a visit must not make the pool ready
 	cn, err := kafkaconn.NewDialer(c.connections, addr, apart).Connect(ctx)
 	if err != nil {
 		return err

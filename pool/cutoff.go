@@ -34,7 +34,7 @@ func (c *Cluster) noteList(from *broker, list brokerList) {
 		list = c.lastList
 	}
 	c.lastList = list
-	if from.listed != nil && !maps.Equal(list, from.listed) { // a broker that is cut off learns of no change
+	if from.listed != nil && !maps.Equal(list, from.listed) { // its list has changed, so it still gets updates and is not cut off
 		from.witness = witness{}
 	}
 	from.listed = list
@@ -53,8 +53,8 @@ func (c *Cluster) noteList(from *broker, list brokerList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether the list of another broker lacks b. If no broker advertises the address of b, it may
-// lead to any of the brokers that b lists, so the list must have all of them.
+// isOmittedFrom reports whether another broker's list leaves out b. If no broker advertises the address of b, that
+// address may lead to any broker in b's own list. Then b counts as omitted if any of those brokers is missing.
 func (b *broker) isOmittedFrom(list brokerList) bool {
 	if !overlap(b.listed, list) {
 		return false

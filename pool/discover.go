@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	// refreshInterval is the interval of Metadata requests, with a random part. It is short for two reasons. We
-	// use a restarted broker only after Metadata lists it again. A broker that is cut off returns old
-	// coordinators until we drop it.
+	// refreshInterval is the interval between Metadata requests, before jitter. It is short for two reasons: the pool
+	// uses a restarted broker only after Metadata lists it again, and a broker that is cut off returns stale
+	// coordinators until the pool drops it.
 	refreshInterval = 3 * time.Second
-	// rebootstrapAfter is how long no broker may respond before the pool forgets the discovered ones: the cluster
-	// may have moved.
+	// rebootstrapAfter is how long all brokers may be silent before the pool forgets the discovered brokers and returns
+	// to the bootstrap addresses, in case the cluster has moved.
 	rebootstrapAfter = 15 * time.Second
 	// maxBrokers is the maximum number of brokers that we take from Metadata.
 	maxBrokers = 2000
@@ -32,7 +32,7 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 	d := &c.discovery
 	switch {
 	case d.running:
-		return false, now + int64(refreshInterval) // its end wakes us
+		return false, now + int64(refreshInterval) // the refresh wakes this goroutine when it ends
 	case now < d.due:
 		return false, d.due
 	}
@@ -52,7 +52,7 @@ func (c *Cluster) refresh() {
 		avoid = append([]string{d.omittedBy}, d.omitted...)
 	}
 	c.mu.Unlock()
-	// It may wait in a full queue, because the metadata must not become old under load.
+	// A refresh may join the queue even if it is full, because the metadata must not go stale under load.
 	resp, asked, err := c.askForBrokers(c.base, Want{Avoid: avoid}, math.MaxInt)
 
 	c.mu.Lock()
@@ -160,7 +160,7 @@ func (c *Cluster) label(resp *kafkawire.MetadataResponse) {
 	c.noteProblems()
 }
 
-// noteShared finds the addresses that several brokers advertise. Such an address stands for no node. c.mu is held.
+// noteShared finds the addresses that several brokers advertise, and clears their node id. c.mu is held.
 func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	advertisers := make(map[*broker][]kafkawire.MetadataBroker, len(c.brokers))
 	seen := make(map[int32]bool, len(c.brokers))
@@ -180,8 +180,8 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	c.indexNodes()
 }
 
-// apply makes the pool use the brokers of a Metadata response from the broker at by. It ignores an empty response,
-// which a broker sends that has just started. c.mu is held.
+// apply updates the pool's brokers from a Metadata response. by is the address of its sender. apply ignores an empty
+// broker list, which comes from a broker that has just started. c.mu is held.
 func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
@@ -220,8 +220,8 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	c.noteProblems()
 }
 
-// keepOmitted adds brokers to listed that still respond although the response lacks them. The sender may be cut off
-// from them, so the pool drops them only if a second broker omits them, too.
+// keepOmitted adds to listed the brokers that are missing from the response but still respond. The sender may be cut
+// off from them, so the pool drops them only if a second broker omits them, too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, by string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
@@ -243,7 +243,7 @@ func dialable(m *kafkawire.MetadataBroker) bool {
 	return m.NodeID >= 0 && IsHost(m.Host) && m.Port >= 1 && m.Port <= 65535
 }
 
-// maxHost is the limit of RFC 1035, section 2.3.4.
+// maxHost is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHost = 255
 
 // IsHost reports whether a broker's host can be a name or an address. It rejects invalid UTF-8, which JSON and
@@ -258,7 +258,7 @@ func IsHost(s string) bool {
 			return utf8.ValidString(s) && !strings.ContainsFunc(s, unprintable)
 		}
 	}
-	return true // this short way matters, because each row of a response has a host
+	return true // the fast path for ASCII matters, because each row of a response has a host
 }
 
 // rebootstrap forgets the discovered brokers, so that the pool resolves and asks the bootstrap addresses again. c.mu

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. The pool does not use a broker
-// that it avoids while another one has an open connection. A broker that it does not dial keeps its
-// open connections.
+// This file decides when the pool avoids a broker, and for how long. An avoided broker is used only if no other broker
+// has an open connection. "No dial" only stops new connections: the open connections stay in use.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -33,13 +32,13 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// A row of times is for failures in a row, with a random part of up to a fifth. If the request timeout
-// is below 1 s, a response is late after half of that.
+// A series of times is the backoff for consecutive failures, with up to 20% jitter. If the request timeout is below 1
+// s, half of that timeout replaces the 0.5 s in the table.
 
-// The times of the table.
+// The backoffs in the table above.
 var (
 	dialBackoff   = backoff{100 * time.Millisecond, time.Second}
-	tlsBackoff    = backoff{time.Second, 5 * time.Second}  // until someone changes the configuration
+	tlsBackoff    = backoff{time.Second, 5 * time.Second}  // TLS errors last until someone fixes the configuration
 	saslBackoff   = backoff{time.Second, 30 * time.Second} // many wrong passwords can lock an account
 	lookupBackoff = backoff{time.Second, 30 * time.Second}
 )
@@ -47,8 +46,8 @@ var (
 const (
 	lateAfter = 500 * time.Millisecond
 	shunFor   = 5 * time.Second
-	// shunUnlessResolved protects a broker that returned a coordinator this recently: the keys that it
-	// could not resolve only needed time.
+	// shunUnlessResolved is how long a broker is exempt from Shun after it has returned a coordinator. Such a broker
+	// works, so the keys that it could not resolve probably just needed more time.
 	shunUnlessResolved = time.Second
 )
 
@@ -91,9 +90,8 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded notes a new connection. accepted reports whether the broker has responded on it to more
-// than ApiVersions: a listener that requires SASL responds to ApiVersions, and closes the connection at
-// the next request.
+// dialSucceeded notes a new connection. accepted says whether the broker has responded on it to more than ApiVersions.
+// ApiVersions alone proves little: a listener that requires SASL answers it, and then closes the connection.
 func (h *health) dialSucceeded(accepted bool) {
 	h.accepted = h.accepted || accepted
 	if h.accepted || h.failedDials == 0 {
@@ -127,7 +125,7 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 	h.connected = h.connected && open
 }
 
-// connectionLost notes that connections were closed: the next dial decides.
+// connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
 // rejected notes that the broker closed a connection instead of responding. If it has never responded to
@@ -142,8 +140,8 @@ func (h *health) rejected() bool {
 // requestFailed notes a request that timed out, or whose response was invalid.
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
-// lookupFailed notes a failed exchange of a caller that began at a time. closed reports whether the
-// broker closed the connection. Exchanges that were in flight together fail together: they count once.
+// lookupFailed notes that a caller's exchange failed. began is when its wait started, and closed says whether the
+// broker closed the connection. Exchanges that were in flight together fail together, so they count as one failure.
 func (h *health) lookupFailed(began int64, closed bool, now int64) {
 	if h.lookupFailedAt != 0 && began <= h.lookupFailedAt {
 		return
@@ -155,11 +153,11 @@ func (h *health) lookupFailed(began int64, closed bool, now int64) {
 	}
 	h.unhealthyUntil = now + int64(lookupBackoff.after(again))
 	if closed && h.resolvedAt.Load() == 0 && h.mayDial(now) {
-		h.noDialUntil = now + int64(dialBackoff.after(again)) // or each lookup would cost a dial
+		h.noDialUntil = now + int64(dialBackoff.after(again)) // otherwise each lookup would cost a dial
 	}
 }
 
-// lookupSucceeded needs no lock.
+// lookupSucceeded resets the count of consecutive failed lookups. It needs no lock.
 func (h *health) lookupSucceeded() {
 	if h.failedLookups.Load() != 0 { // most often it is 0, and a store would be slower
 		h.failedLookups.Store(0)
@@ -179,7 +177,7 @@ func (h *health) shun(now int64) {
 // backoff is a pause that doubles with each failure.
 type backoff struct{ first, max time.Duration }
 
-// after returns the pause after so many failures in a row, with a random part.
+// after returns the pause after the given number of consecutive failures, with jitter.
 func (b backoff) after(failures int) time.Duration {
 	pause := b.first
 	for ; failures > 1 && pause < b.max; failures-- {

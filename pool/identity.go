@@ -14,16 +14,16 @@ import (
 // an IP address is reused. The responses of that broker look right but are wrong.
 type identity struct {
 	id  atomic.Pointer[string]
-	saw func(addr string, resp *kafkawire.MetadataResponse) // gets each response
+	saw func(addr string, resp *kafkawire.MetadataResponse) // is called with each response that verify checks
 }
 
-// withClusterID is the first version of Metadata with the id.
+// withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
 // learn keeps the id of the first response that has one (Kafka 0.10.1 and later).
 func (i *identity) learn(resp *kafkawire.MetadataResponse) {
 	if resp.ClusterID != "" && i.id.Load() == nil {
-		id := strings.Clone(resp.ClusterID) // which is part of the whole response
+		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory
 		i.id.Store(&id)
 	}
 }
@@ -42,8 +42,8 @@ func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) e
 		fmt.Errorf("the broker belongs to another cluster, %q and not %q; check whether another cluster has taken over this address", Excerpt(resp.ClusterID), Excerpt(*known)))
 }
 
-// check verifies a new connection. The server at the address may have changed, and behind a load balancer it may
-// differ from the one of the open connections.
+// check verifies that a new connection leads to our cluster. Every connection needs this, because the server at an
+// address may change, and a load balancer may send each connection to a different server.
 func (i *identity) check(ctx context.Context, c *kafkaconn.Conn) error {
 	if i.id.Load() == nil || c.Versions().Common(kafkawire.APIKeyMetadata) < withClusterID {
 		return nil

@@ -11,7 +11,7 @@ import (
 // exist, so a request for them never waits for a commit.
 const MadeUpKey = "coordsvc-probe"
 
-// A wait says what a request can wait for inside a broker. A greater one does more harm.
+// A wait says what a request can wait for inside a broker. Higher values do more harm to the broker.
 type wait uint8
 
 const (
@@ -37,7 +37,7 @@ type requestKind struct {
 // wait only after reading Kafka's source, both for ZooKeeper and for KRaft. A test compares this table with the one in
 // docs/operations.md.
 var requestKinds = []requestKind{
-	{api: kafkawire.APIKeyFindCoordinator}, // unless it creates its topic, see [Lease.ExpectZooKeeper]
+	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
 	{api: kafkawire.APIKeyMetadata, only: isAsSmallAsAPing, likePing: true},
 	{api: kafkawire.APIKeyMetadata, only: countsMemory, slow: true},
@@ -85,14 +85,15 @@ func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	return worst
 }
 
-// isAsSmallAsAPing is always true in Metadata v0, where even a ping lists all topics.
+// isAsSmallAsAPing reports whether a Metadata request asks for only a few topics. It is always true for Metadata v0,
+// where even a ping lists all topics.
 func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	const fewTopics = 10
 	r, ok := req.(*kafkawire.MetadataRequest)
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// countsMemory reports whether the caller limits the memory of its responses, as inspections do and lookups don't.
+// countsMemory reports whether the caller is yielding. Unlike lookups, such callers limit the memory of their responses.
 func countsMemory(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {
@@ -111,7 +112,8 @@ func isForMadeUpKey(_ *Lease, req kafkawire.Request) bool {
 	}
 }
 
-// queuesGroups reports whether the broker has the group coordinator of Kafka 4.0, which came with DescribeCluster v2.
+// queuesGroups reports whether the broker has the group coordinator of Kafka 4.0, which queues requests instead of
+// holding a thread. Such a broker is recognized by DescribeCluster v2, which came with the same Kafka version.
 func queuesGroups(l *Lease, _ kafkawire.Request) bool {
 	return l.conn.Versions().Common(kafkawire.APIKeyDescribeCluster) >= 2
 }
@@ -122,13 +124,13 @@ func usesZooKeeper(l *Lease, _ kafkawire.Request) bool { return l.UsesZooKeeper(
 func (l *Lease) UsesZooKeeper() bool {
 	const (
 		leaderAndIsr kafkawire.APIKey  = 4  // KRaft does not offer it
-		firstOfKRaft kafkawire.Version = 10 // of Metadata
+		firstOfKRaft kafkawire.Version = 10 // every KRaft broker offers this version of Metadata
 	)
 	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
 }
 
-// ExpectZooKeeper treats all requests until Release like those for topic configs, which wait for ZooKeeper. Call it
-// before a lookup that may create its internal topic, if [Lease.UsesZooKeeper] is true.
+// ExpectZooKeeper makes the pool assume, until Release, that every request on this lease can wait for ZooKeeper. Call
+// it before a lookup that may create its internal topic, if [Lease.UsesZooKeeper] is true.
 func (l *Lease) ExpectZooKeeper() {
 	l.mustBeHeld("ExpectZooKeeper")
 	l.expectsZooKeeper = true

@@ -51,8 +51,8 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context for work in the background. Its requests obey [Config.OneHandler], until ZooKeeper has
-// responded to another caller.
+// OneHandler returns a context for background work. Its requests behave as if [Config.OneHandler] were set: once a request
+// that waits for ZooKeeper has lost its connection, they are refused until ZooKeeper has responded to another caller.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }
@@ -65,7 +65,7 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 	return ln.isSlow() || ln.pause > 0
 }
 
-// exchangeIn waits for the turn in a lane, and then exchanges the requests.
+// exchangeIn waits until the lane is free, and then exchanges the requests.
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
 	entered := l.beginWait(ctx, waits.Lane, x.api())

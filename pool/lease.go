@@ -23,7 +23,7 @@ type Lease struct {
 
 	required                      *int32 // the node that the connection must lead to, or nil
 	responded                     bool   // the broker has responded on this lease
-	yields                        bool   // the caller of the last Exchange does, see [Yielding]
+	yields                        bool   // the last Exchange had a context from [Yielding]
 	expectsZooKeeper, expectsSlow bool
 }
 
@@ -98,8 +98,8 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // kind at a time, after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError]. If the broker
 // throttles coordsvc, a timeout wraps a [QuotaError].
 //
-// If a firewall has forgotten the connection before the first exchange, the lease gets a new one. This does not apply
-// to the lookups of a caller that does not yield.
+// If the first exchange finds that a firewall has silently dropped the connection, the lease switches to a new
+// connection. Lookups skip this check, unless their caller is yielding.
 func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	l.mustBeHeld("Exchange")
 	l.yields = isYielding(ctx)
@@ -110,26 +110,26 @@ func (l *Lease) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []
 	return done, nil
 }
 
-// ErrLeft was the error of [Lease.Ask] for a caller that left early.
+// ErrLeft was the error of [Lease.Ask] for a caller that gave up before the response arrived.
 //
 // Deprecated: no method returns it.
 var ErrLeft = errors.New("pool: the caller gave up before the response arrived")
 
-// Ask is [Lease.Exchange]. It ignores leave.
+// Ask calls [Lease.Exchange], and ignores its second context.
 //
 // Deprecated: use Exchange in a goroutine of its own.
 func (l *Lease) Ask(ctx, _ context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	return l.Exchange(ctx, reqs, resps, v, window)
 }
 
-// Await returns an error, because Ask never leaves an exchange.
+// Await always returns an error, because Ask no longer leaves an exchange unfinished.
 //
 // Deprecated: use Exchange.
 func (l *Lease) Await(_, _ context.Context) (done int, err error) {
 	return 0, errors.New("pool: no exchange was left")
 }
 
-// SilentFor returns for how long a response of the broker has been due, over all its connections; 0 if none is.
+// SilentFor returns how long the broker has kept requests waiting without responding on any connection, or 0.
 func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l.cluster.clock.now()) }
 
 // Reject reports an error code which means that the connection is unusable: ILLEGAL_SASL_STATE, if the broker has
@@ -141,20 +141,19 @@ func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.cluster.sessionLost(l.broker, l.conn)
 }
 
-// Without removes the secret that the connection authenticated with from a text of the broker: a broker that
-// received a password could repeat it.
+// Without returns a broker's message with the connection's password or token removed, in case the broker echoes it.
 func (l *Lease) Without(message string) string { return l.conn.Redact(message) }
 
-// SessionWaning reports whether the SASL session of the connection (KIP-368) ends soon. Then a refusal may mean
-// the session, not the request.
+// SessionWaning reports whether the connection's SASL session (KIP-368) expires soon. If so, the broker may have
+// refused a request because the session expired, and not because of the request itself.
 func (l *Lease) SessionWaning() bool {
 	return l.conn.session.Load().expiring(l.cluster.clock.now())
 }
 
-// Found reports that the broker has returned a coordinator.
+// Found tells the pool that the broker has returned a coordinator.
 func (l *Lease) Found() { l.broker.health.resolved(l.cluster.clock.now()) }
 
-// Retire makes Release close the connection, although its stream is intact.
+// Retire makes Release close the connection, even though it is not broken.
 func (l *Lease) Retire() {
 	l.mustBeHeld("Retire")
 	l.conn.closeOnRelease = true
@@ -176,13 +175,13 @@ func (l *Lease) mustBeHeld(method string) {
 	}
 }
 
-// acquire is [Cluster.AcquireFor] with another limit of waiters.
+// acquire waits for a connection as [Cluster.AcquireFor] does, but with maxWaiters as the limit of the queue.
 func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Lease, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, c.NameQuota(canceledWait(err), want)
 	}
 	want.yields = isYielding(ctx)
-	var until time.Time // of the wait, over all rounds
+	var until time.Time // one deadline for all iterations of the loop
 	for again := false; ; again = true {
 		g, w := c.take(want, maxWaiters, again)
 		if w != nil {
@@ -202,7 +201,8 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 	}
 }
 
-// lend returns the lease of a connection, or nil if the connection is expired.
+// lend wraps a granted connection in a lease. It returns nil, nil if the connection has expired or must re-authenticate
+// first, and the caller then takes another connection.
 func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	cn := g.res.Value()
 	if why := cn.expired(g.when, &c.cfg); why != keep {
@@ -210,10 +210,10 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 		return nil, nil
 	}
 	if cn.session.Load().due(g.when) {
-		c.giveBack(g.b, g.res, false) // which renews it
+		c.giveBack(g.b, g.res, false) // giveBack starts the re-authentication
 		return nil, nil
 	}
-	if cn.Versions().FindCoordinator < least { // the address stands for several brokers
+	if cn.Versions().FindCoordinator < least { // possible if the address leads to brokers of different versions
 		c.giveBack(g.b, g.res, false)
 		return nil, tooOld(cn, least)
 	}
@@ -221,8 +221,8 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry elsewhere, but an inspection
-// needs one particular broker. Over a slow link, it must therefore outlast the dials that open its connections.
+// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry elsewhere, but a yielding
+// caller needs one particular broker, so on a slow link its timeout must be long enough for several dials.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

@@ -19,23 +19,23 @@ import (
 // All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
 
 const (
-	// slowAfter is the age from which a request without a response probably waits for something.
+	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
 	slowAfter = 300 * time.Millisecond
-	// overdueAfter is the age from which callers no longer wait for a request that needs ZooKeeper. Other requests
-	// may be large, so they are overdue only after their own caller has left.
+	// overdueAfter is how long a request that needs ZooKeeper may go unanswered before the callers behind it get an
+	// error. Other requests may simply be large, so they become overdue only after their own caller has given up, too.
 	overdueAfter = time.Second
-	// The pause after a lost connection begins with firstPause, and grows by pauseFactor until a request succeeds.
-	// So even an outage of a day costs fewer threads than the eight of one broker.
+	// After a lost connection, a lane pauses for firstPause. Each further loss multiplies the pause by pauseFactor, until a
+	// request succeeds. So even a day-long outage blocks fewer than eight threads, which is what one broker has.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
 
-// An OverdueError says that a broker owes the response to a request, so the pool sends no other of its kind. The
-// [Error] around it has the kind [Timeout].
+// An OverdueError says that a broker has not responded to an earlier request, so the pool holds back other requests of
+// the same kind. The [Error] that wraps it has the kind [Timeout].
 type OverdueError struct {
 	// ZooKeeper reports that the request needs ZooKeeper and had enough time, so ZooKeeper is probably down.
 	ZooKeeper bool
-	// Final reports that the pool will not send such a request for this caller, see [Config.OneHandler].
+	// Final reports that waiting will not help this caller, because [Config.OneHandler] rules out a retry after a pause.
 	Final bool
 
 	text string
@@ -43,18 +43,18 @@ type OverdueError struct {
 
 func (e *OverdueError) Error() string { return e.text }
 
-// A lane lets one request pass at a time.
+// A lane lets one request pass at a time. That request is called the open request until its response arrives.
 type lane struct {
 	zooKeeper bool
-	stuck     string        // says that the open request is overdue
+	stuck     string        // the error text for an overdue request
 	turn      chan struct{} // has an element while a request is open
 
 	mu        sync.Mutex
-	broker    *broker         // of the last request; nil if it has left the cluster since
-	conn      *kafkaconn.Conn // of the open request
-	sent      time.Time       // of the open request; zero if there is none
-	allowance time.Duration   // for the way of the open request and its response over a slow link
-	work      time.Duration   // that a healthy broker may need for the open request because it is large
+	broker    *broker         // got the last request; nil if it has left the cluster since
+	conn      *kafkaconn.Conn // carries the open request
+	sent      time.Time       // when the open request was sent; zero if there is none
+	allowance time.Duration   // extra time for the network round trip, which matters on a slow link
+	work      time.Duration   // extra time for a large request, see expectedWork
 	overdue   chan struct{}   // closed while the open request is overdue
 	isOverdue bool            // overdue is closed
 	timer     *time.Timer     // closes overdue
@@ -62,7 +62,7 @@ type lane struct {
 
 	// Since the last success:
 	lostAt  time.Time     // when a connection was last lost before its response
-	pause   time.Duration // after the last loss of a slow request
+	pause   time.Duration // the current backoff, set when a slow request loses its connection
 	retryAt time.Time
 	wasLate bool // a lost request was late even with its allowance
 }
@@ -71,10 +71,10 @@ func newLane(stuck string) *lane {
 	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits for the turn of a lease. If once is true, the lease obeys [Config.OneHandler]. Unless enter returns an
-// error, the caller must call leave or [Cluster.awaitResponse].
+// enter waits until the lane is free, and takes it for the lease. If once is true, the lease obeys [Config.OneHandler].
+// Unless enter returns an error, the caller must call leave or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, work time.Duration, once bool) error {
-	if err := l.awaitThrottle(ctx); err != nil { // or a quota would make the request overdue
+	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
 	}
 	ln.mu.Lock()
@@ -129,7 +129,7 @@ func (ln *lane) refusal(once bool) error {
 		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper"
 	}
 	until := ln.retryAt
-	if once { // after a quick loss, the broker has most likely stopped, and forget will follow
+	if once { // wait after any loss: the broker has probably stopped, and forget then reopens the lane
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
@@ -143,8 +143,8 @@ func (ln *lane) refusal(once bool) error {
 	return &Error{Kind: Timeout, Err: e}
 }
 
-// stuckError says why the open request has no response. A silent broker keeps the lane too, because ZooKeeper may
-// hold all of its threads. The caller holds ln.mu.
+// stuckError returns an error that says why the open request has no response. If the broker responds to nothing at all, the
+// error names both possible causes: the broker hangs, or all of its threads wait for ZooKeeper. The caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it hangs, or ZooKeeper is probably down")
@@ -166,16 +166,16 @@ func (ln *lane) explain(err error) error {
 	return err
 }
 
-// isSlow reports whether a request has been open for slowAfter longer than its size explains. The caller holds ln.mu.
+// isSlow reports whether the open request has waited at least slowAfter beyond its expected work. The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate is isSlow with an allowance for the link. A slow request may hold a thread, but only a late one is evidence
-// of an outage. The caller holds ln.mu.
+// isLate reports whether the open request is still slow after allowing for network latency. A slow request may hold a
+// thread, but only a late request is evidence of an outage. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave ends the open request and admits the next one. recovered also ends the pause after lost connections.
+// leave ends the open request and admits the next one. If recovered is true, it also ends the pause after lost connections.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 // This file has the queue of callers that wait for a connection: who gets which connection, when the pool
 // dials, and who gets an error.
 
-// waiter is a caller in the queue. granted has room for its one grant.
+// waiter is a caller in the queue. Its channel granted is buffered, so sending the result never blocks.
 type waiter struct {
 	want    Want
 	node    int32 // the only broker that it accepts, or NoNode
@@ -40,14 +40,15 @@ type grant struct {
 	err  error
 }
 
-// take takes an idle connection, or joins the queue: behind the callers of its kind, or before them if it waits again.
+// take returns an idle connection, or adds the caller to the queue, where yielding callers wait behind all others. If
+// again is true, the caller's previous connection was unusable, so it goes to the front of its part of the queue.
 func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return grant{err: errClosed()}, nil
 	}
-	// This does not overtake a waiter: an idle connection suits none of them.
+	// Taking an idle connection is fair to the waiters: if it suited one of them, it would not be idle.
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
@@ -55,7 +56,7 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 		}
 	}
 	firstYielding, alike := c.yieldingWaiters()
-	if want.yields { // one verdict has several requests for each broker
+	if want.yields { // ok-to-stop sends several requests per broker, so yielding callers get more places in the queue
 		const brokersPerQueue = 100
 		alike /= 1 + len(c.brokers)/brokersPerQueue
 	} else {
@@ -98,11 +99,12 @@ func (c *Cluster) tryTake(want Want) (grant, bool) {
 	return g, g.err == nil
 }
 
-// wait waits for the grant. It also uses one that comes while it gives up.
+// wait blocks until the waiter gets a connection or an error. It still accepts a grant that arrives just as it gives up.
 func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
-	// The brokers that it waits for may have fallen silent. Then the pool uses the others.
+	// After lateAfter, check again: the preferred brokers may have gone silent, so that others can now serve the
+	// caller, or a yielding caller may have to give up its connection.
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -124,7 +126,8 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait whose time is over, unless the caller yields and waits for its share.
+// giveUp ends a wait after a timeout, or after ctx has ended. The exception is a yielding caller that waits because the
+// yielding share is used up: it keeps waiting until ctx ends.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,7 +140,7 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	if err == nil && forShare {
 		return grant{}, false
 	}
-	if err == nil { // AcquireTimeout may be shorter than lateAfter
+	if err == nil { // the timer in wait has not recalled a connection yet if AcquireTimeout is below lateAfter
 		c.recallFor(w)
 	}
 	c.waiters.Remove(w.place)
@@ -148,8 +151,8 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	return grant{err: canceledWait(err)}, true
 }
 
-// waitTimedOut says why no connection became free: all are busy, or all wait for silent brokers, or
-// there is none.
+// waitTimedOut returns the error for a wait that timed out. It distinguishes three causes: all connections are busy,
+// all of them wait for silent brokers, or no connection is open.
 func (c *Cluster) waitTimedOut(want *Want) error {
 	now := c.clock.now()
 	var silent kafkaconn.Causes
@@ -185,7 +188,7 @@ func errClosed() error {
 // ErrTooManyWait says that MaxWaiters callers wait for a connection already.
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
-// exhausted adds the use of the pool to an error. c.mu is held.
+// exhausted returns an error of kind Exhausted that adds the pool's connection counts to what. c.mu is held.
 func (c *Cluster) exhausted(what error) error {
 	inUse := 0
 	for _, b := range c.brokers {
@@ -201,7 +204,7 @@ func (c *Cluster) exhausted(what error) error {
 
 // The ranks of brokers. The pool does not use a broker while one of a lower rank has an open connection.
 const (
-	rankServing   = iota // Metadata lists it, or no broker
+	rankServing   = iota // Metadata lists it, or no broker has been discovered
 	rankUnwelcome        // the caller avoids it
 	rankFallback         // a bootstrap address that Metadata does not list
 	rankCutOff           // other brokers no longer list it
@@ -270,12 +273,12 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 	return all
 }
 
-// serveQueue must be called after each change: it hands out idle connections, begins the dials that waiters need,
-// and returns errors to waiters without hope. c.mu is held.
+// serveQueue hands out idle connections, begins the dials that waiters need, and fails the waiters that no broker can
+// serve. Call it after each change to brokers or connections. c.mu is held.
 func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
 
-// serveQueueAt is serveQueue after a change that concerns only one broker. It skips the waiters for other brokers, of
-// which a verdict has thousands in a large cluster. NoNode skips none.
+// serveQueueAt is serveQueue for a change that concerns only one broker. It skips callers that wait for other brokers,
+// because ok-to-stop queues thousands of them in a large cluster. With NoNode, it skips nobody.
 func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
@@ -302,12 +305,12 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// grow begins a dial for each waiter that has none in progress. Slow dials do not count, because another
-// broker may be quicker. A connection that re-authenticates comes back, so it counts like a dial.
+// grow begins dials until there is one in progress for each waiter. Slow dials do not count, because another broker may
+// be quicker. A connection that is re-authenticating will soon be free, so it counts as a dial.
 func (c *Cluster) grow(node int32) {
 	now := c.clock.now()
 	missing := c.growForOneBroker(node, now) - (c.dialing - c.slow) - c.renewing
-	noneFrom := kafkawire.Version(math.MaxInt16) // no broker to dial supports this version
+	noneFrom := kafkawire.Version(math.MaxInt16) // no broker can be dialed for this version or a higher one
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want
 		if want.oneBroker() || want.FindCoordinator >= noneFrom {
@@ -369,8 +372,8 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// turnAway returns an error to the waiters for which no broker has a connection or a dial in progress, or
-// may be dialed now.
+// turnAway fails each waiter that cannot get a connection: none of the brokers that it accepts is connected, is being
+// dialed, or may be dialed now.
 func (c *Cluster) turnAway(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
@@ -395,7 +398,7 @@ func (c *Cluster) hopeFor(want *Want, now int64) bool {
 // noneServes says why no broker can serve the caller. c.mu is held.
 func (c *Cluster) noneServes(want *Want) error {
 	var tried kafkaconn.Causes
-	var highest *broker // of the brokers whose version is too low
+	var highest *broker // the broker with the highest version among those that are too old
 	capable := false    // a broker without a connection may support the version
 	for _, b := range c.brokers {
 		switch {
@@ -425,7 +428,7 @@ func (c *Cluster) noneServes(want *Want) error {
 		e.Have, e.Want = first.Have, first.Want
 	}
 	if Advised(e) {
-		return e // its causes have the names already
+		return e // SettingNames has already been applied to its causes
 	}
 	return c.connections.NamedError(e)
 }
@@ -437,8 +440,8 @@ func tooOld(highest *conn, least kafkawire.Version) error {
 			least, highest.Versions().FindCoordinator, highest.Addr())}
 }
 
-// notListed is the error for a broker that Metadata does not list: it is down if Metadata listed it
-// before. c.mu is held.
+// notListed returns the error for a broker that Metadata does not list. If Metadata listed the broker earlier, the
+// error says that it is down. c.mu is held.
 func (c *Cluster) notListed(want *Want) error {
 	if want.Node != nil {
 		if d, ok := c.departed[*want.Node]; ok {
@@ -453,10 +456,10 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a dial may begin. If no connection is open, or a dial is slow, one dial shows
-// the result for all waiters. A few dials may run if the broker has spoken Kafka recently and each is slow:
-// the address may stand for several brokers, and one of them hangs. If a broker is slow to check a
-// password, it does not get the password again meanwhile.
+// mayDial reports whether a new dial to b may begin. While b has no open connection or a dial is slow, only one dial runs at
+// a time, because its result applies to all waiters. The exception is an unconnected broker that responded recently and whose
+// dials are all slow: it gets a few dials, because its address may stand for several brokers of which one hangs. With SASL
+// there is no exception, so that a broker that is slow to check a password does not get it again.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 	return b.open()+b.dialing < c.cfg.MaxConnectionsPerBroker && b.health.mayDial(now) &&

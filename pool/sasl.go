@@ -22,9 +22,8 @@ type SASL = kafkaconn.SASL
 //	Refused    called if the authentication fails, so that the next one does not use the same ticket
 type KerberosLogin = kafkaconn.KerberosLogin
 
-// A LoginOutageError is for the functions in [SASL]. It says that the service that issues the credentials is
-// unreachable or overloaded. The kind of the pool's error is still [SASLFailed], but the pool dials again within about a
-// second. Its fields:
+// A LoginOutageError is returned by a function in [SASL] if the service that issues the credentials is unreachable or
+// overloaded. The kind of the pool's error is still [SASLFailed], but the pool dials again within about a second. Its fields:
 //
 //	Service  names that service in a sentence, such as "the KDC"
 //	Err      the cause

@@ -88,7 +88,7 @@ func (l *Lease) noteResult(err error) {
 	case err == nil:
 		l.responded = true
 		l.conn.respondedAt = l.cluster.clock.now()
-	case l.conn.Slow && KindOf(err) != Unreachable: // a healthy broker may be late with such a response
+	case l.conn.Slow && KindOf(err) != Unreachable: // no penalty: even a healthy broker may be late with a slow request
 	case l.conn.lent.Load():
 		l.cluster.lookupFailed(l.broker, l.conn, err)
 	default:
@@ -99,7 +99,7 @@ func (l *Lease) noteResult(err error) {
 // beginWait records a wait of the call that ctx belongs to, see [waits.Begin].
 func (l *Lease) beginWait(ctx context.Context, cause waits.Cause, api kafkawire.APIKey) (end func()) {
 	record := waits.Of(ctx)
-	if record == nil { // lookups must not pay for the names
+	if record == nil { // nobody records the waits, so spare lookups the cost of formatting names
 		return func() {}
 	}
 	broker := Want{Addr: l.Addr()}

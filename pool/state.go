@@ -20,18 +20,18 @@ type Cluster struct {
 	id            identity
 	problems      atomic.Pointer[[]AddressProblem] // written under mu
 	cutOff        atomic.Pointer[[]string]         // the result of CutOff; written under mu
-	noIDsUntil    atomic.Int64                     // see askAgainAfter
-	noProbesUntil atomic.Int64                     // the same for made-up groups
+	noIDsUntil    atomic.Int64                     // when the pool may ask brokers for their ids again, see askAgainAfter
+	noProbesUntil atomic.Int64                     // when the pool may probe brokers with madeUpGroups again
 	idsDenied     atomic.Bool                      // see IDsDenied
 	dialTook      atomic.Int64                     // the duration of the last successful dial
 
-	connections *kafkaconn.Config // how to make them
+	connections *kafkaconn.Config // the settings for new connections
 	zooKeeper   *lane
 
-	base   context.Context // of dials, pings and refreshes; ends with Close
+	base   context.Context // the context of dials, pings and refreshes; Close cancels it
 	cancel context.CancelFunc
 	work   sync.WaitGroup // the goroutines of the pool
-	wakeup chan struct{}  // wakes the background
+	wakeup chan struct{}  // wakes the background goroutine, see maintain
 	start  sync.Once
 
 	// mu guards the fields below and the marked part of each broker. Nothing waits for the network while it
@@ -42,29 +42,29 @@ type Cluster struct {
 	byAddr       map[string]*broker  // by endpointKey
 	byNode       map[int32][]*broker // see indexNodes
 	discovered   int                 // brokers that Metadata lists
-	rotation     int                 // where the rotation of brokers stands
+	rotation     int                 // round-robin counter: where the next search of brokers starts
 	idle         int                 // idle connections, of all brokers
 	dialing      int                 // dials in progress
 	slow         int                 // dials that take longer than hedgeAfter
 	resting      int                 // connections that a quota throttles
 	renewing     int                 // connections that re-authenticate
 	renewalAt    int64               // when the next session must be renewed, or 0
-	warmAt       int64               // paces the dials of the background, see backgroundDialEvery
+	warmAt       int64               // paces background dials, see backgroundDialEvery
 	prepareUntil int64               // see [Cluster.Prepare]
 	waiters      list.List
 	discovery    discovery
 	open         map[*conn]struct{}  // all connections, idle or in use
 	departed     map[int32]departure // brokers that Metadata listed before, by node id
 
-	lastList    brokerList // brokers that list the same brokers share this map
+	lastList    brokerList // the latest broker list, so that equal lists can share one map
 	forgottenAt int64      // when the pool last replaced a silent connection, see alive.go
 
-	bootstrapCheck *check // nil: not begun
-	brokerCheck    *check // nil: not running
+	bootstrapCheck *check // compares the bootstrap addresses; nil until it begins
+	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
 	comparison     comparison
 }
 
-// wake makes the background look for work. It never waits.
+// wake makes the background goroutine look for work. It never blocks.
 func (c *Cluster) wake() {
 	select {
 	case c.wakeup <- struct{}{}:
@@ -79,14 +79,14 @@ type discovery struct {
 	begun     int64 // when the last refresh began
 	appliedAt int64 // when the pool last used a Metadata response
 	failures  int
-	starved   bool // the last refresh got no connection; the next begins with the first new one
-	none      bool // the last broker does not offer Metadata, or has just started and lists no broker
+	starved   bool // the last refresh got no connection, so the next new connection triggers a refresh
+	none      bool // the broker asked last does not offer Metadata, or has just started and lists no broker
 	// startOver is why the next refresh begins with the bootstrap addresses, see rebootstrap.
 	startOver string
 	// asked has the brokers that sent Metadata in this round. The next refresh asks another one.
 	asked []string
-	// omittedBy is the broker whose Metadata lacks brokers that still respond, the omitted ones. The pool
-	// drops them only if a second broker omits them, too.
+	// omittedBy is the broker whose Metadata left out brokers that still respond, and omitted has their addresses. The
+	// pool drops them only if a second broker omits them, too.
 	omittedBy string
 	omitted   []string
 }
@@ -94,8 +94,8 @@ type discovery struct {
 // refreshPause is the minimum time between two refreshes, also after failures.
 const refreshPause = time.Second
 
-// refreshSoon makes a refresh due, because brokers may have come or gone. A pause after the last one remains, or
-// every failure would cost one more connection.
+// refreshSoon schedules an early refresh, because brokers may have joined or left. It still waits for refreshPause
+// after the last refresh, because otherwise every failure would cost one more connection.
 func (d *discovery) refreshSoon(now int64) { d.due = min(d.due, max(now, d.begun+int64(refreshPause))) }
 
 // departure is what the pool last knew about a broker that Metadata no longer lists.

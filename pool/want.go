@@ -35,13 +35,14 @@ var ErrUnknownBroker = errors.New("unknown broker")
 // oneBroker reports whether only one broker can serve the caller.
 func (w *Want) oneBroker() bool { return w.Node != nil || w.Addr != "" }
 
-// names reports whether b is a broker that the caller accepts, at any version.
+// names reports whether b matches the caller's Node and Addr. Unlike accepts, it ignores API versions.
 func (w *Want) names(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that the caller may accept. A verdict has waiters for every broker, and comparing each
-// waiter with each broker after every event would stall the lookups of a large cluster. The caller holds c.mu.
+// candidates returns the brokers that the caller may accept, using an index if it wants one node. ok-to-stop has
+// waiters for every broker, and comparing each waiter with each broker after every event would stall the lookups of a
+// large cluster. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
@@ -58,14 +59,14 @@ func (c *Cluster) indexNodes() {
 	}
 }
 
-// accepts reports whether b may serve the caller. The versions of a broker without an open
-// connection are unknown, because it may have been upgraded.
+// accepts reports whether b may serve the caller. A broker without an open connection passes the version check, because
+// it may have been upgraded since its last connection.
 func (w *Want) accepts(b *broker) bool {
 	return w.names(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b suits the caller better than another broker of the same rank. If all brokers are slow, the
-// pool avoids them all, and a retry should still go to one that the caller has not tried. Otherwise lessBusy decides.
+// prefers reports whether b suits the caller better than other, which has the same rank. A broker that is not in Avoid
+// wins, so that a retry goes to a new broker even if the pool avoids all of them as slow. Otherwise lessBusy decides.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

@@ -11,11 +11,11 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file has the rules for callers that yield to lookups.
+// This file has the rules for yielding callers, such as ok-to-stop and explain, which must give way to lookups.
 
-// Admit decides whether a lease reads a response above 64 KiB into resp. It may wait until ctx ends. The lease calls
-// decoded when it no longer needs the bytes, also after an error. If Admit returns an error, the exchange wraps it in
-// one of kind [Exhausted].
+// Admit decides whether a lease may read a response above 64 KiB into resp. It may block until ctx ends. The lease
+// calls decoded when it no longer needs the bytes, even after an error. If Admit returns an error, the exchange fails
+// with an error of kind [Exhausted] that wraps it.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits their memory.
@@ -34,7 +34,8 @@ func Yielding(ctx context.Context, admit Admit) context.Context {
 
 func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil }
 
-// lacksShare reports whether the caller yields, and such callers have their share of b. c.mu is held.
+// lacksShare reports whether the caller is yielding, and yielding callers already use their whole share of the
+// connections to b. c.mu is held.
 func (c *Cluster) lacksShare(want *Want, b *broker) bool {
 	return want.yields && len(b.yielding) >= c.share()
 }
@@ -42,11 +43,11 @@ func (c *Cluster) lacksShare(want *Want, b *broker) bool {
 // share returns the number of connections to one broker that yielding callers get together.
 func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
 
-// prepareFor is how long [Cluster.Prepare] counts.
+// prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare begins to open the connections that yielding callers may use together, to each broker that responds. Call it
-// some time before many requests to all brokers. On a slow link, a new connection takes longer than they do.
+// Prepare starts opening the yielding callers' share of connections to each healthy broker. Call it some time before
+// sending many requests to all brokers, because on a slow link, connecting takes longer than the requests.
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,12 +61,13 @@ func (c *Cluster) lacksSpare(b *broker, now int64) bool {
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether lacksShare is true for a broker that the caller accepts. c.mu is held.
+// waitsForShare reports whether the caller is yielding, and the yielding share is used up on a broker that it accepts.
+// c.mu is held.
 func (c *Cluster) waitsForShare(want *Want) bool {
 	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.lacksShare(want, b) })
 }
 
-// endLoan notes that no caller has the connection. c.mu is held.
+// endLoan stops counting the connection against the yielding share. c.mu is held.
 func (b *broker) endLoan(cn *conn) {
 	if n := slices.Index(b.yielding, cn); n >= 0 {
 		b.yielding = slices.Delete(b.yielding, n, n+1)
@@ -83,8 +85,8 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 
 var errRecalled = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
-// recallFor takes one connection from a yielding caller, if such callers and the pool's own requests have all
-// connections of a broker. c.mu is held.
+// recallFor frees a connection for w by aborting the exchange of a yielding caller. It does so only if all connections
+// to a broker are in use by yielding callers or by the pool itself. c.mu is held.
 func (c *Cluster) recallFor(w *waiter) {
 	if !w.want.recalls || w.want.yields || w.served {
 		return

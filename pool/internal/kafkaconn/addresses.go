@@ -12,7 +12,8 @@ import (
 // A name may stand for several addresses, of which some drop packets or lead to a broker that hangs. So the Dialer
 // tries the next address while it still waits for the previous one, as in RFC 8305.
 
-// nextAddressAfter is how long an address may take, in addition to twice the time of the last successful attempt.
+// nextAddressAfter is how long the Dialer waits for an address before it also tries the next one. Twice the duration of
+// the last successful attempt is added to it.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve returns the addresses of the target as host:port, beginning with the preferred one. If the Dialer cannot
@@ -84,7 +85,7 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 	return winner.conn, winner.index, nil
 }
 
-// try runs in a goroutine of its own, so it recovers from a panic in the functions of the configuration.
+// try negotiates with one address. It runs in its own goroutine, so it must recover from panics in the Config's functions.
 func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a attempt) {
 	a.index = index
 	defer func() {
@@ -100,15 +101,15 @@ func (d *Dialer) try(ctx context.Context, addresses []string, index int) (a atte
 	return a
 }
 
-// allFailed returns an error that names each address with its cause. Its kind and advice are those of a server that
-// accepted the connection, if any did, because that says more than a dead address.
+// allFailed returns an error that names each address with its cause. If any server accepted the connection, the kind
+// and advice come from that server's error, because it says more than the error of a dead address.
 func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]
 	}
 	var causes Causes
 	var telling *Error
-	for _, address := range slices.Sorted(slices.Values(addresses)) { // equal failures get equal texts
+	for _, address := range slices.Sorted(slices.Values(addresses)) { // sorted, so that the same failures give the same text
 		err := errs[slices.Index(addresses, address)]
 		cause, _ := Parts(err)
 		causes = append(causes, &Error{Addr: address, Err: errors.New(cause)})

@@ -14,7 +14,7 @@ import (
 // error of the connection, Broken reports true: the stream may hold a response that no caller waits for,
 // so the connection can only be closed.
 type Conn struct {
-	// Slow allows large responses, and keeps their latency from the Observer. Set it between exchanges.
+	// Slow allows large responses, and hides their latency from the Observer. Set it between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -37,20 +37,20 @@ type Conn struct {
 	lastID int32 // correlation id of the newest request
 	in     frameReader
 	out    []byte
-	sizes  []int // memory for the next exchange
+	sizes  []int // a buffer that is reused for exchange.sizes
 	broken error
 
 	unanswered bool // see [Conn.Unanswered]
 
 	// Of the exchange in progress:
 	ctx      context.Context
-	waiting  bool          // since and deadline are those of the next response
-	since    time.Time     // when the wait for it began
-	deadline time.Time     // when it ends
-	byCtx    bool          // deadline is that of ctx
+	waiting  bool          // the wait for the next response has begun, so since and deadline are valid
+	since    time.Time     // when that wait began
+	deadline time.Time     // when that wait times out
+	byCtx    bool          // deadline comes from ctx, not from timeout
 	silence  time.Duration // how long the wait had lasted when the connection broke
 
-	interrupt func() // c.expire as a value, made once
+	interrupt func() // c.expire, stored once so that exchanges don't allocate it
 	closeOnce sync.Once
 	aborted   atomic.Pointer[Error] // see [Conn.Abort]
 	abort     chan struct{}         // closed when aborted is set
@@ -72,7 +72,7 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 // the peer does not read. Any goroutine may call it, also several times.
 func (c *Conn) Close() { c.closeOnce.Do(func() { c.raw.Close() }) }
 
-// Abort breaks the connection with the error that exchanges then return. It does not close the connection.
+// Abort interrupts the exchange in progress, and makes it and later exchanges fail with reason. It does not close the socket.
 func (c *Conn) Abort(kind ErrorKind, reason error) {
 	if c.aborted.CompareAndSwap(nil, &Error{Kind: kind, Err: reason}) {
 		close(c.abort)
@@ -83,7 +83,7 @@ func (c *Conn) Abort(kind ErrorKind, reason error) {
 // Aborted returns a channel that Abort closes.
 func (c *Conn) Aborted() <-chan struct{} { return c.abort }
 
-// expire ends the reads and writes in progress. It fails only if there are none.
+// expire interrupts the reads and writes in progress. It ignores the error, which occurs only on a closed connection.
 func (c *Conn) expire() { _ = c.nc.SetDeadline(time.Unix(1, 0)) }
 
 // Addr returns the address that was dialed, host:port.
@@ -95,8 +95,8 @@ func (c *Conn) Versions() *Versions { return c.versions }
 // Session returns the last authentication.
 func (c *Conn) Session() Session { return c.session }
 
-// Accepted reports whether the broker has responded to a request or to the authentication. It also reports
-// true if there is no request to try it with.
+// Accepted reports whether the broker has authenticated us, or responded to more than ApiVersions. It is also true if
+// the broker does not offer Metadata, because then the pool has no request to test it with.
 func (c *Conn) Accepted() bool {
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
@@ -115,16 +115,16 @@ func (c *Conn) Break(kind ErrorKind, op string, reason error) error {
 	return c.broken
 }
 
-// Waited returns when the wait for the last response began, and how long it had lasted if the connection
-// broke then.
+// Waited returns when the latest wait for a response began. If the connection broke during that wait, silence is how
+// long the wait had lasted.
 func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.since, c.silence }
 
-// maxThrottle limits the throttle time of a broker. That of Kafka is at most the window of its quotas, by default 11
-// seconds.
+// maxThrottle caps the throttle time that a broker can ask for. Kafka asks for at most its quota window, which is 11
+// seconds by default.
 const maxThrottle = time.Minute
 
-// ThrottledUntil returns when the broker reads the next request, because a quota throttles the client (KIP-219). The
-// zero time means now.
+// ThrottledUntil returns until when the broker reads no requests, because a quota throttles the client (KIP-219). It
+// returns the zero time if the connection has never been throttled.
 func (c *Conn) ThrottledUntil() time.Time { return c.throttledUntil }
 
 // noteThrottle reads the throttle time of a response.
@@ -172,8 +172,8 @@ func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.R
 	return err
 }
 
-// blindAfter is how long a connection must have been idle before Stale reads from a transport that it
-// cannot look at without reading.
+// blindAfter is how long a connection must have been idle before Stale tests it with a real read. That is needed only
+// for transports that don't support peeking.
 const blindAfter = time.Second
 
 // Stale reports whether the broker has closed the connection, or sent bytes that were not asked for, while

@@ -31,7 +31,7 @@ type Config struct {
 	MaxListBytes    int
 	SettingNames    func(text string) string
 
-	// Check, if set, decides about a connection before it is ready. Connect returns its error.
+	// Check, if set, can reject a connection just before it becomes ready. Connect then returns its error.
 	Check func(context.Context, *Conn) error
 
 	scram scramClients
@@ -40,7 +40,7 @@ type Config struct {
 // An Observer learns what happens on the connections to one address. Its methods are called by the
 // goroutines that use the connections, and must not block.
 type Observer interface {
-	// Begin and End frame the time in which a response is due.
+	// Begin and End mark the start and the end of an exchange, during which a response is due.
 	Begin()
 	End()
 	// Sent counts requests.
@@ -67,7 +67,7 @@ type Dialer struct {
 	spokeTLS atomic.Bool // a TLS handshake has succeeded
 	silent   atomic.Bool // see Silent
 
-	preferred atomic.Pointer[string] // the address of the name that the next connection tries first
+	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
 }
 
@@ -133,7 +133,7 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	return nil
 }
 
-// opDial is the operation of an [Error] from a server that did not accept the connection.
+// opDial is the Op of an [Error] if the server did not accept the connection.
 const opDial = "dial"
 
 // open returns a connection on which the first request can be sent.
@@ -168,8 +168,8 @@ func (d *Dialer) source() string {
 	return "kafka.brokers"
 }
 
-// orCorrectAddress adds the advice for a wrong address, unless the address has worked. It does not suggest a change of
-// advertised.listeners, which would move all clients although they may have a route that we lack.
+// orCorrectAddress extends advice with how to fix a wrong address, unless the address has worked before. It never
+// suggests changing advertised.listeners, because that affects all clients, and the address may work for them.
 func (d *Dialer) orCorrectAddress(advice string) string {
 	switch {
 	case d.preferred.Load() != nil:
@@ -190,8 +190,8 @@ const (
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
-// orLimit returns a limit as the first of several causes. After a TLS handshake it returns "", because the
-// connection has passed the limits.
+// orLimit formats a connection limit as the first item in a list of likely causes. With TLS it returns "", because a
+// connection that has completed the handshake has already passed the limits.
 func (d *Dialer) orLimit(limit string) string {
 	if d.cfg.TLS != nil {
 		return ""
@@ -199,12 +199,12 @@ func (d *Dialer) orLimit(limit string) string {
 	return limit + ", "
 }
 
-// explainDial names the causes that we recognize.
+// explainDial adds an explanation and advice to the dial errors that it recognizes.
 func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
 	var dns *net.DNSError
 	switch {
-	case Advised(err): // by Config.Dial
+	case Advised(err): // Config.Dial has already added advice
 		return err
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")

@@ -9,10 +9,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// maxInFlight is the maximum number of bytes in flight, if these are several requests. A broker reads the next request
-// after it has written the response to the last one. So a client that writes without reading can block forever. This
-// much fits into the kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A
-// single request may be larger, because the broker reads it completely.
+// maxInFlight limits the total bytes of pipelined requests. A broker reads the next request only after it has written
+// the previous response, so a client that writes without reading can block forever. This many bytes fit into the
+// kernel's send buffer and the broker's receive buffer (socket.receive.buffer.bytes, 100 KiB). A single request may be
+// larger, because the broker reads it completely.
 const maxInFlight = 64 << 10
 
 // exchange is one call of [Conn.Exchange].
@@ -26,12 +26,12 @@ type exchange struct {
 	sent     int
 	done     int
 	inFlight int   // bytes
-	refused  error // by the encoder; responses to earlier requests still come
+	refused  error // the encoder's error; responses to earlier requests still come
 }
 
-// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are
-// in flight. The first done responses are valid, even if there is an error. An error of the connection breaks it. An
-// error of the encoder does not: Exchange has not sent that request and those after it.
+// Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are in
+// flight. The first done responses are valid, even if there is an error. An I/O or protocol error breaks the connection. If a
+// request cannot be encoded, the connection stays usable, and that request and the later ones are not sent.
 func (c *Conn) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if len(reqs) != len(resps) {
 		return 0, fmt.Errorf("%d requests, but %d responses to fill", len(reqs), len(resps))
@@ -59,7 +59,7 @@ func (c *Conn) usable(ctx context.Context) error {
 	return nil
 }
 
-// begin lets ctx end reads and writes until end, which gets the result of begin.
+// begin starts an exchange, and makes the end of ctx interrupt its reads and writes. Pass the result to end.
 func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 	c.ctx, c.waiting = ctx, false
 	if !c.Slow {
@@ -73,7 +73,7 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The responses are valid, but interrupt may change the deadline at any time from now on.
+		// The responses are valid, but the connection can't be reused, because interrupt may still change its deadline.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {
@@ -88,7 +88,7 @@ func (c *Conn) end(stop func() bool) {
 
 func (c *Conn) pipeline(x *exchange) error {
 	for x.done < len(x.reqs) {
-		// We send more when half of the window has its response: this makes fewer and larger writes.
+		// Refill the window only when it is half empty, which makes fewer and larger writes.
 		if outstanding := x.sent - x.done; x.refused == nil && x.sent < len(x.reqs) && outstanding <= x.window/2 {
 			if err := c.send(x, x.window-outstanding); err != nil {
 				return err
@@ -165,7 +165,7 @@ func (c *Conn) receive(x *exchange) error {
 	if err != nil {
 		return c.lost(key, x.v, err)
 	}
-	c.waiting = false // the next response has its own time, unless a write starts it
+	c.waiting = false // the next read or write starts a new timeout
 	c.observer.Responded(c.ready)
 	got, body, err := kafkawire.DecodeResponseHeader(frame, key, x.v)
 	if err != nil {
@@ -194,7 +194,7 @@ const (
 	maxOther        = 2 << 20   // 200 bytes for each of 10,000 keys, plus the keys
 	maxAllTopics    = 8 << 20   // Metadata of all topics: 150,000 partitions with three replicas
 	maxSlow         = 32 << 20  // a response that may be large: Metadata with 600,000 partitions
-	maxAdmitted     = 1 << 30   // the same if the caller's Admit decides whether it fits into memory
+	maxAdmitted     = 1 << 30   // replaces maxSlow if the caller's Admit decides what fits into memory
 )
 
 // ErrListTooLarge says that a response exceeds Config.MaxListBytes.
@@ -223,7 +223,7 @@ func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request in
 			limit = maxSingleLookup
 		}
 	case kafkawire.APIKeyMetadata:
-		if v < 10 { // an older broker creates an internal topic that a request names, so it lists all topics
+		if v < 10 { // we ask old brokers for all topics, because naming an internal topic would create it
 			limit = maxAllTopics
 		}
 	case kafkawire.APIKeyAPIVersions, kafkawire.APIKeySaslHandshake, kafkawire.APIKeySaslAuthenticate:

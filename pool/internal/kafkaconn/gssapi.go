@@ -7,11 +7,11 @@ import (
 
 // A KerberosLogin has the client's part of one authentication with GSSAPI (RFC 4752).
 type KerberosLogin struct {
-	// Principal is that of the client, such as coordsvc/app.example@EXAMPLE.COM.
+	// Principal is the client's principal, such as coordsvc/app.example@EXAMPLE.COM.
 	Principal string
 	// Token is the first token. It has the ticket for the broker, and does not ask for mutual authentication.
 	Token []byte
-	// Answer checks the broker's token, and returns the last one.
+	// Answer checks the broker's token, and returns the client's final token.
 	Answer func(offer []byte) ([]byte, error)
 	// Refused is called if the authentication fails, so that the next one does not use the same ticket.
 	Refused func()

@@ -19,7 +19,7 @@ const (
 	MechanismGSSAPI      = "GSSAPI"      // Kerberos, RFC 4752
 )
 
-// A mechanism has all that differs between the ways to log in.
+// A mechanism holds everything that is specific to one SASL mechanism.
 type mechanism struct {
 	name     string
 	validate func(*SASL) error
@@ -138,7 +138,7 @@ func (o *oneMessage) next([]byte) ([]byte, bool, error) {
 	return []byte(o.message), false, nil
 }
 
-// oauthBearer is RFC 7628.
+// oauthBearer implements OAUTHBEARER (RFC 7628).
 type oauthBearer struct {
 	token      string
 	extensions map[string]string
@@ -153,7 +153,7 @@ func (o *oauthBearer) next(challenge []byte) ([]byte, bool, error) {
 		if len(challenge) == 0 {
 			return nil, true, nil
 		}
-		o.status = string(challenge) // JSON; after this fixed response, the broker rejects the token
+		o.status = string(challenge) // an error in JSON; the broker rejects the token once we acknowledge it
 		return []byte(endOfPair), false, nil
 	}
 	o.sent = true

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// learnedFor is how long the Dialer remembers how an address responds to ApiVersions. Brokers are
-	// upgraded, and a silence may have been a busy moment.
+	// learnedFor is how long the Dialer remembers how an address responds to ApiVersions. It must forget eventually,
+	// because brokers get upgraded, and a silent broker may only have been busy.
 	learnedFor = 10 * time.Minute
-	// secondSilence is the maximum wait for ApiVersions v0 after silence to a higher version. A broker
-	// that knows the API responds to every version.
+	// secondSilence is the maximum wait for ApiVersions v0 after a higher version got no response. It can be short,
+	// because a broker that knows the API would have responded to any version.
 	secondSilence = 2 * time.Second
-	// lateAnswer is how long we finally listen to a silent connection, to tell a slow broker from one
-	// without ApiVersions.
+	// lateAnswer is how long the last check of a silent connection waits for a late response. Such a response shows
+	// that the broker is slow, and not too old for ApiVersions.
 	lateAnswer = 50 * time.Millisecond
-	// noAPIVersions stands among the versions of ApiVersions for Kafka before 0.10, which has none.
+	// noAPIVersions is a pseudo-version of ApiVersions for Kafka before 0.10, which lacks that API.
 	noAPIVersions kafkawire.Version = -1
 )
 
@@ -34,9 +34,9 @@ const (
 //	v0          closed, silence    a new connection: send Metadata v0 without ApiVersions
 //	Metadata    closed, silence    failed
 //
-// These are up to three dials. Only an address that we know nothing about takes all steps. If we know it, it
-// fails after the first, and we forget what we know if the connection was closed. An address that responded
-// to ApiVersions within ten minutes is restarting, not old.
+// That takes up to three dials, but only for an address that the Dialer knows nothing about. For a known address, the
+// negotiation fails after the first dial, and if the broker closed the connection, the Dialer forgets the version. An
+// address that responded to ApiVersions in the last ten minutes counts as restarting, not as too old.
 type negotiation struct {
 	d            *Dialer
 	address      string  // where to dial
@@ -139,15 +139,15 @@ func lowerVersion(refusal *kafkawire.APIVersionsResponse, refused kafkawire.Vers
 	return offered.Max
 }
 
-// assume treats the server as a broker without ApiVersions. The first time, it must prove that it is a
-// broker: a paused broker, and a load balancer without a backend, are silent or close the connection, too.
-// The proof is Metadata, because the pool sends it next in any case, and unlike a lookup it creates no topic.
+// assume treats the server as a broker without ApiVersions. The first time, the server must prove that by responding to
+// Metadata, because a paused broker or a load balancer without a backend would fail ApiVersions in the same way.
+// Metadata is used because the pool sends it next anyway, and unlike a lookup it creates no topic.
 func (n *negotiation) assume(ctx context.Context, c *Conn, known bool) error {
 	c.versions = &assumedVersions
 	if known {
 		return nil
 	}
-	c.maxFrame = maxFrame // v0 cannot be asked for no topics
+	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 	if _, err := c.Brokers(ctx); err != nil {
 		return notKafkaAtAll(err)
 	}
@@ -176,8 +176,8 @@ func (n *negotiation) closeSilent() {
 	}
 }
 
-// verdict returns the error of the last connection, and says what the errors of all of them mean. unanswered
-// means that the server closed this connection or was silent.
+// verdict returns the error of a failed negotiation, with the likely causes that the errors of all its connections
+// suggest. unanswered means that the server closed the last connection or was silent on it.
 func (n *negotiation) verdict(err error, unanswered bool) error {
 	var last *Error
 	if Advised(err) || !errors.As(err, &last) {
@@ -205,7 +205,7 @@ func (n *negotiation) verdict(err error, unanswered bool) error {
 	return &Error{Kind: last.Kind, Addr: n.d.addr, Op: "negotiate", Have: last.Have, Want: last.Want, Err: meaning}
 }
 
-// withLimit names the limit that can make a known address close a connection or stay silent.
+// withLimit adds the likely causes to e, including the connection limit that can make a broker hang up or stay silent.
 func withLimit(e *Error) error {
 	causes := restartOrLimit
 	if e.Kind == Timeout {
@@ -246,7 +246,7 @@ func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Ver
 	return e
 }
 
-// notKafkaAtAll changes the kind of an invalid response, if no valid one came before it.
+// notKafkaAtAll changes the kind InvalidAnswer to NotKafka. Use it only while the server has sent no valid response.
 func notKafkaAtAll(err error) error {
 	var e *Error
 	if errors.As(err, &e) && e.Kind == InvalidAnswer {
@@ -292,10 +292,10 @@ type learned struct {
 	mu          sync.Mutex
 	first       kafkawire.Version // the version to send first
 	since       time.Time         // zero: first is not known
-	respondedAt time.Time         // to ApiVersions
+	respondedAt time.Time         // when the address last responded to ApiVersions
 }
 
-// recall returns the version to send first. If none is known, that is highest.
+// recall returns the version to send first. If none is known, it returns highest and false.
 func (l *learned) recall(highest kafkawire.Version) (first kafkawire.Version, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ func (e *LoginOutageError) Unwrap() error { return e.Err }
 // IsLoginOutage reports whether err's chain has a [LoginOutageError].
 func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError)) }
 
-// adviseOnLogin returns the error for a failure of one of the functions in [SASL]. advice is for all causes but an outage.
+// adviseOnLogin adds advice to an error from one of the functions in [SASL]. An outage gets its own advice instead.
 func adviseOnLogin(err error, advice string) error {
 	if outage, ok := errors.AsType[*LoginOutageError](err); ok {
 		advice = "retry, and if the error persists, check that " + outage.Service + " is up and that coordsvc can reach it"

@@ -33,11 +33,11 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 			nc.Close()
 			return nil, explainProxy(at.Host, addr, err)
 		}
-		return nc, nil // the wrapper of package proxy would hide the socket from Stale
+		return nc, nil // return nc itself, because the wrapper of package proxy would hide the socket from Stale
 	}
 }
 
-// explainProxy relies on the texts of package proxy, which has no error types.
+// explainProxy adds the cause and advice to a SOCKS5 error. It matches the text, because package proxy has no error types.
 func explainProxy(at, addr string, err error) error {
 	if op := (*net.OpError)(nil); errors.As(err, &op) {
 		err = op.Err

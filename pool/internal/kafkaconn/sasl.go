@@ -29,7 +29,7 @@ type SASL struct {
 	// Kerberos replaces Credential for GSSAPI. It begins an authentication at a broker, whose host name is part of its
 	// principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
-	// Timeout limits each call of these three functions, if it is longer than DialTimeout.
+	// Timeout limits each call of Credential, Sign and Kerberos. If it is shorter than DialTimeout, DialTimeout applies.
 	Timeout time.Duration
 }
 
@@ -84,7 +84,7 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	if err := s.handshake(); err != nil {
 		return err
 	}
-	begun := time.Now() // before the broker starts to count
+	begun := time.Now() // taken early, so that our session timer never lags behind the broker's
 	c.in.secret = secret
 	if err := s.converse(conv); err != nil {
 		if g, ok := conv.(*gssapi); ok && KindOf(err) == SASLFailed {
@@ -140,7 +140,7 @@ func (s *saslExchange) handshake() error {
 	}
 }
 
-// offered lists the first of the broker's mechanisms.
+// offered formats the broker's mechanisms for an error message, at most 20 of them.
 func (s *saslExchange) offered(mechanisms []string) string {
 	const shown = 20
 	if len(mechanisms) == 0 {
@@ -186,11 +186,11 @@ func (s *saslExchange) converse(conv conversation) error {
 	return s.c.refused(fmt.Errorf("%s: the broker keeps sending challenges", s.mechanism))
 }
 
-// maxLifetime is where a session's lifetime no longer matters, because connections do not become so old.
-// Brokers have sent lifetimes that overflow.
+// maxLifetime caps the session lifetime, because brokers have sent values that overflow a Duration. No connection lives
+// this long, so the cap has no other effect.
 const maxLifetime = 30 * 24 * time.Hour
 
-// lifetime returns a broker's session lifetime; 0 for none, and for a negative one.
+// lifetime converts a broker's session lifetime to a Duration. A zero or negative value gives 0, which means no limit.
 func lifetime(millis int64) time.Duration {
 	if millis >= maxLifetime.Milliseconds() {
 		return maxLifetime
@@ -225,7 +225,7 @@ func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	return answer, err
 }
 
-// words returns the broker's text without the secret.
+// words formats the broker's message as a suffix for an error, with the secret removed.
 func (s *saslExchange) words(message string) string {
 	if message == "" {
 		return ""
@@ -248,7 +248,7 @@ func (c *Conn) refused(err error) error {
 	return c.broken
 }
 
-// exchangeToken sends a token without Kafka's headers, and reads the like if the broker answers it.
+// exchangeToken sends a token without Kafka's headers. If answered is true, it reads the broker's token in the same format.
 func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) ([]byte, error) {
 	if err := c.usable(ctx); err != nil {
 		return nil, err

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// With fewer iterations, a recorded authentication is easy to break (RFC 7677, section 4). More would only keep us
-	// busy: a million iterations of SHA-512 take about a second.
+	// Below minIterations, a recorded authentication is easy to crack (RFC 7677, section 4). maxIterations keeps a
+	// broker from tying up our CPU: a million iterations of SHA-512 take about a second.
 	minIterations = 4096
 	maxIterations = 1_000_000
-	// maxConversations is how many conversations share a client. The client keeps a key for each salt, and a broker may
-	// send another salt each time.
+	// maxConversations is how many conversations share a client before it is replaced. That bounds its memory, because
+	// the client caches a key for each salt, and a broker may send a new salt each time.
 	maxConversations = 1000
 )
 

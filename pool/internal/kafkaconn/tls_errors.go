@@ -75,7 +75,7 @@ func issuers(chain tls.Certificate) [][]byte {
 	return names
 }
 
-// quoted lists the first of the encoded names.
+// quoted formats the first few DER-encoded names for an error message.
 func quoted(names [][]byte) string {
 	const shown = 3
 	var texts []string
@@ -126,12 +126,12 @@ func (h *handshake) explain(err error, d *Dialer) error {
 // A diagnosis explains an error of package tls in our words. The advice may be empty.
 type diagnosis struct{ cause, advice string }
 
-// of puts the text of err last, because it is long and hard to read.
+// of returns an error that adds the diagnosis to err. The text of err comes last, because it is long and hard to read.
 func (d diagnosis) of(err error) error {
 	return &advisedError{fmt.Errorf("%w: %w", Advise(errors.New(d.cause), d.advice), err), d.cause, d.advice}
 }
 
-// noCommonVersion names the versions that we offered.
+// noCommonVersion returns the diagnosis for a broker that supports none of the TLS versions that we offered.
 func (h *handshake) noCommonVersion() diagnosis {
 	if h.onlyVersion == 0 {
 		return diagnosis{"the broker supports only TLS versions older than 1.2", "allow TLSv1.2 in its ssl.enabled.protocols"}
@@ -150,8 +150,8 @@ func sentByBroker(err error) []*x509.Certificate {
 	return verification.UnverifiedCertificates
 }
 
-// explainValidity names the owner of a certificate that is not valid now. The chain is what
-// the broker sent. Root CAs, and CAs that are not in it, come from kafka.tls.ca-file.
+// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. chain is
+// what the broker sent. Root CAs, and CAs that are not in chain, come from kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(chain) > 0 && !cert.Equal(chain[0]) {
@@ -189,7 +189,7 @@ func explainName(err x509.HostnameError, wanted, source string) diagnosis {
 		"check that the address in " + source + " leads to your broker; if it does, connect with a name that the certificate lists, or set kafka.tls.server-name"}
 }
 
-// maxHostName is the limit of RFC 1035, section 2.3.4.
+// maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHostName = 255
 
 // certificateNames lists the first names of a certificate.

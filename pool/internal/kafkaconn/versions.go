@@ -13,8 +13,8 @@ type Versions struct {
 	APIs []kafkawire.APIVersionRange
 	// FindCoordinator is the highest version that both sides support.
 	FindCoordinator kafkawire.Version
-	// Assumed: the broker has no ApiVersions (Kafka before 0.10). It gets Metadata v0, and
-	// FindCoordinator v0 for groups.
+	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). The pool then assumes that it supports
+	// Metadata v0, and FindCoordinator v0 for groups.
 	Assumed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or
 	// "4.4 or later"; "" if none does.

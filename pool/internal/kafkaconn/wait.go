@@ -14,7 +14,7 @@ import (
 
 // This file decides how long to wait for a response, and says what its absence means.
 
-// startWait begins the wait for the next response. A throttled broker first lets the throttle time pass.
+// startWait begins the wait for the next response. If the broker throttles us, the timeout starts when the throttling ends.
 func (c *Conn) startWait() {
 	c.waiting, c.since = true, time.Now()
 	if c.throttledUntil.After(c.since) {
@@ -28,8 +28,8 @@ func (c *Conn) startWait() {
 	}
 }
 
-// setDeadline sets the deadline of reads and writes. If ctx has just ended, or after Abort, it may have replaced the
-// deadline of interrupt, so it returns an error.
+// setDeadline sets the deadline of reads and writes. That could undo an interrupt that has just happened, so it returns
+// an error if ctx has ended or Abort has been called.
 func (c *Conn) setDeadline(t time.Time) error {
 	if err := c.nc.SetDeadline(t); err != nil {
 		return err
@@ -43,8 +43,8 @@ func (c *Conn) setDeadline(t time.Time) error {
 // errUnread says that the broker did not read a request in time.
 var errUnread = errors.New("the broker is not reading from the connection")
 
-// write writes c.out and begins the wait for the response. The write has half of the time, so that another broker can
-// get the request before the caller's deadline.
+// write writes c.out and begins the wait for the response. The write may take only half of the time that is left, so
+// that the caller can still try another broker before its deadline.
 func (c *Conn) write() error {
 	c.startWait()
 	if err := c.setDeadline(c.since.Add(c.deadline.Sub(c.since) / 2)); err != nil {
@@ -63,15 +63,15 @@ func (c *Conn) write() error {
 // Unanswered reports whether the last exchange has sent a request whose response has not begun.
 func (c *Conn) Unanswered() bool { return c.unanswered }
 
-// AwaitResponse waits until the response to that request begins, without a time limit. It returns an error if the
-// connection ends first. It may run while another goroutine asks whether the connection is broken, or closes it.
+// AwaitResponse waits, without a time limit, for the first byte of the response to an unanswered request. It returns an
+// error if the connection ends first. Other goroutines may call Broken or Close meanwhile.
 func (c *Conn) AwaitResponse() error {
 	for {
 		if err := c.nc.SetDeadline(time.Time{}); err != nil {
 			return err
 		}
 		_, err := io.ReadFull(c.nc, make([]byte, 1))
-		if !errors.Is(err, os.ErrDeadlineExceeded) { // the interrupt of the exchange may come late
+		if !errors.Is(err, os.ErrDeadlineExceeded) { // a timeout is only a late interrupt from the exchange, so retry
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	return !negotiating && !c.served && !c.versions.Assumed && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
-// partly says how much of a response has come.
+// partly returns a note for an error message about how much of the response has arrived, or "" if nothing has.
 func (c *Conn) partly() string {
 	if n := c.in.buffered(); n > 0 {
 		return fmt.Sprintf(" (%d bytes of the response arrived)", n)
