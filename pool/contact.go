@@ -22,6 +22,8 @@ type Contact struct {
 	DialError *BrokerError
 	// Unanswered reports that the dial in DialError failed without any response from the broker.
 	Unanswered bool
+	// Dropped reports that the pool no longer connects to the broker, because Metadata has stopped listing it.
+	Dropped bool
 }
 
 // Contact returns what the pool knows about a broker. It sends no request.
@@ -33,7 +35,8 @@ func (c *Cluster) Contact(node int32) Contact {
 			return c.contactOf(b, c.clock.now())
 		}
 	}
-	return Contact{}
+	_, dropped := c.departed[node]
+	return Contact{Dropped: dropped}
 }
 
 func (c *Cluster) contactOf(b *broker, now int64) Contact {

@@ -227,3 +227,19 @@ func TestSlowVerdictNamesItsWait(t *testing.T) {
 		require.Regexp(t, `^1\.5\d+s for a response \(DescribeLogDirs, broker 2 at broker-2:9092\)$`, record.Longest().String())
 	})
 }
+
+func TestThreeLostResponsesAreNoLostQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		s := l.service(t)
+		lost := 0
+		l.loseRequests(func(_ string, key kafkawire.APIKey) bool {
+			if key != kafkawire.APIKeyDescribeQuorum {
+				return false
+			}
+			lost++
+			return lost <= 3
+		})
+		askEverything(t, s, 0).requireGood(t)
+	})
+}

@@ -102,3 +102,44 @@ func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
 		require.Contains(t, stop.GetWarnings(), "The clients of __consumer_offsets-1 already have a coordinator that does not serve them. This stop does not change that.")
 	})
 }
+
+// Without a quorum, one broker may have dropped a dead broker that another one still lists.
+func TestDeadBrokerThatOnlySomeBrokersList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var broken atomic.Bool
+		layout := democluster.Scene("staging")
+		layout.Alter = func(node int32, resp kafkawire.Response) {
+			if m, ok := resp.(*kafkawire.MetadataResponse); ok && broken.Load() && node == 2 {
+				dropFirstBroker(m)
+			}
+			if q, ok := resp.(*kafkawire.DescribeQuorumResponse); ok && broken.Load() {
+				*q = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
+			}
+		}
+		l := newLink(t, layout, time.Millisecond)
+		s := l.service(t)
+		askEverything(t, s, 0).requireGood(t)
+		broken.Store(true)
+		l.kill(1)
+		for range 40 { // the pool and the call each take their list from a random broker
+			time.Sleep(2 * time.Second)
+			whole, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
+			require.NoError(t, err)
+			require.Contains(t, whole.GetSummary().GetHeadline(), "broker 1 is down", whole.GetBrokerHealth())
+		}
+	})
+}
+
+// dropFirstBroker changes a response as if Kafka had fenced broker 1. It copies what the simulated brokers share.
+func dropFirstBroker(m *kafkawire.MetadataResponse) {
+	m.Brokers = m.Brokers[1:]
+	for t := range m.Topics {
+		topic := &m.Topics[t]
+		topic.Partitions = slices.Clone(topic.Partitions)
+		for n := range topic.Partitions {
+			p := &topic.Partitions[n]
+			p.ISR = slices.DeleteFunc(slices.Clone(p.ISR), func(node int32) bool { return node == 1 })
+			p.Leader = p.ISR[0]
+		}
+	}
+}

@@ -8,12 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// An ACL is a permission in Kafka's words. The resource type CLUSTER has no name.
+// An ACL is a Kafka permission. ResourceName is empty for the resource type CLUSTER.
 type ACL struct{ Operation, ResourceType, ResourceName string }
 
 var describeCluster = ACL{Operation: "DESCRIBE", ResourceType: "CLUSTER"}
 
-// describeAll returns the ACL that shows all keys of a type.
+// describeAll returns the ACL that lets coordsvc see all keys of a type.
 func describeAll(t kafkawire.KeyType) ACL { return KeyACL(t, "*") }
 
 // KeyACL returns the ACL that allows the lookup of a key.
@@ -28,7 +28,7 @@ func KeyACL(t kafkawire.KeyType, key string) ACL {
 	}
 }
 
-// iamActions has the action of Amazon MSK for each operation and resource type.
+// iamActions maps a Kafka operation and resource type to the matching IAM action of Amazon MSK.
 var iamActions = map[[2]string]string{
 	{"DESCRIBE", "CLUSTER"}:          "kafka-cluster:DescribeCluster",
 	{"DESCRIBE_CONFIGS", "CLUSTER"}:  "kafka-cluster:DescribeClusterDynamicConfiguration",
@@ -38,7 +38,8 @@ var iamActions = map[[2]string]string{
 	{"DESCRIBE", "TRANSACTIONAL_ID"}: "kafka-cluster:DescribeTransactionalId",
 }
 
-// Action returns the name of the operation. iam selects the name in Amazon MSK with IAM, which ignores ACLs.
+// Action returns the name of the operation. If iam is true, it returns the matching IAM action where there is one,
+// because Amazon MSK with IAM ignores ACLs.
 func (a ACL) Action(iam bool) string {
 	if action, ok := iamActions[[2]string{a.Operation, a.ResourceType}]; iam && ok {
 		return action
@@ -57,11 +58,11 @@ func missing(acl ACL) Cause {
 
 var noPermissionsShown = Cause{Text: "they do not offer DescribeAcls, and Metadata does not show that coordsvc may see all"}
 
-// refusal returns the cause if a broker refuses an action that needs DESCRIBE on CLUSTER. It does not ask for a
-// permission that coordsvc has.
+// refusal returns the cause to report when a broker refuses an action that needs DESCRIBE on CLUSTER. The cause tells
+// the user to grant that permission, unless the view shows that coordsvc already has it.
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
-		return Cause{Text: "the broker does not " + action + ", although coordsvc has " + describeCluster.Permission(false)}
+		return Cause{Text: "the broker refuses to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
 	}
 	return missing(describeCluster)
 }
@@ -82,7 +83,8 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	return may
 }
 
-// For returns the cause with the words of [ACL.Permission] for iam.
+// For adapts the cause to the cluster's type of authorization. If iam is true, the text of the result names the IAM
+// action of Amazon MSK instead of the missing ACL.
 func (c Cause) For(iam bool) Cause {
 	if iam && c.MissingACL != (ACL{}) {
 		c.Text = strings.Replace(c.Text, c.MissingACL.Permission(false), c.MissingACL.Permission(true), 1)

@@ -65,17 +65,17 @@ func each[E, R any](list []E, f func(E) R) []R {
 // askAny sends a request to one of the sources, which are usually [View.sources]. Without sources, it uses any broker.
 // If the request fails, it tries the next broker, because the first may be starting or stopping. If the request is
 // slow, a second broker gets it meanwhile, and the first success counts. If all attempts fail, askAny returns
-// both results of the last one, so a request can pass details along with its error.
+// both results of one of them, so a request can pass details along with its error.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
-	var hedge <-chan time.Time
+	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {
-		hedge = time.After(hedgeAfter)
+		requests = 2
 	}
-	return askHedged(ctx, cluster, sources, hedge, ask)
+	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but sends the second request when hedge fires, even if there is only one broker.
-func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, hedge <-chan time.Time, ask request[T]) (T, error) {
+// askHedged is like askAny, but sends up to that many requests, one more after each interval without a result.
+func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T
 		err   error
@@ -84,25 +84,31 @@ func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int3
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan result, 2)
+	results := make(chan result, requests)
 	brokers := &attempts{sources: sources}
 	try := func() {
 		value, err := askInTurn(ctx, cluster, brokers, ask)
 		results <- result{value, err}
 	}
+	hedge := time.NewTicker(interval)
+	defer hedge.Stop()
 	running.Go(try)
-	var r result
-	select {
-	case r = <-results:
-	case <-hedge:
-		running.Go(try)
-		if r = <-results; r.err != nil {
-			if other := <-results; other.err == nil {
-				r = other
+	var failures []result
+	for sent := 1; len(failures) < sent; {
+		select {
+		case r := <-results:
+			if r.err == nil {
+				return r.value, nil
+			}
+			failures = append(failures, r)
+		case <-hedge.C:
+			if sent < requests && failures == nil {
+				running.Go(try)
+				sent++
 			}
 		}
 	}
-	return r.value, r.err
+	return failures[0].value, failures[0].err
 }
 
 // askInTurn asks one broker after the other, until the request succeeds.

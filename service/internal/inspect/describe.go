@@ -23,28 +23,29 @@ type Description struct {
 	Topics                []string
 	MoreTopics, OtherType bool
 
-	// Awaited and Left are the members in these states.
+	// Awaited are the members that a rebalance is waiting for, and Left are the static members that have left.
 	Awaited, Left SomeMembers
-	// PartitionsDue reports that a member has yet to get partitions.
+	// PartitionsDue reports that a member is still waiting for partitions to be assigned to it.
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
 	// HasPattern reports that a member subscribes to a pattern. Pattern is "" if the caller may not see it.
 	HasPattern bool
 	Pattern    string
-	// Timeout is that of a transaction.
+	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports that a transaction does not end: it holds the offsets of this group, or it is the
-	// transaction of this id and stays in PrepareCommit or PrepareAbort.
+	// Blocked reports a stuck transaction. For a group, a transaction keeps its offsets pending. For a transactional id,
+	// the transaction stays in PrepareCommit or PrepareAbort.
 	Blocked bool
-	// ShareState is for a share group whose internal topic does not work. It has the finding of that topic.
+	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
+	// topic does not work.
 	ShareState *Explanation
 
 	consumed []kafkawire.GroupTopic // only in a full description
 }
 
 const (
-	// describedPerRequest keeps a response small, although it has the assignments of all members.
+	// describedPerRequest limits the keys per request, because the response has the assignments of all their members.
 	describedPerRequest = 250
 	// maxClientText limits each text that a client chose, in bytes.
 	maxClientText = 250
@@ -54,10 +55,10 @@ func descriptionGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the key exists, and its state", Cause: why}
 }
 
-// Thousands of keys share each gap.
+// These gaps are allocated once, because thousands of keys may point to each of them.
 var (
 	tooOldForGroups = descriptionGap(Cause{Text: "the broker offers no version of DescribeGroups that coordsvc speaks"})
-	tooOldForIDs    = descriptionGap(Cause{Text: "the broker does not offer DescribeTransactions"})
+	tooOldForIDs    = descriptionGap(Cause{Text: "the broker doesn't support DescribeTransactions"})
 	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and a broker that does not offer Metadata v2 may not show whether it has offsets"})
 	unknownType     = descriptionGap(Cause{Text: "the broker has a group type that this version of coordsvc doesn't know"})
 	notDescribed    = descriptionGap(Cause{Text: "the coordinator's response lacks the key", Failed: true})
@@ -116,7 +117,7 @@ func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Desc
 	return d
 }
 
-// A groupAPI describes the groups of one type. For a group of another type, it says that there is none.
+// A groupAPI is the Kafka API that describes groups of one type. It reports a group of another type as not found.
 type groupAPI struct {
 	key       kafkawire.APIKey
 	groupType string
@@ -149,13 +150,13 @@ var groupAPIs = []groupAPI{
 	}},
 }
 
-// describeGroups asks for one type after the other. A group does not exist if it has none of them.
+// describeGroups tries the API of each group type in turn. A group does not exist if none of the APIs finds it.
 func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, how detail) error {
 	if !speaks(lease, kafkawire.APIKeyDescribeGroups, 0) {
 		setNotSeen(all, tooOldForGroups)
 		return nil
 	}
-	var doubt *Gap // why a group of no type may still exist
+	var doubt *Gap // why a group that no API finds may still exist
 	if !speaks(lease, kafkawire.APIKeyMetadata, sinceKafka0101) {
 		doubt = onlyOffsets
 	}
@@ -187,7 +188,7 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 	return nil
 }
 
-// readGroup returns false if the response says that the key is not a group of this type.
+// readGroup copies what the response says about the key into e. It returns false if the key is not a group of this type.
 func (e *Explanation) readGroup(groups []kafkawire.DescribedGroup, groupType string, how detail) bool {
 	n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
 	if n < 0 {
@@ -220,7 +221,7 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail)
 	return d
 }
 
-// clientText returns a short and valid copy, which does not keep the response in memory.
+// clientText returns a shortened, valid UTF-8 copy of text. It copies so that the response can be garbage collected.
 func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }

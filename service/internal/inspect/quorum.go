@@ -13,14 +13,16 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// A Quorum is the state of the KRaft controllers. It has no voters with ZooKeeper, or if NotSeen says why.
+// A Quorum is the state of the KRaft controller quorum. Voters is nil with ZooKeeper, or if NotSeen is set.
 type Quorum struct {
 	Leader int32
 	// Voters are sorted. Lagging are those that are down or behind their leader.
 	Voters, Lagging []int32
-	// ByOffsets reports that the release has no times, so a dead voter of an idle cluster looks current.
+	// ByOffsets reports that lag was judged by offsets, because this Kafka version doesn't report timestamps. A dead voter
+	// in an idle cluster then looks up to date.
 	ByOffsets bool
-	// NotSeen is Failed if the request failed. That is a fact about Kafka only if Silent is true.
+	// NotSeen says why the quorum could not be read. A failed request means that the quorum is down only if Silent is
+	// true.
 	NotSeen Cause
 	// Silent reports that the quorum has no leader, or did not respond although it had enough time.
 	Silent    bool
@@ -28,8 +30,8 @@ type Quorum struct {
 	// Replaced are lagging voters that follow the quorum as observers, because they have a new disk.
 	Replaced []int32
 
-	current, behind partitions.Nodes // voters and observers
-	observers       []int32          // current ones: brokers, and controllers without a vote
+	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
+	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
 }
 
@@ -41,7 +43,8 @@ const (
 	maxVoterLag = 2 * time.Second
 )
 
-// Works reports whether the quorum can still change anything. known is false if coordsvc cannot tell.
+// Works reports whether a majority of the voters is up to date, so that the quorum can commit changes. known is false if
+// coordsvc cannot tell.
 func (q *Quorum) Works() (works, known bool) {
 	hasMajority := len(q.Voters)-len(q.Lagging) > len(q.Voters)/2
 	return hasMajority, q.Silent || q.Voters != nil
@@ -64,12 +67,14 @@ func (view *View) addQuorum(q *Quorum) {
 	view.Evidence.Behind = q.behind
 }
 
-// quickQuorum is how long a list of keys waits for the quorum, in addition to twice the time of the first request.
+// quickQuorum is how long ListKeys waits for the quorum, on top of twice the time that its first request took.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor waits for at most half of the remaining time. It returns nil if it does not ask.
+// quorumFor reads the quorum, and waits for at most half of the remaining time. It returns nil without asking if Kafka
+// would deny the request, unless use is quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
-	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda) // both need DESCRIBE on CLUSTER
+	// Seeing all groups and describing the quorum both need DESCRIBE on CLUSTER, so the first predicts the second.
+	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
 	if wouldBeDenied && use != quorumAlways {
 		return nil
 	}
@@ -79,14 +84,16 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 		ctx, cancel = context.WithTimeout(ctx, quickQuorum+2*first.took)
 		defer cancel()
 	}
-	sources := rotate(roll.sources, 1) // so that it needs no second connection to a broker
+	sources := rotate(roll.sources, 1) // the view uses the first source, so starting at the next saves a connection
 	enough := roll.pace.enoughForRequest()
 	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// One broker may be cut off, or a proxy may lose one response, so a second request must have had time as well.
-		hedge := time.After(enough / 3)
-		return askHedged(ctx, i.cluster, sources, hedge, i.quorumWait.timed(readQuorum))
+		// One request alone proves little, because its broker may be cut off or a proxy may lose the response. So send
+		// more, early enough that they also have time. Two per broker leave a connection for other requests.
+		const maxRequests, perBroker = 4, 2
+		requests := min(maxRequests, perBroker*max(1, len(sources)))
+		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
 	})
 	if err == nil {
 		return q
@@ -100,15 +107,15 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return &Quorum{NotSeen: failed(err), Silent: hasNoLeader}
 }
 
-// A quorumWait measures how long requests for the quorum have been in flight without a response. It leaves out the time
-// in which coordsvc waits for a connection. Calls share their reads, so it spans requests that follow each other.
+// A quorumWait measures how long requests for the quorum have gone unanswered, without the time spent waiting for a
+// connection. It adds up consecutive requests, because calls share their reads and one call may wait for several.
 type quorumWait struct {
 	mu           sync.Mutex
 	open         int
 	since, ended time.Time
 }
 
-// timed returns a request that counts for w.
+// timed wraps ask so that w measures how long it waits.
 func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 	return func(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		w.mu.Lock()
@@ -138,7 +145,7 @@ func (w *quorumWait) duration() time.Duration {
 	return time.Since(w.since)
 }
 
-// isIdle reports whether no request is in flight or has just timed out. The caller holds w.mu.
+// isIdle reports whether no request is in flight, and none has timed out recently. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
 	return w.open == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
@@ -151,7 +158,7 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	case pool.KindOf(err) == pool.Unsupported && showsZooKeeper(lease):
 		return &Quorum{ZooKeeper: true}, checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
-		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers do not offer DescribeQuorum"}}, nil
+		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers don't support DescribeQuorum"}}, nil
 	case err != nil:
 		return nil, err
 	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
@@ -162,15 +169,17 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	return NewQuorum(&resp)
 }
 
-// showsZooKeeper is stricter than [pool.Lease.UsesZooKeeper], which assumes ZooKeeper behind every old version of
-// Metadata. Other servers speak these versions too. Kafka with ZooKeeper offers LeaderAndIsr, or it has no ApiVersions.
+// showsZooKeeper reports whether the broker is Kafka with ZooKeeper, which offers LeaderAndIsr or is too old for
+// ApiVersions. It is stricter than [pool.Lease.UsesZooKeeper], which assumes ZooKeeper for every old Metadata version,
+// although servers of other vendors speak those versions too.
 func showsZooKeeper(lease *pool.Lease) bool {
 	const leaderAndIsr = 4
 	return lease.Offers(leaderAndIsr) || !lease.Offers(kafkawire.APIKeyAPIVersions)
 }
 
-// checkMigration returns an error if the cluster is on its way to KRaft, and its quorum is down. A broker with ZooKeeper
-// does not describe that quorum, but it forwards this request to it. Without a migration, it responds by itself.
+// checkMigration returns an error if the cluster is migrating to KRaft and its controller quorum is down. A broker in
+// ZooKeeper mode can't describe the quorum, so we send ListPartitionReassignments. During a migration, the broker
+// forwards that request to the quorum. Otherwise it responds by itself.
 func checkMigration(ctx context.Context, lease *pool.Lease) error {
 	if !lease.Offers(kafkawire.APIKeyDescribeTransactions) { // before Kafka 3.0, which cannot migrate
 		return nil
@@ -186,7 +195,7 @@ func checkMigration(ctx context.Context, lease *pool.Lease) error {
 	}
 }
 
-// NewQuorum reads a response without an error code at its top.
+// NewQuorum builds a Quorum from a response. The caller must have checked the top-level error code.
 func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	p := resp.Partition
 	if p == nil || p.ErrorCode != kafkawire.ErrNone {

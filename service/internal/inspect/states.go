@@ -26,11 +26,11 @@ const minSilence = time.Second
 // a slow link or a busy machine doesn't look like a fault of Kafka.
 type pace struct {
 	dial    time.Duration // with TLS and the login
-	ask     time.Duration // a request with the wait for its connection
+	ask     time.Duration // a request, including the wait for a connection
 	request time.Duration // a request on an open connection
 }
 
-// enoughForBroker is how long a broker may leave dials and requests without any response.
+// enoughForBroker returns how long a broker may leave all dials and requests unanswered before it counts as silent.
 func (p pace) enoughForBroker() time.Duration {
 	const lateStart = minSilence / 10 // the request leaves a moment after the wait for it has begun
 	return max(minSilence-lateStart, 2*p.dial, 3*p.ask, 6*p.request)
@@ -39,7 +39,8 @@ func (p pace) enoughForBroker() time.Duration {
 // enoughForRequest is how long a few small requests may take on an open connection.
 func (p pace) enoughForRequest() time.Duration { return max(minSilence, 6*p.request) }
 
-// errUnanswered says that a broker had enough time for a request twice, on different connections.
+// errUnanswered means that a broker left a request unanswered twice, on different connections, although it had enough
+// time.
 var errUnanswered = errors.New("its coordinator did not answer two requests in a row")
 
 // stateAfter returns the state of a broker after a request that ended with err, which may be nil.
@@ -69,7 +70,7 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	switch {
 	case e.Current.Has(node):
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: cause + ", although the controller quorum has just heard from it",
+			State: partitions.BrokerNotChecked, Cause: cause + "; the controllers heard from this broker moments ago",
 			Advice: "Ask again in a few seconds. If this persists, check firewalls and tunnels between coordsvc and " + english.Brokers([]int32{node}) + ", and the broker's log.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
@@ -79,12 +80,14 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	}
 }
 
-// ownTrouble recognizes the errors that are caused by the settings of coordsvc, whether the broker is alive or not.
+// ownTrouble recognizes errors on coordsvc's side, such as a wrong address or a failed login. They don't show whether
+// the broker is alive, so the state is BrokerNotChecked. ok is false for all other errors.
 func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Broker, ok bool) {
 	b := partitions.Broker{State: partitions.BrokerNotChecked, Cause: reason(err)}
 	problem, misled := errors.AsType[*AddressProblem](err)
 	if misled && problem.Kind == pool.AdvertisedUnreachable && view.Evidence.Frozen && len(view.sources()) > 0 {
-		misled = false // the pool assumes that Kafka drops a dead broker, but frozen Metadata doesn't
+		// The pool blames the address because Kafka still lists the broker. But frozen Metadata lists dead brokers too.
+		misled = false
 	}
 	switch {
 	case misled:
@@ -116,16 +119,17 @@ type notedFailures struct {
 	failed []int32
 }
 
-// note records the result of a request after the roll call, and returns what that result alone says about the broker. A
-// success corrects the roll call, which waits only briefly. But it never undoes the failure of another request, because
-// a verdict then lacks that request's fact.
+// note updates a broker's state with the result of a request that was sent after the roll call. It returns the state
+// that this result alone implies. A success overrides a failure in the roll call, which waits only briefly. It never
+// overrides the failure of a later request, because the verdict still lacks the fact that this request should have read.
 func (i *Inspector) note(view *View, node int32, err error) partitions.Broker {
 	b := i.stateAfter(view, node, err)
 	view.noted.mu.Lock()
 	defer view.noted.mu.Unlock()
 	failedBefore := slices.Contains(view.noted.failed, node)
 	isMissing := !view.Brokers.Has(node) && view.Evidence.Broker(node).State != partitions.BrokerUp
-	if isMissing && err != nil { // the pool refuses such a request without trying, so only a visit shows more
+	// Keep the state, because the pool rejects requests to unlisted brokers without trying. Only VisitMissing tries them.
+	if isMissing && err != nil {
 		return b
 	}
 	saysMore := b.Fails() || err != nil && !view.Evidence.Broker(node).Fails()
@@ -138,8 +142,8 @@ func (i *Inspector) note(view *View, node int32, err error) partitions.Broker {
 	return b
 }
 
-// askTwice is askNode for a request that a healthy broker answers at once. If the response is late, a proxy may have
-// lost it, so the request goes out again. Only if the second one is late as well, the error is errUnanswered.
+// askTwice is like askNode, for a request that a healthy broker answers at once. If the response is late, a proxy may
+// have lost it, so askTwice sends the request again. It returns errUnanswered only if both responses are late.
 func askTwice[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	enough := view.pace().enoughForRequest()
 	late := 0
@@ -179,15 +183,25 @@ func (i *Inspector) addMissing(view *View, hosts Hosts) {
 	}
 }
 
-// visitTimeout is how long a missing broker may take, in addition to the time of two normal dials.
+// visitTimeout is how long Visit waits for a broker that Metadata omits, on top of the time for two normal dials.
 const visitTimeout = 500 * time.Millisecond
 
 // VisitMissing finds out which of the brokers that Metadata does not list are in fact running. That can take a moment,
 // so call it only for an answer that may name them.
 func (i *Inspector) VisitMissing(ctx context.Context, view *View) {
 	missing := view.Evidence.In(partitions.BrokerDown).Without(view.Brokers)
-	for n, err := range i.Visit(ctx, view.sources(), missing) {
-		view.Evidence.Set(missing[n], i.stateAfter(view, missing[n], err))
+	// Without a quorum, the view may still list a broker that the pool has dropped on the word of another broker.
+	disputed := view.Evidence.In(partitions.BrokerNotChecked).Where(func(node int32) bool {
+		return view.Brokers.Has(node) && i.cluster.Contact(node).Dropped
+	})
+	nodes := partitions.NodesOf(missing, disputed)
+	for n, err := range i.Visit(ctx, view.sources(), nodes) {
+		switch node := nodes[n]; {
+		case missing.Has(node):
+			view.Evidence.Set(node, i.stateAfter(view, node, err))
+		case errors.Is(err, syscall.ECONNREFUSED):
+			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown, Cause: "it refuses connections, and some brokers no longer list it"})
+		}
 	}
 }
 
