@@ -42,7 +42,7 @@ var ruleMeanings = map[string]string{
 	"QUORUM_SILENT":        "The controller quorum does not respond, or coordsvc could not check it. The message says which.",
 	"PARTITIONS_NOT_SEEN":  "An ACL or the vendor hides an internal topic.",
 	"TOPICS_NOT_SEEN":      "A request for topics or topic configs failed. With `--strict`, this reason also applies if ACLs hide topics or their configs.",
-	"QUORUM_NOT_SEEN":      "An ACL hides the controller quorum, or the brokers do not offer DescribeQuorum. Only with `--strict`.",
+	"QUORUM_NOT_SEEN":      "An ACL hides the controller quorum, or the brokers don't support DescribeQuorum. Only with `--strict`.",
 	"FACT_NOT_SEEN":        "coordsvc could not check something else. The message says what.",
 	"WRONG_ADDRESS":        "coordsvc cannot reach a broker, because its [address is wrong](#wrong-addresses).",
 	"BROKER_SILENT":        "Kafka still lists a broker that does not respond, or coordsvc could not check a broker. The message says which.",

@@ -10,6 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // describe adds the description of the key. The message then begins with what is wrong with the key itself.
@@ -65,6 +66,10 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 		m.Message = fmt.Sprintf("broker %d would coordinate it.", e.Found.NodeID)
 		m.Advice = absenceAdvice[t]
 	}
+	if e.Finding == inspect.CommitsFail {
+		problem, _ := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
+		m.Message = fmt.Sprintf("broker %d would coordinate it, but cannot store its %s. %s", e.Found.NodeID, stored(t), problem)
+	}
 	if d.OtherType {
 		m.Advice = otherTypeAdvice[t]
 	}
@@ -74,14 +79,14 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 // These have the advice for a key that does not exist, by its type.
 var (
 	absenceAdvice = map[kafkawire.KeyType]string{
-		kafkawire.KeyTypeGroup: "Check the name, the key type and the cluster. The group may also have expired: " +
+		kafkawire.KeyTypeGroup: "Check the group id and the cluster. The group may also have expired: " +
 			"Kafka deletes a group without members when its offsets expire (offsets.retention.minutes).",
-		kafkawire.KeyTypeTransaction: "Check the name, the key type and the cluster. The id may also have expired: " +
+		kafkawire.KeyTypeTransaction: "Check the transactional id and the cluster. The id may also have expired: " +
 			"Kafka deletes an id that no producer uses (transactional.id.expiration.ms).",
 	}
 	otherTypeAdvice = map[kafkawire.KeyType]string{
-		kafkawire.KeyTypeGroup:       "Explain it with the key type transaction (-t transaction).",
-		kafkawire.KeyTypeTransaction: "Explain it with the key type group (-t group).",
+		kafkawire.KeyTypeGroup:       "To explain the transactional id, add -t transaction.",
+		kafkawire.KeyTypeTransaction: "To explain the group, use -t group.",
 	}
 )
 

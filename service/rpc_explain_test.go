@@ -38,12 +38,12 @@ func TestExplanationTexts(t *testing.T) {
 		"stopped brokers may count": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 2, StoppedNotSeen: true},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 2, " +
 				"unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
-			"If enough brokers are only stopped, start a client that uses the key. " +
+			"If enough brokers are only stopped, start a client with this id. " +
 				"Otherwise start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 2 on every broker and restart them, " +
 				"because the topic keeps its number of replicas.", ""},
 		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
 			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
-			`Broker 2 coordinates group "billing's", but coordsvc cannot ask it: unknown broker.`, "Turn discovery on.", ""},
+			`Broker 2 coordinates group "billing's", but coordsvc could not check it: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
 			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 3}, InSync: []int32{1}}},
 			`Broker 1 coordinates group "billing's", but cannot store its offsets. The partition has 1 in-sync replica and needs 2 (min.insync.replicas). Broker 2 is down.`,

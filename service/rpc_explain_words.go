@@ -30,18 +30,18 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			"because the topic keeps its number of replicas.", setting, e.Brokers)
 		if e.StoppedNotSeen {
 			return cause + ", unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
-				"If enough brokers are only stopped, start a client that uses the key. Otherwise start " + remedy
+				"If enough brokers are only stopped, start a client with this id. Otherwise start " + remedy
 		}
 		return cause + ".", "Start " + remedy
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
 			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
-				"Start a client that uses the key. If one is already running, let coordsvc describe the topic."
+				"Start a client with this id. If one is already running, let coordsvc describe the topic."
 		}
 		return fmt.Sprintf("%s does not exist. Kafka creates it when the first client needs it.", topic),
-			"Start a client that uses the key. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
+			"Start a consumer, or a transactional producer for a transactional id. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
-		return fmt.Sprintf("the response of %s has no usable coordinator for %s.", e.Found.Addr, name),
+		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."
 	case inspect.NoLeader:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.NoLeader)
@@ -64,7 +64,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if e.Found.ErrorCode != kafkawire.ErrNone {
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
-		return fmt.Sprintf("%s should coordinate %s, but refuses it.", broker, name), refusedAdvice(e)
+		return fmt.Sprintf("%s should coordinate %s, but rejects requests for it.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
 		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
@@ -82,7 +82,7 @@ func unreachableWords(name string, e *inspect.Explanation) (message, advice stri
 	b, evidence := e.Coordinator, e.Topic.Evidence
 	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
 	if !b.Fails() {
-		return coordinates + ", but coordsvc cannot ask it: " + b.Cause + ".", b.Advice
+		return coordinates + ", but coordsvc could not check it: " + b.Cause + ".", b.Advice
 	}
 	message = coordinates + ", but " + failureOf(b) + "."
 	if evidence.Frozen {
@@ -111,7 +111,7 @@ func downSentence(e *inspect.Explanation) string {
 }
 
 func refusedAdvice(e *inspect.Explanation) string {
-	advice := "Try again in a few seconds, because the coordinator may be moving. If this persists: " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+	advice := "Try again in a few seconds, because the coordinator may be moving. If this persists, the broker has probably failed to load the partition. " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
 	if e.Partition != nil {
 		advice += " The partition is " + e.Topic.Names([]int32{e.Partition.Index}) + "."
 	}
@@ -125,7 +125,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
 		message = fmt.Sprintf("broker %d coordinates %s and serves it, but", node, name)
 	case e.AtCoordinator == inspect.NotServing:
-		message = fmt.Sprintf("broker %d should coordinate %s and refuses it, and", node, name)
+		message = fmt.Sprintf("broker %d should coordinate %s but rejects requests for it, and", node, name)
 	default:
 		message = fmt.Sprintf("Kafka returns broker %d for %s, but", node, name)
 	}

@@ -50,7 +50,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 		return english.Capitalized(leader) + " is still loading the partition.", "Wait until the partition is loaded. This can take minutes."
 	case partitions.NotServed:
 		leaders := []int32{p.Leader}
-		return english.Capitalized(partitions.NotServedProblem(leaders, "the partition")) + ".", partitions.NotServedAdvice(leaders)
+		return english.Capitalized(partitions.NotServedProblem(leaders, "a partition")) + ".", partitions.NotServedAdvice(leaders)
 	case partitions.CannotCommit:
 		return commitsFailWords(t, p)
 	case partitions.NotChecked:
@@ -99,7 +99,7 @@ func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advic
 	if blocking == nil {
 		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
 	}
-	problem = "Commits wait for " + english.Brokers(blocking) + english.Form(len(blocking), ", which is in sync but does", ", which are in sync but do") + " not respond."
+	problem = "Commits time out waiting for " + english.Brokers(blocking) + english.Form(len(blocking), ", which doesn't respond but is", ", which don't respond but are") + " still in the ISR."
 	if t.Evidence.Frozen {
 		return problem + " " + english.Capitalized(t.Evidence.FrozenClause()) + ", so Kafka cannot change the in-sync replicas.", outageAction(t.Evidence)
 	}

@@ -74,7 +74,7 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 		advice += " This lets the principal act as a broker and read every topic. To look up a share group, use the key type GROUP instead."
 	}
 	if a.principal == "User:ANONYMOUS" {
-		advice += " Every client without a login gets this permission too."
+		advice += " Note that this applies to every unauthenticated client."
 	}
 	if a.server == "" {
 		return advice + " The brokers offer no API for ACLs, so use the tool that manages their permissions.", ""

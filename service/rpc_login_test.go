@@ -26,7 +26,7 @@ func TestGrantNamesWhatElseItAllows(t *testing.T) {
 	anonymous := adviser{server: "kafka-1:9092", principal: "User:ANONYMOUS"}
 	advice, _ := anonymous.grant(inspect.KeyACL(kafkawire.KeyTypeShare, ""))
 	require.Contains(t, advice, "act as a broker")
-	require.Contains(t, advice, "Every client without a login")
+	require.Contains(t, advice, "every unauthenticated client")
 }
 
 func TestAdviceWithIAM(t *testing.T) {

@@ -72,7 +72,7 @@ func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.F
 		return nodes, err
 	}
 	bad := violations{cause: verdict.NoBrokerRemains, retriable: facts.MayReturn()}
-	advice := "name fewer brokers than are running"
+	advice := "leave out at least one of the running brokers"
 	if bad.retriable {
 		advice = "wait until another broker is back, or " + advice
 	}

@@ -29,16 +29,16 @@ type sceneRow struct {
 
 var scenes = map[string][]sceneRow{
 	"staging": {
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups in 51 partitions", "SAFE to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups will move", "SAFE to stop broker 2"},
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
 		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and run this check before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
-		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; name fewer brokers than are running (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
+		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; leave out at least one of the running brokers (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
-		{"explain orders,payments", "SERVING", exitOK, "has several columns", "has several columns"},
-		{"lookup orders,payments", "found", exitOK, "has several columns", "has several columns"},
+		{"explain orders,payments", "SERVING", exitOK, "looks like a list or a table row", "looks like a list or a table row"},
+		{"lookup orders,payments", "found", exitOK, "looks like a list or a table row", "looks like a list or a table row"},
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
@@ -70,9 +70,9 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
 	},
 	"resized": {
-		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "groups lose their offsets; a restart leaves open transactions hanging", "no longer fences old producers"},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "After a restart, open transactions would hang", "old producers would not be fenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "A proxy that adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "If a proxy adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -97,13 +97,13 @@ var scenes = map[string][]sceneRow{
 	"one-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `Cluster coordsvc-demo is not healthy, because broker 1 is down.
   - 162 partitions of 4 topics are under-replicated on broker 1.
-  - The quorum has 2 of its 3 voters.
+  - The controller quorum has only 2 of its 3 voters.
 Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
 
 If broker 1 is permanently lost, replace it as described at https://`, "is not healthy"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
-  - 20 groups in 150 partitions could not commit.
+  - 20 groups would be unable to commit.
   - The controller quorum would have 1 of its 3 voters and needs 2.
 Start broker 1.
 `, "NOT SAFE to stop broker 2"},
@@ -119,16 +119,16 @@ Start broker 1.
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
 	"refused-quorum": {
-		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "does not describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "refuses to describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
 	},
 	"no-quorum-api": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy as far as coordsvc can tell", ""},
-		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers do not offer DescribeQuorum", ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers don't support DescribeQuorum", ""},
 		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "add --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "the controller quorum has just heard from it", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "the controllers heard from this broker moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -156,7 +156,7 @@ Start broker 1.
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
-		{"explain orders", "INVALID_ANSWER", exitFailed, "no usable coordinator", "Kafka sends an invalid response for orders"},
+		{"explain orders", "INVALID_ANSWER", exitFailed, "invalid coordinator address", "Kafka sends an invalid response for orders"},
 	},
 	"poisoned": {
 		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, "poison  INVALID_REQUEST", "1 of 2 groups"},
@@ -165,7 +165,7 @@ Start broker 1.
 	"damaged": {
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
-		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 leads but does not serve the partition", "The keys in 3 partitions are not served"},
+		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 rejects requests for a partition that it leads", "The keys in 3 partitions are not served"},
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "clients of __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting will not help", "WAIT before you stop broker 3"},
 	},
@@ -179,7 +179,7 @@ Start broker 1.
 		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Find the failed disk"},
 	},
 	"frozen": {
-		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which are in sync but do not respond. The controller quorum", "Start brokers 1 and 3"},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which don't respond but are still in the ISR. The controller quorum", "Start brokers 1 and 3"},
 		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The controller quorum", "The controller quorum"},
 		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "cannot change the in-sync replicas", "cannot change the in-sync replicas"},
 	},
@@ -203,7 +203,7 @@ Start broker 1.
 		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 is also a broker", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
-		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "name the controllers of the rack"},
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "ids of the rack's controllers"},
 		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
 		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop", "NOT SAFE to stop"},
 	},

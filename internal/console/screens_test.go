@@ -25,7 +25,7 @@ func TestScreens(t *testing.T) {
 			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
 			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
-		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The quorum has 2 of its 3 voters.",
+		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The controller quorum has only 2 of its 3 voters.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Rescue its disk",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
@@ -47,7 +47,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
 		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only --server " + c.site.URL + " -- -a 'b;c'"},
 		"lookup?cluster=staging&keys=%23old":                          {"1 key looks like a comment"},
-		"lookup?cluster=staging&keys=a,b":                             {"1 key has several columns"},
+		"lookup?cluster=staging&keys=a,b":                             {"1 key looks like a list or a table row"},
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {
@@ -75,7 +75,7 @@ func TestScreens(t *testing.T) {
 
 		"ok-to-stop?cluster=prod-eu&nodeIds=2&nodeIds=2": {
 			"NOT SAFE to stop broker 2 Replicas on brokers 1 and 3 are not in sync. Writes to 12 partitions of topic orders would fail. " +
-				"52 groups in 1 partition would have no coordinator. 99 groups in 2 partitions could not commit. Checked", "Wait until replicas on brokers 1 and 3 are back in sync. This command",
+				"52 groups would have no coordinator. 99 groups would be unable to commit. Checked", "Wait until replicas on brokers 1 and 3 are back in sync. This command",
 			"coordsvc ok-to-stop 2 --cluster prod-eu --strict --wait 10m",
 			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},

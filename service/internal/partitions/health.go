@@ -102,10 +102,10 @@ func DiskAdvice(nodes []int32) string {
 
 // NotServedProblem returns a clause about leaders that refuse the keys of the named partitions.
 func NotServedProblem(leaders []int32, names string) string {
-	return english.Brokers(leaders) + english.Form(len(leaders), " leads but does not serve ", " lead but do not serve ") + names
+	return english.Brokers(leaders) + english.Form(len(leaders), " rejects requests for ", " reject requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
 // NotServedAdvice returns the remedy for NotServedProblem.
 func NotServedAdvice(leaders []int32) string {
-	return "Search the log of " + english.Brokers(leaders) + " for the partition. If loading it failed, fix the cause and restart the broker."
+	return "Search the log of " + english.Brokers(leaders) + " for errors about the partition. If loading failed, fix the cause and restart the broker."
 }

@@ -9,11 +9,11 @@ import "github.com/coordsvc/coordsvc/kafkawire"
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
-		return "a restart leaves open transactions hanging, and no longer fences old producers"
+		return "after a restart, open transactions would hang and old producers would not be fenced"
 	case kafkawire.KeyTypeShare:
-		return "a restart makes share groups lose their offsets and acknowledgments"
+		return "after a restart, share groups would lose their offsets and acknowledgments"
 	default:
-		return "a restart makes groups lose their offsets"
+		return "after a restart, consumer groups would lose their offsets"
 	}
 }
 
@@ -25,13 +25,13 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	case kafkawire.KeyTypeShare:
 		return "Before you restart a broker, stop the consumers of share groups, and save their offsets. Restore these after all brokers have restarted."
 	default:
-		return "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete these groups in Kafka, " +
-			"or it may later return to their old offsets. Restore the offsets after all brokers have restarted."
+		return "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete the groups, " +
+			"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted."
 	}
 }
 
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = "The commands are at " + ResizePage + "."
-	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids looks the same to coordsvc, and needs no restart."
+	ResizeDoubt  = "If a proxy adds a prefix to your group ids or transactional ids, this is a false alarm."
 )

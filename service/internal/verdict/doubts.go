@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "the topics that show whether "+english.Nodes(observers, observers)+" is also a broker", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+" is also a broker with replicas", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -111,7 +111,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.action = advice[0]
 	if !r.WaitingHelps {
-		const accept = "To accept the risk, name the topics with --ignore-topic, or omit --strict."
+		const accept = "To accept the risk, omit --strict, or pass the topics to --ignore-topic if you know their names."
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}

@@ -75,7 +75,7 @@ func (list Partitions) brokers(of func(Partition) []int32) (nodes []int32) {
 	return distinct(nodes)
 }
 
-// String returns "51 groups and 3 transactional ids in 2 partitions". It omits a number that is 0.
+// String names the clients of the partitions, such as "51 groups and 3 transactional ids". It omits a number that is 0.
 func (list Partitions) String() string {
 	var keys []string
 	add := func(t kafkawire.KeyType, noun string) {
@@ -90,7 +90,7 @@ func (list Partitions) String() string {
 	add(kafkawire.KeyTypeGroup, "group")
 	add(kafkawire.KeyTypeTransaction, "transactional id")
 	if keys == nil {
-		return english.Count(len(list), "partition")
+		return "the clients of " + english.Count(len(list), "coordinator partition")
 	}
-	return english.And(keys) + " in " + english.Count(len(list), "partition")
+	return english.And(keys)
 }

@@ -60,12 +60,12 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
-		const repair = "With kafka-metadata-quorum.sh, read its old directory id from describe --status. " +
-			"Run remove-controller for that id, and then add-controller."
+		const repair = "Run kafka-metadata-quorum.sh describe --status to get the controller's old directory id. " +
+			"With the same tool, run remove-controller for that id, and then add-controller."
 		names := english.Nodes(replaced, replaced)
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
-			cause: names + english.Form(len(replaced), " has a new disk and no vote", " have new disks and no vote"), action: repair,
+			cause: names + english.Form(len(replaced), " has a new disk and is no longer a voter", " have new disks and are no longer voters"), action: repair,
 		}
 	}
 	names := english.Nodes(nodes, nodes)
@@ -86,9 +86,9 @@ func votersLagging(s *Stop) *Reason {
 	}
 	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader")
 	voters := len(s.facts.Quorum.Voters)
-	r.effects = []string{fmt.Sprintf("the quorum has %d of its %s", voters-len(s.LaggingVoters()), english.Count(voters, "voter"))}
+	r.effects = []string{fmt.Sprintf("the controller quorum has only %d of its %s", voters-len(s.LaggingVoters()), english.Count(voters, "voter"))}
 	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
-		r.effects[0] += ", without " + english.Nodes(others, others)
+		r.effects[0] += "; " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " missing"
 	}
 	return r
 }
@@ -104,8 +104,8 @@ func rackMayHaveVoter(s *Stop) *Reason {
 	if s.IgnoreQuorum || !mayHaveVoter || !atLimit {
 		return nil
 	}
-	const byName = "name the controllers of the rack too. If it has none, name its brokers instead of the rack."
-	message := "the quorum cannot lose another voter, and the rack may have " + english.Form(len(unnamed), "", "one of ") + english.Nodes(unnamed, unnamed)
+	const byName = "pass the ids of the rack's controllers as well. If the rack has no controllers, pass its broker ids instead of --rack."
+	message := "the quorum cannot lose another voter, and Kafka doesn't report whether " + english.Nodes(unnamed, unnamed) + english.Form(len(unnamed), " is", " are") + " in this rack"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: english.Capitalized(byName), cause: "the rack may have a voter"}
 	}
@@ -153,7 +153,7 @@ func quorumNotSeen(s *Stop) *Reason {
 
 func (s *Stop) quorumDoubts() []doubt {
 	q := s.facts.Quorum
-	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the quorum", Cause: q.NotSeen.For(s.IAM)}
+	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the controller quorum", Cause: q.NotSeen.For(s.IAM)}
 	unproven := filter(s.remaining(s.facts.Controllers()), func(node int32) bool { return node != q.Leader })
 	switch {
 	case s.IgnoreQuorum:

@@ -30,13 +30,13 @@ func partitionsChanged(s *Stop) *Reason {
 	if clauses == nil {
 		return nil
 	}
-	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "When you are ready to restart, or behind such a proxy, add --ignore-partition-count.")
+	advice = append(advice, partitions.ResizeManual, partitions.ResizeDoubt, "In that case, or when you are ready to restart, add --ignore-partition-count.")
 	return &Reason{
 		Message: strings.Join(clauses, ", and "), Advice: strings.Join(advice, " "),
 		cause:   "partitions seem to have been added to an internal topic",
-		effects: []string{"the number of partitions of " + english.And(topics) + " has probably changed, so " + strings.Join(costs, "; ")},
+		effects: append([]string{"the partition count of " + english.And(topics) + " has probably changed"}, costs...),
 		action: "Don't restart any broker before you have followed " + partitions.ResizePage + ". " +
-			"After that, or if a proxy adds a prefix to group ids, add --ignore-partition-count.",
+			"Then run this check again with --ignore-partition-count. Also use that flag if this is a false alarm, which a proxy that prefixes group ids can cause.",
 	}
 }
 

@@ -83,14 +83,14 @@ func noBrokerRemains(s *Stop) *Reason {
 }
 
 func recordsLost(s *Stop) *Reason {
-	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would lose acknowledged records in an unclean election")
+	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would go through an unclean election and lose acknowledged records")
 }
 
 func topicsOffline(s *Stop) *Reason {
 	t := &s.Topics.tallies[Offline]
 	r := s.topicFailure(t, "would go offline")
 	if r != nil && t.obstacle == noListener {
-		r.effects = []string{t.String() + " would have no leader for the clients of this listener"}
+		r.effects = []string{t.String() + " would get a leader that clients on this listener can't reach"}
 	}
 	return r
 }
@@ -106,7 +106,7 @@ func writesFail(s *Stop) *Reason {
 
 func noLeader(s *Stop) *Reason {
 	lost := filter(s.failing, Partition.leaderless)
-	return s.failure(lost, english.Form(len(lost), "already has", "already have")+" no coordinator")
+	return s.failure(lost, "would still have no coordinator")
 }
 
 func noCoordinator(s *Stop) *Reason {
@@ -115,7 +115,7 @@ func noCoordinator(s *Stop) *Reason {
 }
 
 func commitsFail(s *Stop) *Reason {
-	return s.failure(s.failing.WithFate(partitions.CommitsFail), "could not commit")
+	return s.failure(s.failing.WithFate(partitions.CommitsFail), "would be unable to commit")
 }
 
 func redpanda(s *Stop) *Reason {
@@ -333,6 +333,6 @@ func loading(s *Stop) *Reason {
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading coordinator partitions",
 		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has finished loading.", " have finished loading."),
 		Brokers: nodes, WaitingHelps: true,
-		effects: []string{"some clients of " + english.Brokers(nodes) + " can't commit until their coordinator has finished loading"},
+		effects: []string{"some clients of " + english.Brokers(nodes) + " can't commit until their offsets are loaded"},
 	}
 }

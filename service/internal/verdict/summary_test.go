@@ -55,14 +55,14 @@ func TestSummaries(t *testing.T) {
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
-			Effects:  []string{"3,000 groups in 3 partitions could not commit."},
+			Effects:  []string{"3,000 groups would be unable to commit."},
 			Action:   "Stop them one at a time, and run this check before each stop.",
 		}},
 		"a repair comes before waiting": {withDisk.Stop(two), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets is already under-replicated on broker 3.",
-				"Some clients of broker 1 can't commit until their coordinator has finished loading.",
+				"Some clients of broker 1 can't commit until their offsets are loaded.",
 			},
 			Action: "Find the failed disk in the log of broker 3, repair it, and restart the broker. " +
 				"Do not erase the disk while a partition has no leader. Waiting will not help.",
@@ -81,7 +81,7 @@ func TestSummaries(t *testing.T) {
 		}},
 		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can tell.",
-			Effects:  []string{"coordsvc could not check the quorum (no API)."},
+			Effects:  []string{"coordsvc could not check the controller quorum (no API)."},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })

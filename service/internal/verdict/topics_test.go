@@ -65,10 +65,10 @@ func unclean(c *cluster)    { c.UserTopics[0].Unclean = true }
 func ignoreFour(c *cluster) { c.options.IgnoreBrokers = []int32{4} }
 
 const (
-	safe     = "It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator."
+	safe     = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
 	notSafe  = "It is not safe to stop broker 2: "
 	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
-	excepted = "It is safe to stop broker 2, apart from your exceptions: coordsvc ignored "
+	excepted = "It is safe to stop broker 2, except for what you excluded: coordsvc ignored "
 )
 
 var (
@@ -98,7 +98,7 @@ func TestRulesForTopics(t *testing.T) {
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
 			"Give topic a more replicas than its min.insync.replicas" + accept},
 		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
-			notSafe + "1 partition of topic a would lose acknowledged records in an unclean election.", waitForOne},
+			notSafe + "1 partition of topic a would go through an unclean election and lose acknowledged records.", waitForOne},
 		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
 		"a replica is added":          {judge(two, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
 		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
@@ -109,7 +109,7 @@ func TestRulesForTopics(t *testing.T) {
 
 		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + "topic ab.", ""},
 		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
-			notSafe + "1,000 groups in 1 partition could not commit.", waitForOne},
+			notSafe + "1,000 groups would be unable to commit.", waitForOne},
 		"an ignored internal topic": {judge(two, replicas(1, 2), ignoreTopics("__*")), Safe, "", false, excepted + "topic __consumer_offsets.", ""},
 		"an ignored broker":         {judge(two, topic("a", "234", "23", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
 		"it had the last replica":   {judge(two, topic("a", "42", "4", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
@@ -119,11 +119,11 @@ func TestRulesForTopics(t *testing.T) {
 }
 
 func TestRulesForHiddenFacts(t *testing.T) {
-	const accept = " To accept the risk, name the topics with --ignore-topic, or omit --strict."
+	const accept = " To accept the risk, omit --strict, or pass the topics to --ignore-topic if you know their names."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 	checkRulings(t, map[string]ruling{
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
-			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
+			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
 			unknown + "it could not check 2 topics that ACLs hide, and the controller quorum is not visible.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
@@ -198,11 +198,11 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 }
 
 func TestRuleForChangedPartitions(t *testing.T) {
-	const changed = "the number of partitions of __consumer_offsets has probably changed, so a restart makes groups lose their offsets."
+	const changed = "the number of partitions of __consumer_offsets has probably changed, so after a restart, consumer groups would lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
-	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete these groups in Kafka, " +
-		"or it may later return to their old offsets. Restore the offsets after all brokers have restarted. " +
-		partitions.ResizeManual + " " + partitions.ResizeDoubt + " When you are ready to restart, or behind such a proxy, add --ignore-partition-count."
+	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete the groups, " +
+		"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted. " +
+		partitions.ResizeManual + " " + partitions.ResizeDoubt + " In that case, or when you are ready to restart, add --ignore-partition-count."
 	resize := func(r inspect.Resize) change {
 		return func(c *cluster) {
 			r.Topic = &c.view.Topics[0]
@@ -235,7 +235,7 @@ func TestWhole(t *testing.T) {
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
 				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, apart from your exceptions: coordsvc ignored broker 4.", ""},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, except for what you excluded: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,

@@ -144,11 +144,11 @@ func TestRules(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-topic __consumer_offsets."
 	checkRulings(t, map[string]ruling{
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
 			"It is safe to stop broker 2: no coordinator changes.", ""},
 		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
-			"It is safe to stop broker 2: at least 1,000 groups in 1 partition will move to another coordinator.", ""},
+			"It is safe to stop broker 2: at least 1,000 groups will move to another coordinator.", ""},
 		"no topic": {judge(two, noTopic), Safe, "", false,
 			"It is safe to stop broker 2: the cluster has no consumer groups or transactions yet.", ""},
 		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
@@ -162,21 +162,21 @@ func TestRules(t *testing.T) {
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
 			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
 		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
-			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
 		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
-			"It is not safe to stop brokers 2 and 3 together: 3,000 groups in 3 partitions could not commit.", "Stop fewer brokers at the same time."},
+			"It is not safe to stop brokers 2 and 3 together: 3,000 groups would be unable to commit.", "Stop fewer brokers at the same time."},
 		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
-			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator, and 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
 			"Give topic __consumer_offsets more replicas" + accept},
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
-			"It is not safe to stop broker 2: 500 groups in 1 partition could not commit.",
+			"It is not safe to stop broker 2: 500 groups would be unable to commit.",
 			"Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
 		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
-			NotSafe, "NO_COORDINATOR", false, "It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			NotSafe, "NO_COORDINATOR", false, "It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Start broker 3. Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
 		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent, noQuorum), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"a gap without a rule": {judge(two, func(c *cluster) {
 			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
@@ -186,11 +186,11 @@ func TestRules(t *testing.T) {
 		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,
-			"It is not safe to stop broker 2: 1 partition already has no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
+			"It is not safe to stop broker 2: the clients of 1 coordinator partition would still have no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
 		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
-			"It is safe to stop broker 2: 1,000 groups in 1 partition will move to another coordinator.", ""},
+			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
-			"It is not safe to stop broker 2: 1,000 groups in 1 partition would have no coordinator.",
+			"It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Add the listener that coordsvc uses to broker 3, or connect coordsvc to a listener that every broker has."},
 		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
 			unknown + "the partitions of __consumer_offsets are not visible.",
@@ -217,9 +217,9 @@ func TestOutcomes(t *testing.T) {
 		return list
 	}
 	require.Equal(t, []row{
-		{partitions.NoCoordinator, 0, "no leader now", "1 partition", false},
-		{partitions.CommitsFail, 0, "1 left in sync, 2 needed", "500 groups in 1 partition", true},
-		{partitions.Moves, 3, "", "1,000 groups in 1 partition", true},
+		{partitions.NoCoordinator, 0, "no leader now", "the clients of 1 coordinator partition", false},
+		{partitions.CommitsFail, 0, "1 left in sync, 2 needed", "500 groups", true},
+		{partitions.Moves, 3, "", "1,000 groups", true},
 	}, rows(inSync(0, 1, 2), lastReplicaIsDown))
 	require.Equal(t, []row{
 		{partitions.NoCoordinator, 0, "", "at least 1,000 groups in 2 partitions", false},
