@@ -19,7 +19,7 @@ func (c clock) at(t time.Time) int64 { return int64(t.Sub(c.start)) + 1 }
 type activity struct {
 	clock          clock
 	inFlight       atomic.Int32  // exchanges in progress
-	waitingSince   atomic.Int64  // when the first of those exchanges began, or the last response came
+	waitingSince   atomic.Int64  // when the first exchange in progress began, or the last response came
 	respondedAt    atomic.Int64  // when the last response came
 	dialedAt       atomic.Int64  // when the first dial after a response began
 	abandoned      atomic.Int64  // the longest wait that ended without a response, since the last response
@@ -76,7 +76,7 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// dialing notes that a dial begins. If the pool itself cancels the dial, it must call undo.
+// dialing notes that a dial begins. If the pool itself cancels the dial, it must call the returned function.
 func (a *activity) dialing() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {

@@ -19,7 +19,7 @@ const checkTimeout = 500 * time.Millisecond
 // A check is work in the background that callers may wait for. [Cluster.mu] guards the pointers to it.
 type check struct {
 	done chan struct{} // closed when the work has ended, or has taken too long
-	end  func()        // closes done once
+	end  func()        // closes the channel done; it may be called repeatedly
 }
 
 // beginCheck runs work in the background. c.mu is held, and the cluster is not closed.
@@ -112,7 +112,7 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 }
 
 // sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later, the list of
-// addresses is not at fault, and identity deals with it.
+// addresses is not at fault, and [identity.verify] deals with it.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := newBrokerList(resp)
@@ -203,7 +203,7 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 	return lease, nil
 }
 
-// requireNode returns an error if found, the broker that responds on the lease, is known and differs from node.
+// requireNode returns an error if the broker that was found on the lease is known, and is not the required node.
 func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil

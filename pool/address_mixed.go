@@ -187,7 +187,8 @@ type profile struct {
 	topics   map[uint64]bool // hashes of the name, the id and the replicas
 }
 
-// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls read to add the rest.
+// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls the function read to add
+// the rest.
 func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
@@ -274,7 +275,7 @@ func (p *profile) apartFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the address that list has for p's node id is one of p's own listeners.
+// advertises reports whether the address that the given list has for p's node id is one of p's own listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }

@@ -60,7 +60,7 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 
 // keyEvidence is what some keys show about a broker.
 type keyEvidence struct {
-	node    int32 // coordinates all keys that the broker serves; NoNode if they show no single broker
+	node    int32 // the coordinator that the broker names for all keys that it serves; NoNode if there is no single one
 	refuses bool  // the broker does not serve all keys
 	denied  bool
 }

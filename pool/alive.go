@@ -157,7 +157,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// replace moves the socket of fresh into cn, whose lease stays valid.
+// replace moves the socket of the fresh connection into cn, whose lease stays valid.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()

@@ -20,8 +20,8 @@ const warnEvery = 10 * time.Second
 
 // broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// The puddle pool stores the connections once they are ready. All its methods are called with the lock held, so idle
-// and inUse always equal its own counts. These two fields exist because [puddle.Pool.Stat] allocates.
+// The puddle pool stores the connections once they are ready. All its methods are called with the lock held, so b.idle
+// and b.inUse always equal its own counts. These two fields exist because [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
 	host     string
@@ -31,7 +31,7 @@ type broker struct {
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials
-	leave    func()          // cancels base when the broker has left the cluster
+	leave    func()          // cancels b.base when the broker has left the cluster
 	node     atomic.Int32    // id; -1: not known
 
 	// Under mu:
@@ -42,10 +42,10 @@ type broker struct {
 	discovered       bool // Metadata lists it
 	removed          bool
 	listedAt         int64                      // when Metadata first listed it
-	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; node is then -1
+	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; b.node is then -1
 	identified       *conn                      // the connection that shows which broker is at the address, see [Cluster.leadsTo]
 	clusterID        string                     // the cluster behind a bootstrap address, see [Cluster.sawCluster]
-	listed           brokerList                 // the brokers that it last listed
+	listed           brokerList                 // the brokers that this broker last listed
 	witness          witness                    // the list of another broker, which shows whether this one is cut off
 	cutOff           bool                       // see cutoff.go
 	clusterChecked   bool

@@ -120,7 +120,8 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	}
 }
 
-// giveBack makes a connection idle again, or closes it if it must not be reused. If used is true, its idle time restarts.
+// giveBack makes a connection idle again, or closes it if it must not be reused. If the argument used is true, its idle
+// time restarts.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()

@@ -25,7 +25,7 @@ func (c *Cluster) CutOff() []string {
 	return nil
 }
 
-// noteList records the brokers that from has just listed, and decides again who is cut off. c.mu is held.
+// noteList records the list that a broker has just returned, and decides again who is cut off. c.mu is held.
 func (c *Cluster) noteList(from *broker, list brokerList) {
 	if len(list) == 0 { // the broker has just started
 		return

@@ -85,7 +85,7 @@ func (c *Cluster) refresh() {
 	}
 }
 
-// askForBrokers sends Metadata to a broker that want accepts. asked is the address of that broker, or
+// askForBrokers sends Metadata to a broker that the [Want] accepts. The result asked is the address of that broker, or
 // "" if there was no connection.
 func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) (resp *kafkawire.MetadataResponse, asked string, err error) {
 	lease, err := c.acquire(ctx, want, maxWaiters)
@@ -97,7 +97,7 @@ func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) 
 	return resp, lease.Addr(), err
 }
 
-// locate makes sure that the pool knows the address of a broker. If it does not, locate asks for
+// locate makes sure that the pool knows the address of a broker. If the address is unknown, it asks for
 // Metadata now: the broker may have joined since the last refresh.
 func (c *Cluster) locate(ctx context.Context, node int32) error {
 	if c.knows(node) {
@@ -180,8 +180,8 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	c.indexNodes()
 }
 
-// apply updates the pool's brokers from a Metadata response. by is the address of its sender. apply ignores an empty
-// broker list, which comes from a broker that has just started. c.mu is held.
+// apply updates the pool's brokers from a Metadata response. The argument by is the address of its sender. The pool ignores an
+// empty broker list, which comes from a broker that has just started. c.mu is held.
 func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
@@ -220,8 +220,8 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	c.noteProblems()
 }
 
-// keepOmitted adds to listed the brokers that are missing from the response but still respond. The sender may be cut
-// off from them, so the pool drops them only if a second broker omits them, too.
+// keepOmitted adds to the set listed the brokers that are missing from the response but still respond. The sender may be
+// cut off from them, so the pool drops them only if a second broker omits them, too.
 func (c *Cluster) keepOmitted(listed map[*broker]bool, by string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted

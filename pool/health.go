@@ -59,13 +59,13 @@ type health struct {
 
 	connected   bool // the last dial succeeded, and no connection was lost since
 	accepted    bool // the broker has responded to more than ApiVersions, or authenticated us
-	failedDials int  // in a row
+	failedDials int  // consecutive failed dials
 	noDialUntil int64
 
 	failedAt       int64        // when a request last got no valid response
-	failedLookups  atomic.Int32 // in a row
+	failedLookups  atomic.Int32 // consecutive failed lookups
 	lookupFailedAt int64        // when failedLookups was last raised
-	unhealthyUntil int64        // because of failedLookups
+	unhealthyUntil int64        // when the backoff after failed lookups ends
 	resolvedAt     atomic.Int64 // when the broker last returned a coordinator
 	shunnedUntil   int64
 }
@@ -90,8 +90,8 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded notes a new connection. accepted says whether the broker has responded on it to more than ApiVersions.
-// ApiVersions alone proves little: a listener that requires SASL answers it, and then closes the connection.
+// dialSucceeded notes a new connection. The argument accepted says whether the broker has responded on it to more than
+// ApiVersions. ApiVersions alone proves little: a listener that requires SASL answers it, and then closes the connection.
 func (h *health) dialSucceeded(accepted bool) {
 	h.accepted = h.accepted || accepted
 	if h.accepted || h.failedDials == 0 {
@@ -109,7 +109,7 @@ func (h *health) accept() {
 
 func (h *health) recover() { h.connected, h.failedDials, h.noDialUntil = true, 0, 0 }
 
-// dialFailed notes a failed dial. open reports whether the broker has open connections: then it still
+// dialFailed notes a failed dial. The argument open says whether the broker has open connections: then it still
 // works, and only refuses more connections.
 func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 	h.failedDials++
@@ -129,7 +129,7 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 func (h *health) connectionLost() { h.connected = false }
 
 // rejected notes that the broker closed a connection instead of responding. If it has never responded to
-// more than ApiVersions, that is a failed dial: rejected then reports true.
+// more than ApiVersions, that counts as a failed dial, and the result is true.
 func (h *health) rejected() bool {
 	if !h.accepted {
 		h.failedDials++
@@ -140,8 +140,9 @@ func (h *health) rejected() bool {
 // requestFailed notes a request that timed out, or whose response was invalid.
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
-// lookupFailed notes that a caller's exchange failed. began is when its wait started, and closed says whether the
-// broker closed the connection. Exchanges that were in flight together fail together, so they count as one failure.
+// lookupFailed notes that a caller's exchange failed. The argument began is when its wait started, and the argument
+// closed says whether the broker closed the connection. Exchanges that were in flight together fail together, so they
+// count as one failure.
 func (h *health) lookupFailed(began int64, closed bool, now int64) {
 	if h.lookupFailedAt != 0 && began <= h.lookupFailedAt {
 		return

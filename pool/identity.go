@@ -14,7 +14,7 @@ import (
 // an IP address is reused. The responses of that broker look right but are wrong.
 type identity struct {
 	id  atomic.Pointer[string]
-	saw func(addr string, resp *kafkawire.MetadataResponse) // is called with each response that verify checks
+	saw func(addr string, resp *kafkawire.MetadataResponse) // is called with each response that [identity.verify] checks
 }
 
 // withClusterID is the first Metadata version that has the cluster id.

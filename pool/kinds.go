@@ -16,18 +16,18 @@ type wait uint8
 
 const (
 	never        wait = iota // the broker responds from memory
-	inQueue                  // it waits for the controller or a commit, without holding a thread
-	onThread                 // it waits for a disk or a lock, and holds one of the broker's few threads
-	forZooKeeper             // it holds a thread until ZooKeeper returns
+	inQueue                  // the request waits for the controller or a commit, without holding a thread
+	onThread                 // the request waits for a disk or a lock, and holds one of the broker's few threads
+	forZooKeeper             // the request holds a thread until ZooKeeper returns
 )
 
 // A requestKind says how the pool treats some requests of an API.
 type requestKind struct {
 	api kafkawire.APIKey
-	// only limits the row to some requests of the API. Nil matches all of them.
+	// [requestKind.only] restricts the row to some requests of the API. Nil matches all of them.
 	only  func(*Lease, kafkawire.Request) bool
 	waits wait
-	// slow allows a large response, and keeps a late one from counting against the broker's health.
+	// The flag slow allows a large response, and keeps a late one from counting against the broker's health.
 	slow bool
 	// likePing marks a request that costs the broker no more than a ping, so it needs no ping before it.
 	likePing bool

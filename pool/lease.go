@@ -87,7 +87,7 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 }
 
 // Exchange sends the requests in version v and decodes the responses into resps, in order. At most window
-// requests are in flight, or fewer if they are large. The first done responses are valid, even if there is an
+// requests are in flight, or fewer if they are large. The responses in resps[:done] are valid, even if there is an
 // error.
 //
 // Exchange waits for each response until RequestTimeout or the end of ctx. After an error, the lease can only be

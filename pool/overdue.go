@@ -50,14 +50,14 @@ type lane struct {
 	turn      chan struct{} // has an element while a request is open
 
 	mu        sync.Mutex
-	broker    *broker         // got the last request; nil if it has left the cluster since
+	broker    *broker         // the broker that got the last request; nil if it has left the cluster since
 	conn      *kafkaconn.Conn // carries the open request
 	sent      time.Time       // when the open request was sent; zero if there is none
 	allowance time.Duration   // extra time for the network round trip, which matters on a slow link
 	work      time.Duration   // extra time for a large request, see expectedWork
 	overdue   chan struct{}   // closed while the open request is overdue
-	isOverdue bool            // overdue is closed
-	timer     *time.Timer     // closes overdue
+	isOverdue bool            // the channel overdue is closed
+	timer     *time.Timer     // closes the channel overdue
 	abandon   func()          // closes the connection of the open request if its caller has left; else nil
 
 	// Since the last success:
@@ -71,8 +71,8 @@ func newLane(stuck string) *lane {
 	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and takes it for the lease. If once is true, the lease obeys [Config.OneHandler].
-// Unless enter returns an error, the caller must call leave or [Cluster.awaitResponse].
+// enter waits until the lane is free, and takes it for the lease. If the argument once is true, the lease obeys
+// [Config.OneHandler]. After a success, the caller must call [lane.leave] or [Cluster.awaitResponse].
 func (ln *lane) enter(ctx context.Context, l *Lease, work time.Duration, once bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
@@ -129,7 +129,7 @@ func (ln *lane) refusal(once bool) error {
 		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper"
 	}
 	until := ln.retryAt
-	if once { // wait after any loss: the broker has probably stopped, and forget then reopens the lane
+	if once { // wait after any loss: the broker has probably stopped, and [lane.forget] then reopens the lane
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
@@ -175,7 +175,8 @@ func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave ends the open request and admits the next one. If recovered is true, it also ends the pause after lost connections.
+// leave ends the open request and admits the next one. If the argument recovered is true, it also ends the pause after
+// lost connections.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()

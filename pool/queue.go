@@ -18,7 +18,7 @@ import (
 // This file has the queue of callers that wait for a connection: who gets which connection, when the pool
 // dials, and who gets an error.
 
-// waiter is a caller in the queue. Its channel granted is buffered, so sending the result never blocks.
+// waiter is a caller in the queue. [waiter.granted] is buffered, so sending the result never blocks.
 type waiter struct {
 	want    Want
 	node    int32 // the only broker that it accepts, or NoNode
@@ -40,8 +40,9 @@ type grant struct {
 	err  error
 }
 
-// take returns an idle connection, or adds the caller to the queue, where yielding callers wait behind all others. If
-// again is true, the caller's previous connection was unusable, so it goes to the front of its part of the queue.
+// take returns an idle connection, or adds the caller to the queue, where yielding callers wait behind all others. If the
+// argument again is true, the caller's previous connection was unusable, so it goes to the front of its part of the
+// queue.
 func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -140,7 +141,7 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	if err == nil && forShare {
 		return grant{}, false
 	}
-	if err == nil { // the timer in wait has not recalled a connection yet if AcquireTimeout is below lateAfter
+	if err == nil { // the timer in [Cluster.wait] has not recalled a connection yet if AcquireTimeout is below lateAfter
 		c.recallFor(w)
 	}
 	c.waiters.Remove(w.place)
@@ -188,7 +189,7 @@ func errClosed() error {
 // ErrTooManyWait says that MaxWaiters callers wait for a connection already.
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
-// exhausted returns an error of kind Exhausted that adds the pool's connection counts to what. c.mu is held.
+// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. c.mu is held.
 func (c *Cluster) exhausted(what error) error {
 	inUse := 0
 	for _, b := range c.brokers {
@@ -204,12 +205,12 @@ func (c *Cluster) exhausted(what error) error {
 
 // The ranks of brokers. The pool does not use a broker while one of a lower rank has an open connection.
 const (
-	rankServing   = iota // Metadata lists it, or no broker has been discovered
-	rankUnwelcome        // the caller avoids it
+	rankServing   = iota // Metadata lists the broker, or no broker has been discovered
+	rankUnwelcome        // the caller has asked to avoid the broker, in [Want.Avoid]
 	rankFallback         // a bootstrap address that Metadata does not list
-	rankCutOff           // other brokers no longer list it
-	rankAvoided
-	rankNone
+	rankCutOff           // other brokers no longer list the broker
+	rankAvoided          // the pool itself avoids the broker, see [health.avoid]
+	rankNone             // worse than any broker; a search starts with this rank
 )
 
 func (c *Cluster) rank(b *broker, want *Want, now int64) int {

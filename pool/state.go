@@ -31,7 +31,7 @@ type Cluster struct {
 	base   context.Context // the context of dials, pings and refreshes; Close cancels it
 	cancel context.CancelFunc
 	work   sync.WaitGroup // the goroutines of the pool
-	wakeup chan struct{}  // wakes the background goroutine, see maintain
+	wakeup chan struct{}  // wakes the background goroutine, see [Cluster.maintain]
 	start  sync.Once
 
 	// mu guards the fields below and the marked part of each broker. Nothing waits for the network while it
@@ -85,8 +85,8 @@ type discovery struct {
 	startOver string
 	// asked has the brokers that sent Metadata in this round. The next refresh asks another one.
 	asked []string
-	// omittedBy is the broker whose Metadata left out brokers that still respond, and omitted has their addresses. The
-	// pool drops them only if a second broker omits them, too.
+	// omittedBy is the broker whose Metadata left out brokers that still respond, and the field omitted has their addresses.
+	// The pool drops them only if a second broker omits them, too.
 	omittedBy string
 	omitted   []string
 }

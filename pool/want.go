@@ -35,7 +35,7 @@ var ErrUnknownBroker = errors.New("unknown broker")
 // oneBroker reports whether only one broker can serve the caller.
 func (w *Want) oneBroker() bool { return w.Node != nil || w.Addr != "" }
 
-// names reports whether b matches the caller's Node and Addr. Unlike accepts, it ignores API versions.
+// names reports whether b matches the caller's Node and Addr. Unlike [Want.accepts], it ignores API versions.
 func (w *Want) names(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
@@ -65,8 +65,9 @@ func (w *Want) accepts(b *broker) bool {
 	return w.names(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b suits the caller better than other, which has the same rank. A broker that is not in Avoid
-// wins, so that a retry goes to a new broker even if the pool avoids all of them as slow. Otherwise lessBusy decides.
+// prefers reports whether b suits the caller better than the other broker, which has the same rank. A broker that is not
+// in Avoid wins, so that a retry goes to a new broker even if the pool avoids all of them as slow. Otherwise lessBusy
+// decides.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried

@@ -14,8 +14,8 @@ import (
 // This file has the rules for yielding callers, such as ok-to-stop and explain, which must give way to lookups.
 
 // Admit decides whether a lease may read a response above 64 KiB into resp. It may block until ctx ends. The lease
-// calls decoded when it no longer needs the bytes, even after an error. If Admit returns an error, the exchange fails
-// with an error of kind [Exhausted] that wraps it.
+// calls the returned function when it no longer needs the bytes, even after an error. If Admit returns an error, the
+// exchange fails with an error of kind [Exhausted] that wraps it.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
 // Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits their memory.

@@ -18,7 +18,7 @@ type Conn struct {
 	Slow bool
 
 	raw      net.Conn // the socket
-	nc       net.Conn // for reading and writing: raw, or TLS over it
+	nc       net.Conn // for reading and writing: the socket itself, or TLS over it
 	addr     string
 	cfg      *Config
 	observer Observer
@@ -31,8 +31,8 @@ type Conn struct {
 
 	throttledUntil time.Time // see [Conn.ThrottledUntil]
 
-	timeout  time.Duration // for each response
-	maxFrame int           // bytes
+	timeout  time.Duration // the maximum wait for each response
+	maxFrame int           // the maximum size of a response, in bytes
 
 	lastID int32 // correlation id of the newest request
 	in     frameReader
@@ -42,18 +42,18 @@ type Conn struct {
 
 	unanswered bool // see [Conn.Unanswered]
 
-	// Of the exchange in progress:
+	// These fields describe the exchange in progress.
 	ctx      context.Context
-	waiting  bool          // the wait for the next response has begun, so since and deadline are valid
-	since    time.Time     // when that wait began
-	deadline time.Time     // when that wait times out
-	byCtx    bool          // deadline comes from ctx, not from timeout
+	waiting  bool          // the wait for the next response has begun, so c.since and c.deadline are valid
+	since    time.Time     // when the wait for the next response began
+	deadline time.Time     // when the wait for the next response times out
+	byCtx    bool          // c.deadline comes from c.ctx, not from c.timeout
 	silence  time.Duration // how long the wait had lasted when the connection broke
 
 	interrupt func() // c.expire, stored once so that exchanges don't allocate it
 	closeOnce sync.Once
 	aborted   atomic.Pointer[Error] // see [Conn.Abort]
-	abort     chan struct{}         // closed when aborted is set
+	abort     chan struct{}         // closed when c.aborted is set
 	peeker    peeker
 }
 

@@ -126,7 +126,7 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 			return err
 		}
 	}
-	if n := c.in.buffered(); n > 0 { // they would be taken for the next response
+	if n := c.in.buffered(); n > 0 { // leftover bytes would be taken for the next response
 		return &Error{Kind: InvalidAnswer, Addr: d.addr, Op: "connect",
 			Err: fmt.Errorf("the broker sent %d unexpected bytes after its responses", n)}
 	}

@@ -22,16 +22,17 @@ type exchange struct {
 	v        kafkawire.Version
 	window   int
 	firstID  int32
-	sizes    []int // of the requests that were sent
+	sizes    []int // the bytes of each request that was sent
 	sent     int
 	done     int
-	inFlight int   // bytes
+	inFlight int   // the bytes of the requests that have no response yet
 	refused  error // the encoder's error; responses to earlier requests still come
 }
 
 // Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are in
-// flight. The first done responses are valid, even if there is an error. An I/O or protocol error breaks the connection. If a
-// request cannot be encoded, the connection stays usable, and that request and the later ones are not sent.
+// flight. The responses in resps[:done] are valid, even if there is an error. An I/O or protocol error breaks the
+// connection. If a request cannot be encoded, the connection stays usable, and that request and the later ones are not
+// sent.
 func (c *Conn) Exchange(ctx context.Context, reqs []kafkawire.Request, resps []kafkawire.Response, v kafkawire.Version, window int) (done int, err error) {
 	if len(reqs) != len(resps) {
 		return 0, fmt.Errorf("%d requests, but %d responses to fill", len(reqs), len(resps))
@@ -59,7 +60,7 @@ func (c *Conn) usable(ctx context.Context) error {
 	return nil
 }
 
-// begin starts an exchange, and makes the end of ctx interrupt its reads and writes. Pass the result to end.
+// begin starts an exchange, and makes the end of ctx interrupt its reads and writes. Pass the result to [Conn.end].
 func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 	c.ctx, c.waiting = ctx, false
 	if !c.Slow {
@@ -73,7 +74,7 @@ func (c *Conn) begin(ctx context.Context) (stop func() bool) {
 
 func (c *Conn) end(stop func() bool) {
 	if !stop() && c.broken == nil {
-		// The responses are valid, but the connection can't be reused, because interrupt may still change its deadline.
+		// The responses are valid, but the connection can't be reused, because c.interrupt may still change its deadline.
 		c.broken = context.Cause(c.ctx)
 	}
 	if !c.Slow {
@@ -189,9 +190,9 @@ func (c *Conn) receive(x *exchange) error {
 // server sends the worst one. So the limits are near what a broker may need.
 const (
 	maxSingleLookup = 128 << 10 // FindCoordinator below v4: two strings of up to 32,767 bytes
-	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on, plus batchFactor times the request:
-	batchFactor     = 128       // a short key may get a host name or an error message
-	maxOther        = 2 << 20   // 200 bytes for each of 10,000 keys, plus the keys
+	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on: the base, to which batchFactor times the request size is added
+	batchFactor     = 128       // FindCoordinator response bytes per request byte: a short key may get a host name or an error message
+	maxOther        = 2 << 20   // the base for other small responses: 200 bytes for each of 10,000 keys; twice the request size is added
 	maxAllTopics    = 8 << 20   // Metadata of all topics: 150,000 partitions with three replicas
 	maxSlow         = 32 << 20  // a response that may be large: Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the caller's Admit decides what fits into memory

@@ -35,7 +35,7 @@ func beginGSSAPI(ctx context.Context, c *Conn) (conversation, string, error) {
 type gssapi struct {
 	*KerberosLogin
 
-	sent int // tokens
+	sent int // the number of tokens sent so far
 }
 
 func (g *gssapi) next(challenge []byte) ([]byte, bool, error) {

@@ -103,7 +103,7 @@ func (n *negotiation) mayBeOld(c *Conn, err error) bool {
 	return (kind == Unreachable || kind == Timeout) && c.in.buffered() == 0
 }
 
-// ask negotiates on a connection, starting with version first. It returns the version of the response.
+// ask negotiates on a connection, starting with the given version. It returns the version of the response.
 func (n *negotiation) ask(ctx context.Context, c *Conn, first kafkawire.Version, known bool) (kafkawire.Version, error) {
 	if first == noAPIVersions {
 		return first, n.assume(ctx, c, known)
@@ -177,7 +177,7 @@ func (n *negotiation) closeSilent() {
 }
 
 // verdict returns the error of a failed negotiation, with the likely causes that the errors of all its connections
-// suggest. unanswered means that the server closed the last connection or was silent on it.
+// suggest. The argument unanswered means that the server closed the last connection or was silent on it.
 func (n *negotiation) verdict(err error, unanswered bool) error {
 	var last *Error
 	if Advised(err) || !errors.As(err, &last) {
@@ -291,11 +291,11 @@ func isAlphanumeric(r rune) bool {
 type learned struct {
 	mu          sync.Mutex
 	first       kafkawire.Version // the version to send first
-	since       time.Time         // zero: first is not known
+	since       time.Time         // when the version to send first was learned; zero if it is not known
 	respondedAt time.Time         // when the address last responded to ApiVersions
 }
 
-// recall returns the version to send first. If none is known, it returns highest and false.
+// recall returns the version to send first. If none is known, it returns its argument and false.
 func (l *learned) recall(highest kafkawire.Version) (first kafkawire.Version, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

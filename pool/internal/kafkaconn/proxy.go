@@ -13,7 +13,8 @@ import (
 
 type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// ThroughProxy returns a Config.Dial that connects through a SOCKS5 proxy. dial opens the connection to the proxy.
+// ThroughProxy returns a Config.Dial that connects through a SOCKS5 proxy. The function dial opens the connection to the
+// proxy.
 func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 	var auth *proxy.Auth
 	if at.User != nil {

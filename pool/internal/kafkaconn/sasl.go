@@ -52,7 +52,7 @@ type Session struct {
 
 // conversation is one run of a mechanism.
 type conversation interface {
-	// next returns the response to the broker's challenge, which is nil at first. done means that there is
+	// next returns the response to the broker's challenge, which is nil at first. The result done means that there is
 	// nothing more to send, and that the broker has proved what the mechanism demands.
 	next(challenge []byte) (response []byte, done bool, err error)
 }
@@ -248,7 +248,8 @@ func (c *Conn) refused(err error) error {
 	return c.broken
 }
 
-// exchangeToken sends a token without Kafka's headers. If answered is true, it reads the broker's token in the same format.
+// exchangeToken sends a token without Kafka's headers. If the argument answered is true, it reads the broker's token in
+// the same format.
 func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) ([]byte, error) {
 	if err := c.usable(ctx); err != nil {
 		return nil, err

@@ -54,7 +54,7 @@ func (f failedScram) next([]byte) ([]byte, bool, error) { return nil, false, f.e
 // scramConversation is RFC 5802 without channel binding, which Kafka does not support.
 type scramConversation struct {
 	steps *scram.ClientConversation
-	nonce string // ours
+	nonce string // the client's nonce
 	round int
 }
 

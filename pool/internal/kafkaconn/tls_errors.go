@@ -20,9 +20,9 @@ type handshake struct {
 	serverName  string
 	onlyVersion uint16    // 0 if we offer TLS 1.2 and 1.3
 	requested   bool      // the broker asked for a client certificate
-	configured  bool      // we have one
-	sent        bool      // we sent it
-	unfit       diagnosis // why we did not send it
+	configured  bool      // we have a client certificate
+	sent        bool      // we sent a client certificate
+	unfit       diagnosis // why we did not send our client certificate
 }
 
 // observeHandshake changes cfg so that the handshake records what happens to our certificate.
@@ -150,8 +150,8 @@ func sentByBroker(err error) []*x509.Certificate {
 	return verification.UnverifiedCertificates
 }
 
-// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. chain is
-// what the broker sent. Root CAs, and CAs that are not in chain, come from kafka.tls.ca-file.
+// explainValidity diagnoses a certificate that has expired or is not valid yet, and says where to replace it. The
+// argument chain is what the broker sent. Root CAs, and CAs that it did not send, come from kafka.tls.ca-file.
 func explainValidity(cert *x509.Certificate, chain []*x509.Certificate) diagnosis {
 	owner, advice := "the broker's certificate", "renew it on the broker"
 	if len(chain) > 0 && !cert.Equal(chain[0]) {

@@ -42,7 +42,7 @@ var assumedVersions = Versions{
 // maxAPIs is far more than the APIs of any broker. It bounds the memory that a list can take.
 const maxAPIs = 1000
 
-// newVersions takes the versions from the broker's list. answered is the version of the response.
+// newVersions takes the versions from the broker's list. The argument answered is the version of the response.
 func newVersions(list *kafkawire.APIVersionsResponse, answered kafkawire.Version) *Versions {
 	v := &Versions{APIs: slices.Clone(list.APIs[:min(len(list.APIs), maxAPIs)]), APIVersions: answered}
 	if _, ok := list.Range(kafkawire.APIKeyAPIVersions); !ok {

@@ -35,7 +35,7 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// askAt sends a request to a broker that matches want.
+// askAt sends a request to a broker that matches the [pool.Want].
 func askAt[T any](ctx context.Context, cluster *pool.Cluster, want pool.Want, ask request[T]) (value T, err error) {
 	lease, err := cluster.AcquireFor(ctx, want)
 	if err != nil {
@@ -74,7 +74,7 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but sends up to that many requests, one more after each interval without a result.
+// askHedged is like askAny, but sends up to the given number of requests, one more after each interval without a result.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T
@@ -136,7 +136,7 @@ type attempts struct {
 
 	mu    sync.Mutex
 	count int
-	tried []string // addresses
+	tried []string // the addresses of the brokers that were asked
 }
 
 func (a *attempts) next() pool.Want {

@@ -35,8 +35,8 @@ func (c *Count) Covers(p *partitions.Partition) bool {
 	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
-// count counts the keys of each topic in the view, on the brokers that leaders selects for that topic. It counts all
-// topics in parallel, so that a silent broker does not use up the time for the other topics.
+// count counts the keys of each topic in the view, on the brokers that the function leaders selects for that topic. It
+// counts all topics in parallel, so that a silent broker does not use up the time for the other topics.
 func (i *Inspector) count(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes) map[kafkawire.KeyType]*Count {
 	counts := map[kafkawire.KeyType]*Count{}
 	var wait sync.WaitGroup
@@ -165,7 +165,7 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap for some keys of the topic. The argument which says what keys are meant: "of broker 2" gives the
+// keysGap returns a gap for some keys of the topic. Its first argument says what keys are meant: "of broker 2" gives the
 // fact "groups of broker 2".
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {

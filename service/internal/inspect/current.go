@@ -8,20 +8,20 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A viewPlan lets a caller of currentView customize its steps. Only types and complete are required.
+// A viewPlan lets a caller of currentView customize its steps. Only the fields types and complete are required.
 type viewPlan struct {
 	types []kafkawire.KeyType
 	// afterFirst runs after the first response, and afterRoll after the roll call. They start requests that don't need the
 	// finished view, which saves round trips.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
-	// read is called instead of bareView when the view from the first response is missing or can't be trusted.
+	// The function read is called instead of bareView when the view from the first response is missing or can't be trusted.
 	read func(ctx context.Context, roll *rollCall, began time.Time) (*View, error)
-	// complete adds more facts to the view, while the request for the quorum is in flight.
+	// The function complete adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes the roll call ask every broker. Otherwise it asks a few random brokers, plus those that concerned
-	// selects.
+	// askAll makes the roll call ask every broker. Otherwise it asks a few random brokers, plus those that the function
+	// concerned selects.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
 }
@@ -31,7 +31,7 @@ type quorumUse int
 
 const (
 	quorumIfAllowed quorumUse = iota // ask unless Kafka would deny it, and wait long enough to notice an outage
-	quorumIfQuick                    // like quorumIfAllowed, but wait only a few round trips
+	quorumIfQuick                    // ask unless Kafka would deny it, but wait only a few round trips
 	quorumAlways                     // ask even if Kafka will deny it, because a verdict must name the permission
 )
 
@@ -78,7 +78,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 }
 
 // readPlanned reads a view from a source, or reuses the view of the first response, and passes it to plan.complete. The
-// view comes from a request that was sent after began.
+// view comes from a request that was sent after the given time.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -109,7 +109,7 @@ func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, er
 	return view, err
 }
 
-// completeView adds the topic configs to a view, and runs the checks of confirm in parallel.
+// completeView adds the topic configs to a view, and runs the checks of [Inspector.confirm] in parallel.
 func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	if view.unrestricted { // Kafka is unlikely to deny and log made-up keys, so skip the trial with one key
 		for t := range i.mayProbe {

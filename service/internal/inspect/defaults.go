@@ -28,8 +28,8 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 }
 
 // readDefault returns the highest default of all brokers. If a broker has not reported the value in its broker configs,
-// readDefault asks it for the configs of topic, which must inherit the default. That is only the fallback, because with
-// ZooKeeper only one broker at a time may get a request for topic configs.
+// readDefault asks it for the configs of the given topic, which must inherit the default. That is only the fallback,
+// because with ZooKeeper only one broker at a time may get a request for topic configs.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32

@@ -26,10 +26,10 @@ type Roster struct {
 
 	mu       sync.Mutex
 	members  *members      // the result of the last successful read
-	err      error         // of the last read
+	err      error         // the error of the last read
 	failedAt []string      // the address of the broker at which the last read failed
 	reading  chan struct{} // closed when the read ends; nil if none runs
-	began    time.Time     // of the last read
+	began    time.Time     // when the last read began
 	state    string        // the pool's brokers and whether they were down, when the last read began
 }
 
@@ -38,7 +38,7 @@ type members struct {
 	at         time.Time
 	running    partitions.Nodes
 	all        map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
-	partitions int                                // of all topics
+	partitions int                                // the number of partitions of all topics
 	offline    partitions.Nodes                   // brokers with an offline replica: they are down or have a failed disk
 	hidden     bool                               // ACLs may hide all replicas of a broker that is down
 }
@@ -87,7 +87,7 @@ func (r *Roster) Refresh(ctx context.Context) []Gap {
 }
 
 // begin starts a read if one is due. It returns a channel that is closed when the current read ends, or nil if none is
-// running. If disks is true, a read is also due when it is time to check for failed disks.
+// running. If the argument disks is true, a read is also due when it is time to check for failed disks.
 func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
 	var states []string
 	for _, b := range r.cluster.Brokers() {
@@ -136,8 +136,8 @@ func (r *Roster) read(before *members, avoid []string) {
 	r.reading = nil
 }
 
-// readMembers reads the members from Metadata for all topics. To save that large request, it returns before if that
-// result still holds and the same brokers are running.
+// readMembers reads the members from Metadata for all topics. To save that large request, it returns the previous result
+// if that result still holds and the same brokers are running.
 func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*members, error) {
 	if before != nil && before.holds() && speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		now, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))

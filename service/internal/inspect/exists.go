@@ -111,7 +111,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, key
 	return serves.Load(), refused
 }
 
-// probeUntil returns a request that probes keys until any broker has set serves. Its result has the denied keys.
+// probeUntil returns a request that probes keys until the flag serves shows that some broker serves a key. Its result has
+// the denied keys.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

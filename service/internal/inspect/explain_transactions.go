@@ -20,7 +20,7 @@ const (
 	// minLast.
 	mustLast = 2 * time.Second
 	minLast  = 500 * time.Millisecond
-	// firstPause is the time between the first two looks. Each further pause is twice as long.
+	// firstPause is the time between the first two checks of a key (see [look]). Each further pause is twice as long.
 	firstPause = 50 * time.Millisecond
 )
 
@@ -69,7 +69,7 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// lasting repeats a look until no key seems stuck or enough time has passed, and returns the keys that are still stuck.
+// lasting repeats a [look] until no key seems stuck or enough time has passed, and returns the keys that are still stuck.
 // It releases the connection during the pauses.
 func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation, look look) ([]*Explanation, error) {
 	window := mustLast
@@ -95,7 +95,7 @@ func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation
 // isEnding reports whether the coordinator has decided a transaction, and has yet to write its markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the look for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
+// stillEnding is the [look] for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
 // PrepareAbort. An id whose start time has changed has begun a new transaction, so it isn't stuck.
 func stillEnding(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}

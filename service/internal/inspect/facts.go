@@ -90,8 +90,8 @@ func (view *View) clone() *View {
 	return &c
 }
 
-// Complete adds the remaining facts to f: it surveys all running brokers, and reads the user topics. brokers are the
-// brokers that may stop. For each internal topic, counted selects the brokers whose keys are counted.
+// Complete adds the remaining facts to f: it surveys all running brokers, and reads the user topics. The argument brokers
+// names those that may stop. For each internal topic, the function counted selects the brokers whose keys are counted.
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) partitions.Nodes, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
@@ -143,7 +143,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 
 	reader := &partitions.Reader{Release: s.release, Running: s.running}
 	f.UserTopics = make([]UserTopic, 0, len(s.Topics))
-	names, hosted := make([]string, 0, len(s.Topics)), make([]int, 0, len(s.Topics)) // hosted has indexes of f.UserTopics
+	names, hosted := make([]string, 0, len(s.Topics)), make([]int, 0, len(s.Topics)) // the slice hosted has indexes of f.UserTopics
 	for n := range s.Topics {
 		if topic := NewUserTopic(&s.Topics[n], reader); !IsInternal(topic.Name) {
 			if topic.IsOn(brokers) {
@@ -175,7 +175,8 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	return internal
 }
 
-// agreedSettings is like settings, but a topic that inherits min.insync.replicas gets the highest default of any broker.
+// agreedSettings is like [Inspector.settings], but a topic that inherits min.insync.replicas gets the highest default of
+// any broker.
 func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []string, internal <-chan brokerDefault) (_ []Settings, defaultsNotSeen Cause) {
 	list := i.settings(ctx, f, topics)
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })

@@ -50,7 +50,7 @@ type Cause struct {
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
 	loading         bool // the broker is still loading its keys
 	unserved        bool // the broker returned its list, but refuses some partitions that it leads
-	unlisted        bool // the broker never lists the keys
+	unlisted        bool // the broker cannot or will not list keys of this type at all
 }
 
 var stillLoading = Cause{Text: "still loading", loading: true}

@@ -4,13 +4,13 @@
 // Every answer starts from a [View], which current.go builds. To add a fact to a verdict:
 //
 //  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
-//     example. Use speaks to skip brokers that are too old for the API, and return a codeError if the response has an
+//     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
 //     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go for its lane.
 //  2. Send it from [Inspector.Complete], which serves ok-to-stop, is-whole and partitions. The last two pass all
 //     brokers as those that may stop. Start the request with survey.Go, so that it runs beside the others. Pass on the
 //     context, which has the call's deadline and counts the response against the memory limit. Use askAny with
 //     f.sources() for a fact about the cluster, so that it comes from a broker that is up to date. Use askNode for a
-//     fact about one broker, and each for many brokers.
+//     fact about one broker, and [each] for many brokers.
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
 //     Any such gap makes the verdict UNKNOWN. The fields that end in NotSeen are only for facts that a rule may do
 //     without. Use GapCluster as the kind, or add a kind to gap.go and describe it at Gap.kind in the .proto.

@@ -118,8 +118,8 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 	}
 }
 
-// checkServing sets k.Incomplete if the list may lack the keys of a partition. why is the result of askLeader. It
-// returns true if another attempt would give the same result.
+// checkServing sets k.Incomplete if the list may lack the keys of a partition. The argument why is the result of
+// askLeader. It returns true if another attempt would give the same result.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)
@@ -161,7 +161,7 @@ func (t *Topic) leads(node int32) bool {
 	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool { return p.Leader == node })
 }
 
-// list returns the keys of one broker, from a request that was sent after began.
+// list returns the keys of one broker, from a request that was sent after the given time.
 func (i *Inspector) list(ctx context.Context, t kafkawire.KeyType, node int32, began time.Time) (*keyList, error) {
 	ask := listGroups
 	if t == kafkawire.KeyTypeTransaction {

@@ -33,8 +33,8 @@ type Listing struct {
 	lists   []Keys
 }
 
-// From returns the keys in order of their names, starting at first. A key that is moving can be in the lists of two
-// brokers, but is returned only once.
+// From returns the keys in order of their names, starting at the given name. A key that is moving can be in the lists of
+// two brokers, but is returned only once.
 func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	return func(yield func(PlacedKey) bool) {
 		var rests []Keys // the unread part of each list; none is empty, and they are sorted by first key

@@ -11,9 +11,9 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// ListKeys lists the groups or transactional ids of a cluster. brokers and indexes filter the keys by coordinator and by
-// partition. Both must be sorted, and an empty list selects all. The error is a [*WrongBrokersError] for a broker that
-// is not running, a [*WrongPartitionError] for an unknown partition, or [ErrNoTopic].
+// ListKeys lists the groups or transactional ids of a cluster. The arguments brokers and indexes filter the keys by
+// coordinator and by partition. Both must be sorted, and an empty list selects all. The error is a [*WrongBrokersError]
+// for a broker that is not running, a [*WrongPartitionError] for an unknown partition, or [ErrNoTopic].
 func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (*Listing, error) {
 	began := time.Now()
 	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, complete: i.completeView, quorum: quorumIfQuick})

@@ -27,7 +27,7 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 var errDoubtful = errors.New("another broker may have better results")
 
 // find looks up the keys at one of the sources, and tries another source if a result is Doubtful. If every attempt has
-// such a result, find returns the last attempt's results. The internal topic must exist.
+// such a result, it returns the last attempt's results. The internal topic must exist.
 func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
 	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		found, err := lookUp(ctx, lease, t, keys)

@@ -25,7 +25,7 @@ type replica struct {
 	partition, node int32
 }
 
-// laggingReplicas returns up to limit out-of-sync replicas for which keep returns true.
+// laggingReplicas returns up to limit out-of-sync replicas for which the function keep returns true.
 func laggingReplicas(topics []kafkawire.MetadataTopic, limit int, keep func(replica) bool) (list []replica) {
 	for _, t := range topics {
 		for _, p := range t.Partitions {
@@ -67,9 +67,9 @@ func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 	return *s.moves
 }
 
-// addEnded adds the reassignments that finished after the snapshot was taken, but before moves was read. Otherwise their
-// new replicas would seem to lag. It finds them by reading Metadata again, except when very many replicas lag: then a
-// broker is catching up, and a second read would change nothing.
+// addEnded adds the reassignments that finished after the snapshot was taken, but before the reassignments were listed.
+// Otherwise their new replicas would seem to lag. It finds them by reading Metadata again, except when very many replicas
+// lag: then a broker is catching up, and a second read would change nothing.
 func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	const (
 		tooMany   = 1000

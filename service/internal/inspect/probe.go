@@ -37,7 +37,7 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafka
 	shares := make([]kafkawire.SharePartition, len(keys))
 	var reqs []kafkawire.Request
 	var resps []kafkawire.Response
-	byGroup := map[string]int{} // the index of its request
+	byGroup := map[string]int{} // the index of each group's request
 	for n, key := range keys {
 		if shares[n], err = kafkawire.ParseSharePartition(key); err != nil {
 			return nil, err

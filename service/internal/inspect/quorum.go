@@ -43,8 +43,8 @@ const (
 	maxVoterLag = 2 * time.Second
 )
 
-// Works reports whether a majority of the voters is up to date, so that the quorum can commit changes. known is false if
-// coordsvc cannot tell.
+// Works reports whether a majority of the voters is up to date, so that the quorum can commit changes. The result known
+// is false if coordsvc cannot tell.
 func (q *Quorum) Works() (works, known bool) {
 	hasMajority := len(q.Voters)-len(q.Lagging) > len(q.Voters)/2
 	return hasMajority, q.Silent || q.Voters != nil
@@ -71,7 +71,7 @@ func (view *View) addQuorum(q *Quorum) {
 const quickQuorum = 200 * time.Millisecond
 
 // quorumFor reads the quorum, and waits for at most half of the remaining time. It returns nil without asking if Kafka
-// would deny the request, unless use is quorumAlways.
+// would deny the request, unless the argument use is quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// Seeing all groups and describing the quorum both need DESCRIBE on CLUSTER, so the first predicts the second.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
@@ -115,7 +115,7 @@ type quorumWait struct {
 	since, ended time.Time
 }
 
-// timed wraps ask so that w measures how long it waits.
+// timed wraps a request so that w measures how long it waits.
 func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 	return func(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		w.mu.Lock()

@@ -33,7 +33,7 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
-	// ask is the total time until the reply. request leaves out the wait for a connection.
+	// The field ask is the total time until the reply. The field request leaves out the wait for a connection.
 	ask, request time.Duration
 }
 

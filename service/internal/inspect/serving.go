@@ -65,7 +65,8 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 const refusalTimeout = 2 * time.Second
 
 // askLeader asks a broker whether it serves the partitions that it leads, and records the results in topic.Responses.
-// why is set if coordsvc could not find out. late reports that the broker refused some partitions at first.
+// The result why is set if coordsvc could not find out. The result late reports that the broker refused some partitions
+// at first.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {

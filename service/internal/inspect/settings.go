@@ -114,7 +114,8 @@ func positive(settings []kafkawire.ConfigSetting, name string) int32 {
 const (
 	// topicsPerRequest limits a request for topic configs, so that a KRaft broker needs about 0.1 s for it.
 	topicsPerRequest = 1000
-	// requestsInFlight is the maximum number of such requests of one snapshot. Each goes to another broker, if possible.
+	// requestsInFlight is the maximum number of concurrent requests for topic configs per snapshot. Each goes to another
+	// broker, if possible.
 	requestsInFlight = 6
 
 	// With ZooKeeper, the first request has firstFromZooKeeper topics. The next ones are sized to hold the broker's

@@ -25,7 +25,7 @@ const minSilence = time.Second
 // A pace has the typical times of the brokers that responded to a roll call. Silence is measured against it, so that
 // a slow link or a busy machine doesn't look like a fault of Kafka.
 type pace struct {
-	dial    time.Duration // with TLS and the login
+	dial    time.Duration // a dial, including TLS and the login
 	ask     time.Duration // a request, including the wait for a connection
 	request time.Duration // a request on an open connection
 }

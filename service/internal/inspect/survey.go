@@ -51,7 +51,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	untold := make([]Cause, len(view.Topics))
 	for t := range view.Topics {
 		topic := &view.Topics[t]
-		var asked []int32 // count already probes these leaders while it lists their keys
+		var asked []int32 // [Inspector.count] already probes these leaders while it lists their keys
 		if Listable(topic.KeyType) {
 			asked = leaders(topic)
 		}
@@ -80,7 +80,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	return s
 }
 
-// askLeaders calls askLeader in parallel for all leaders of a topic that are not in except. It returns a cause if
+// askLeaders calls askLeader in parallel for all leaders of a topic but those in the argument except. It returns a cause if
 // coordsvc lacks a permission or a leader cannot tell. Failed requests are recorded only in topic.Responses.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {

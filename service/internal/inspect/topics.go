@@ -39,7 +39,7 @@ func (s *snapshot) lock(ctx context.Context) error {
 
 func (s *snapshot) unlock() { <-s.locked }
 
-// snapshot returns Metadata for all topics, from a request that was sent after began.
+// snapshot returns Metadata for all topics, from a request that was sent after the given time.
 func (i *Inspector) snapshot(ctx context.Context, sources []int32, began time.Time) (*snapshot, error) {
 	s, err := i.snapshots.Get(ctx, struct{}{}, began, func(ctx context.Context, a *reads.Account) (*snapshot, error) {
 		return i.readSnapshot(ctx, sources, a)

@@ -39,7 +39,7 @@ type View struct {
 
 	roll       *rollCall // nil if the view came from bareView alone
 	noted      *notedFailures
-	version    kafkawire.Version // of Metadata
+	version    kafkawire.Version // the API version of the Metadata response
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
@@ -319,7 +319,8 @@ func (view *View) names(state TopicState) (names []string) {
 }
 
 // addSettings adds the topic configs to a view. ctx must belong to a call, not to a shared read, so that the call has
-// time left to report a ZooKeeper outage. While it waits for the configs, it runs meanwhile, which may change the view.
+// time left to report a ZooKeeper outage. While it waits for the configs, it calls the function meanwhile, which may
+// change the view.
 func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func()) error {
 	if view.Redpanda {
 		meanwhile()
