@@ -25,7 +25,7 @@ func TestExplanationTexts(t *testing.T) {
 		message, advice, command string
 	}{
 		"serving": {inspect.Explanation{Finding: inspect.Serving, Found: at(2, 0)},
-			`Broker 2 coordinates group "billing's" and serves it.`, "", ""},
+			`Broker 2 coordinates group "billing's" and is answering its requests.`, "", ""},
 		"no leader": {inspect.Explanation{Finding: inspect.NoLeader, Topic: group, Partition: dead, Found: at(-1, kafkawire.ErrCoordinatorNotAvailable)},
 			`Group "billing's" has no coordinator, because its partition has no leader. Broker 2 has the only in-sync replica and is down.`, "Start broker 2.", ""},
 		"group not allowed": {inspect.Explanation{Finding: inspect.NotAllowed, MissingACL: inspect.KeyACL(kafkawire.KeyTypeGroup, "billing's")},
@@ -99,7 +99,7 @@ func TestCommitsFailAdvice(t *testing.T) {
 	require.Equal(t, "Broker 3 is cut off from the controllers. Check the network between broker 3 and the controllers.",
 		tooFewAdvice(topicWith(map[int32]partitions.BrokerState{3: partitions.BrokerCutOff}), p))
 	require.Equal(t, "Wait until brokers 1 and 3 are back in sync.", tooFewAdvice(topicWith(nil), p))
-	require.Equal(t, "Give __consumer_offsets more replicas. Lowering min.insync.replicas also works, but commits can then be lost when a broker fails.",
+	require.Equal(t, "Raise the replication factor of __consumer_offsets. Lowering min.insync.replicas also works, but commits can then be lost when a broker fails.",
 		tooFewAdvice(topicWith(nil), &partitions.Partition{Replicas: []int32{2}, InSync: []int32{2}}))
 }
 

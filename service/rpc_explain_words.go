@@ -39,7 +39,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 				"Start a client with this id. If one is already running, let coordsvc describe the topic."
 		}
 		return fmt.Sprintf("%s does not exist. Kafka creates it when the first client needs it.", topic),
-			"Start a consumer, or a transactional producer for a transactional id. If the topic is still missing after 20 seconds, search the brokers' logs for its name."
+			"Start " + firstClient(t) + ". If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."
@@ -72,7 +72,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if e.OnlyPinged {
 			return fmt.Sprintf("%s coordinates %s and responds. This Kafka version doesn't report whether it has finished loading.", broker, name), ""
 		}
-		return fmt.Sprintf("%s coordinates %s and serves it.", broker, name), ""
+		return fmt.Sprintf("%s coordinates %s and is answering its requests.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
 }
@@ -123,7 +123,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.Found.Err != nil:
 		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
-		message = fmt.Sprintf("broker %d coordinates %s and serves it, but", node, name)
+		message = fmt.Sprintf("broker %d answers as the coordinator of %s, but", node, name)
 	case e.AtCoordinator == inspect.NotServing:
 		message = fmt.Sprintf("broker %d should coordinate %s but rejects requests for it, and", node, name)
 	default:
@@ -131,7 +131,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	}
 	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeDoubt, partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
+	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.
@@ -183,5 +183,17 @@ func stored(t kafkawire.KeyType) string {
 		return "acknowledgments"
 	default:
 		return "offsets"
+	}
+}
+
+// firstClient names the client that makes Kafka create the internal topic for a key type.
+func firstClient(t kafkawire.KeyType) string {
+	switch t {
+	case kafkawire.KeyTypeTransaction:
+		return "a producer with this transactional id"
+	case kafkawire.KeyTypeShare:
+		return "a share consumer"
+	default:
+		return "a consumer in this group"
 	}
 }

@@ -123,7 +123,7 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 func tooFewAdvice(t *inspect.Topic, p *partitions.Partition) string {
 	lagging := slices.Sorted(slices.Values(p.Lagging()))
 	if len(lagging) == 0 {
-		return "Give " + t.Name + " more replicas. Lowering min.insync.replicas also works, but commits can then be lost when a broker fails."
+		return "Raise the replication factor of " + t.Name + ". Lowering min.insync.replicas also works, but commits can then be lost when a broker fails."
 	}
 	lagging = without(lagging, p.OnFailedDisk)
 	if len(lagging) == 0 {

@@ -69,7 +69,7 @@ func TestScenesOfExplain(t *testing.T) {
 		"one replica, one down": {
 			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost, rescue its disk", "its only replica"},
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost, try to recover its data", "its only replica"},
 			},
 		},
 	} {
@@ -101,7 +101,7 @@ func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 	outage := serveLayout(t, democluster.Scene("outage"))
-	want := []string{"If broker 2 is permanently lost", "Rescue its disk first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+	want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "--election-type unclean --topic __consumer_offsets --partition 43"}
 	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
 	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
 }
@@ -129,7 +129,7 @@ func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	page, err := io.ReadAll(response.Body)
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, response.StatusCode)
-	require.Contains(t, string(page), "Rescue its disk first")
+	require.Contains(t, string(page), "Try to recover its data first")
 }
 
 func TestExplainSaysOnceSinceWhenATransactionIsOpen(t *testing.T) {

@@ -33,7 +33,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
 		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and run this check before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
-		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not a regular expression"},
+		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not regular expressions"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; leave out at least one of the running brokers (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "After a restart, open transactions would hang", "old producers would not be fenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "and serves it, but broker 2 leads its partition", "If a proxy adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but broker 2 leads its partition", "if a proxy adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -100,11 +100,11 @@ var scenes = map[string][]sceneRow{
   - The controller quorum has only 2 of its 3 voters.
 Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
 
-If broker 1 is permanently lost, replace it as described at https://`, "is not healthy"},
+If broker 1 is permanently lost, replace the broker as described at https://`, "is not healthy"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
   - Writes to 12 partitions of topic orders would fail.
   - 20 groups would be unable to commit.
-  - The controller quorum would have 1 of its 3 voters and needs 2.
+  - Only 1 of 3 voters would be left, and the controller quorum needs 2.
 Start broker 1.
 `, "NOT SAFE to stop broker 2"},
 	},
@@ -114,7 +114,7 @@ Start broker 1.
 		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, rescue its disk", "its only replica on broker 2"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, try to recover its data", "its only replica on broker 2"},
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "because broker 2 is down.", "Start broker 2."},
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "the controllers heard from this broker moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "it sent a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -152,7 +152,7 @@ Start broker 1.
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "more replicas than their min.insync.replicas", "is not healthy"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "above their min.insync.replicas", "is not healthy"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -163,20 +163,20 @@ Start broker 1.
 		{"explain orders poison", "SERVING NOT_SERVING", exitFailed, "Correct the key.", "Correct the key."},
 	},
 	"damaged": {
-		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the log of broker 2", "billing-daily"},
+		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the server log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
 		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 rejects requests for a partition that it leads", "The keys in 3 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "clients of __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "hash to __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting will not help", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
-		{"brokers", "DISK_FAILED", exitFailed, "Find the failed disk", "Find the failed disk"}, // not the first call: ListBrokers does not wait for a first connection
+		{"brokers", "DISK_FAILED", exitFailed, "Check the server log", "Check the server log"}, // not the first call: ListBrokers does not wait for a first connection
 		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
-		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nFind the failed disk", "Find the failed disk"},
+		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nCheck the server log", "Check the server log"},
 		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
-		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nFind the failed disk", "Find the failed disk"},
-		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Find the failed disk"},
+		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nCheck the server log", "Check the server log"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Check the server log"},
 	},
 	"frozen": {
 		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which don't respond but are still in the ISR. The controller quorum", "Start brokers 1 and 3"},

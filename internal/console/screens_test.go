@@ -26,7 +26,7 @@ func TestScreens(t *testing.T) {
 			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The controller quorum has only 2 of its 3 voters.",
-			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Rescue its disk",
+			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
@@ -51,7 +51,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "__consumer_offsets does not exist"},
 
 		"explain?cluster=outage&key=billing-daily": {
-			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is permanently lost Rescue its disk first",
+			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is permanently lost Try to recover its data first",
 			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Offline Was in sync before it failed", "Online Out of sync, so it can't lead"},
 		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Unreachable Still listed in the ISR", "Online In sync"},
 		"explain?cluster=staging&key=billing-daily": {

@@ -70,7 +70,7 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	switch {
 	case e.Current.Has(node):
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: cause + "; the controllers heard from this broker moments ago",
+			State: partitions.BrokerNotChecked, Cause: cause + "; it sent a heartbeat moments ago, so it has just failed, or only coordsvc can't reach it",
 			Advice: "Ask again in a few seconds. If this persists, check firewalls and tunnels between coordsvc and " + english.Brokers([]int32{node}) + ", and the broker's log.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):

@@ -96,7 +96,7 @@ func DiskProblem(nodes []int32) string {
 
 // DiskAdvice returns the remedy for DiskProblem.
 func DiskAdvice(nodes []int32) string {
-	return "Find the failed disk in the log of " + english.Brokers(nodes) + ", repair it, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
+	return "Check the server log of " + english.Brokers(nodes) + " to see which disk failed. Repair the disk, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
 		". Do not erase the disk while a partition has no leader."
 }
 
@@ -107,5 +107,5 @@ func NotServedProblem(leaders []int32, names string) string {
 
 // NotServedAdvice returns the remedy for NotServedProblem.
 func NotServedAdvice(leaders []int32) string {
-	return "Search the log of " + english.Brokers(leaders) + " for errors about the partition. If loading failed, fix the cause and restart the broker."
+	return "Search the server log of " + english.Brokers(leaders) + " for errors while loading coordinator partitions. If there are any, fix the cause and restart the broker."
 }

@@ -29,9 +29,9 @@ func GoneCondition(nodes []int32) string {
 // GoneAdvice returns the remedy for brokers that are permanently lost. If a partition has no leader, an empty broker with
 // the same id could become its leader, and erase the other replicas.
 func GoneAdvice(nodes []int32, leaderless bool) string {
-	replace := english.Form(len(nodes), "it", "them") + " as described at " + replacePage + "."
+	replace := english.Form(len(nodes), "the broker", "the brokers") + " as described at " + replacePage + "."
 	if leaderless {
-		return "Rescue " + english.Form(len(nodes), "its disk", "their disks") + " first, because no other broker has all records of the offline partitions. Then replace " + replace
+		return "Try to recover " + english.Form(len(nodes), "its", "their") + " data" + " first, because no other broker has all records of the offline partitions. Then replace " + replace
 	}
 	return "Replace " + replace
 }

@@ -33,5 +33,5 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = "The commands are at " + ResizePage + "."
-	ResizeDoubt  = "If a proxy adds a prefix to your group ids or transactional ids, this is a false alarm."
+	ResizeDoubt  = "Skip these steps if a proxy adds a prefix to your ids and the partition count has never changed."
 )

@@ -99,8 +99,8 @@ func (t *tally) choice() choice {
 		have = english.Count(t.lasting.Count, "topic") + " have"
 	}
 	c := map[obstacle]choice{
-		oneReplica:         {cause: have + " only one replica", remedy: "Give " + topics + " more replicas"},
-		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Give " + topics + " more replicas than " + english.Form(t.lasting.Count, "its", "their") + " min.insync.replicas"},
+		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
+		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Raise the replication factor of " + topics + " above " + english.Form(t.lasting.Count, "its", "their") + " min.insync.replicas"},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
 	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle

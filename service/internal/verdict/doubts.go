@@ -104,7 +104,7 @@ func topicsNotSeen(s *Stop) *Reason {
 		case d.Cause.Failed:
 			advice = append(advice, sentence(d.Cause.Text)+" "+d.Cause.Advice())
 		case d.Cause == inspect.DescribeTopics && !s.IAM:
-			advice = append(advice, english.Capitalized(d.Cause.Text)+", and check for ACLs that deny it to coordsvc.")
+			advice = append(advice, english.Capitalized(d.Cause.Text)+", and check that no DENY ACL overrides it.")
 		default:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}

@@ -32,7 +32,7 @@ func noMajority(s *Stop) *Reason {
 	if s.IgnoreQuorum || voters == nil || len(current) >= majority {
 		return nil
 	}
-	message := fmt.Sprintf("the controller quorum would have %d of its %s and needs %d", len(current), english.Count(len(voters), "voter"), majority)
+	message := fmt.Sprintf("only %d of %s would be left, and the controller quorum needs %d", len(current), english.Count(len(voters), "voter"), majority)
 	usable := filter(voters, func(node int32) bool {
 		return !slices.Contains(lagging, node) || !slices.Contains(s.IgnoreBrokers, node)
 	})
@@ -105,7 +105,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byName = "pass the ids of the rack's controllers as well. If the rack has no controllers, pass its broker ids instead of --rack."
-	message := "the quorum cannot lose another voter, and Kafka doesn't report whether " + english.Nodes(unnamed, unnamed) + english.Form(len(unnamed), " is", " are") + " in this rack"
+	message := "losing another voter would break the quorum, and " + english.Nodes(unnamed, unnamed) + " may be in this rack"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: english.Capitalized(byName), cause: "the rack may have a voter"}
 	}
@@ -143,7 +143,7 @@ func quorumNotSeen(s *Stop) *Reason {
 	}
 	r := &Reason{Message: "the controller quorum is not visible"}
 	if why.MissingACL == (inspect.ACL{}) {
-		r.Advice = "Check the controllers in another way, and then add --ignore-quorum."
+		r.Advice = "Check the controllers manually, and then rerun with --ignore-quorum."
 		r.effects = []string{why.Text}
 		return r
 	}

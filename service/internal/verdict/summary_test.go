@@ -64,7 +64,7 @@ func TestSummaries(t *testing.T) {
 				"1 partition of topic __consumer_offsets is already under-replicated on broker 3.",
 				"Some clients of broker 1 can't commit until their offsets are loaded.",
 			},
-			Action: "Find the failed disk in the log of broker 3, repair it, and restart the broker. " +
+			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
 				"Do not erase the disk while a partition has no leader. Waiting will not help.",
 		}},
 		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{

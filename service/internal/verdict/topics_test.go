@@ -68,7 +68,7 @@ const (
 	safe     = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
 	notSafe  = "It is not safe to stop broker 2: "
 	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
-	excepted = "It is safe to stop broker 2, except for what you excluded: coordsvc ignored "
+	excepted = "It is safe to stop broker 2 with your --ignore flags: coordsvc ignored "
 )
 
 var (
@@ -96,7 +96,7 @@ func TestRulesForTopics(t *testing.T) {
 			"Wait until replicas on brokers 1 and 2 are back in sync."},
 		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, "Give topic a more replicas" + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
-			"Give topic a more replicas than its min.insync.replicas" + accept},
+			"Raise the replication factor of topic a above its min.insync.replicas" + accept},
 		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
 			notSafe + "1 partition of topic a would go through an unclean election and lose acknowledged records.", waitForOne},
 		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
@@ -126,7 +126,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
 			unknown + "it could not check 2 topics that ACLs hide, and the controller quorum is not visible.",
-			"Grant coordsvc DESCRIBE on TOPIC *, and check for ACLs that deny it to coordsvc." + accept +
+			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
 			"Wait before you stop broker 2: broker 1 is still loading coordinator partitions, and coordsvc could not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
@@ -153,7 +153,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 
 func TestRulesForTheQuorum(t *testing.T) {
 	const accept = ", or accept the risk with --ignore-quorum."
-	const tooFew = notSafe + "the controller quorum would have 1 of its 3 voters and needs 2."
+	const tooFew = notSafe + "only 1 of 3 voters would be left, and the controller quorum needs 2."
 	checkRulings(t, map[string]ruling{
 		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 is up and has caught up."},
 		"the broker lags":   {judge(two, voters("129", "2")), Safe, "", false, safe, ""},
@@ -163,13 +163,13 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
 		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the quorum (no API).", ""},
 		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
-			unknown + "the controller quorum is not visible.", "Check the controllers in another way, and then add --ignore-quorum."},
+			unknown + "the controller quorum is not visible.", "Check the controllers manually, and then rerun with --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
-			notSafe + "the controller quorum would have 1 of its 2 voters and needs 2.", "Give the quorum three voters" + accept},
+			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Give the quorum three voters" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"It is not safe to stop controllers 8 and 9 together: the controller quorum would have 1 of its 3 voters and needs 2.", "Stop fewer voters at the same time."},
+			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer voters at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
 			"Do not stop broker 2 yet, because the controller quorum does not respond, so Kafka may be unable to elect leaders.",
 			"Check that a majority of the controllers is running, and wait until they have elected a leader."},
@@ -189,7 +189,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 		want    string
 	}{
 		"one topic has one replica": {[]change{topic("a", "2", "2", 1), topic("b", "23", "23", 1)}, fewer},
-		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, "Give topic a more replicas. " + fewer},
+		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, "Raise the replication factor of topic a. " + fewer},
 		"a broker is ignored":       {[]change{topic("a", "1234", "123", 2), ignoreFour}, fewer},
 		"a voter is ignored":        {[]change{voters("123459", "4"), ignoreFour}, fewer},
 	} {
@@ -235,7 +235,7 @@ func TestWhole(t *testing.T) {
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
 				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, except for what you excluded: coordsvc ignored broker 4.", ""},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy with your --ignore flags: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,

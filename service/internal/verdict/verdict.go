@@ -200,7 +200,7 @@ func (r *Report) proviso() string {
 	case r.NotChecked != nil:
 		return " as far as coordsvc can tell"
 	case r.Ignored.String() != "":
-		return ", except for what you excluded"
+		return " with your --ignore flags"
 	default:
 		return ""
 	}

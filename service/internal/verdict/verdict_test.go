@@ -171,10 +171,10 @@ func TestRules(t *testing.T) {
 			"Give topic __consumer_offsets more replicas" + accept},
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
 			"It is not safe to stop broker 2: 500 groups would be unable to commit.",
-			"Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
+			"Raise the replication factor of topic __consumer_offsets above its min.insync.replicas" + accept},
 		"too few replicas, and one is down": {judge(two, replicas(1, 2, 3), inSync(1, 2), down(3), noQuorum),
 			NotSafe, "NO_COORDINATOR", false, "It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
-			"Start broker 3. Give topic __consumer_offsets more replicas than its min.insync.replicas" + accept},
+			"Start broker 3. Raise the replication factor of topic __consumer_offsets above its min.insync.replicas" + accept},
 		"brokers that are not involved": {judge(two, replicas(0, 1), replicas(1, 2, 1), replicas(2, 3), minInSync(1), threeIsSilent, noQuorum), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"a gap without a rule": {judge(two, func(c *cluster) {

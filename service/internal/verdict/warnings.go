@@ -89,7 +89,7 @@ func (s *Stop) unusedPatterns() (list []string) {
 			warning = "The pattern " + pattern + " matches no topic whose name coordsvc's policy lets you see."
 		}
 		if strings.Contains(pattern, ".*") {
-			warning += " It is not a regular expression: write * for any text."
+			warning += " Patterns are globs, not regular expressions, so a dot matches only a dot."
 		}
 		list = append(list, warning)
 	}
