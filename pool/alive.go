@@ -12,8 +12,8 @@ import (
 
 // A firewall may forget an idle connection, which then looks open but stays silent. This file replaces such connections:
 //
-//  1. The first request on a lease is a ping, or a request that costs the broker no more. Lookups are exempt,
-//     because the Finder asks another broker if one is slow.
+//  1. The pool sends a ping before the first request on a lease, unless that request is as cheap as a ping. Lookups
+//     need no ping, because the Finder asks another broker if one is slow.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
 //     connection first, and a frozen broker on neither. In both cases nothing changes.
 //  3. If only the new connection gets a response, it replaces the old one, and the pool closes the others to that broker.

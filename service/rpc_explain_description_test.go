@@ -45,13 +45,13 @@ func TestExplainDescribesGroups(t *testing.T) {
 		{ID: "jobs", Type: "share", State: "Stable"},
 	}})
 	for key, want := range map[string][2]string{
-		"orders":  {`^Broker \d coordinates group "orders" and serves it\.$`, "Stable, 2 members, consumer group"},
+		"orders":  {`^Broker \d coordinates group "orders" and is answering its requests\.$`, "Stable, 2 members, consumer group"},
 		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? Broker \d would coordinate it\.$`, "does not exist"},
 		"unheard": {`^Group "unheard" does not exist\. Broker \d would coordinate it\.$`, "does not exist"},
 		"billing": {`^Group "billing" is rebalancing and waiting for its members`, "PreparingRebalance, 2 members, classic consumer group"},
 		"connect": {`serves it`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
 		"offsets": {`serves it`, "Empty, 0 members, classic group that only stores offsets"},
-		"jobs":    {`^Broker \d coordinates group "jobs" and serves it\.$`, "Stable, 2 members, share group"},
+		"jobs":    {`^Broker \d coordinates group "jobs" and is answering its requests\.$`, "Stable, 2 members, share group"},
 	} {
 		resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: key, Explain: true})
 		require.NoError(t, err)

@@ -56,7 +56,7 @@ func TestScenesOfExplain(t *testing.T) {
 				{"explain nobody", "SERVING", exitOK, "may also have expired", "may also have expired"},
 				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
 				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "exists, but with a different key type"},
-				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and serves it", "coordinates"},
+				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and is answering its requests", "coordinates"},
 			},
 		},
 		"one replica": {

@@ -34,8 +34,8 @@ type Description struct {
 	Pattern    string
 	// Timeout is the transaction timeout. It is zero for a group.
 	Timeout time.Duration
-	// Blocked reports a stuck transaction. For a group, a transaction keeps its offsets pending. For a transactional id,
-	// the transaction stays in PrepareCommit or PrepareAbort.
+	// Blocked reports that a transaction is stuck: in repeated checks, an offset of the group stayed pending, or the
+	// transactional id stayed in PrepareCommit or PrepareAbort.
 	Blocked bool
 	// ShareState explains what is wrong with the share state topic. It is set only for a share group, and only if that
 	// topic does not work.

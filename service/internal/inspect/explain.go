@@ -53,8 +53,8 @@ type Explanation struct {
 	// Found is what Kafka returned for the key. It is nil if coordsvc did not send the key.
 	Found *Found
 
-	// Description is nil if the coordinator did not describe the key. If coordsvc asked it,
-	// DescriptionNotSeen says why, or what the description lacks.
+	// Description is nil if the coordinator did not describe the key. DescriptionNotSeen says why a
+	// description that coordsvc asked for is missing or incomplete.
 	Description        *Description
 	DescriptionNotSeen *Gap
 	// CommitsNotSeen says why coordsvc could not check whether commits work. If set, Serving may really be CommitsFail.
