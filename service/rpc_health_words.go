@@ -37,7 +37,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 	switch health {
 	case partitions.ListenerMissing:
 		return "The leader lacks the listener that coordsvc uses.",
-			fmt.Sprintf("Add this listener to %s, or connect coordsvc to a listener that every broker has.", anyOf(p.ToStart()))
+			fmt.Sprintf("Add this listener to %s, or point coordsvc at a listener that every broker has.", anyOf(p.ToStart()))
 	case partitions.NoLeader:
 		start := slices.Sorted(slices.Values(without(p.ToStart(), p.OnFailedDisk)))
 		if start == nil {

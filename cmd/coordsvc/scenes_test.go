@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "it sent a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "sent a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -196,7 +196,7 @@ Start broker 1.
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
-		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the listener that coordsvc uses to broker 4", "Add the listener"},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the missing listener to broker 4", "Add the missing listener"},
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {

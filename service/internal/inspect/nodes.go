@@ -55,7 +55,7 @@ func (f *Facts) CheckNode(node int32) error {
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
 		return fmt.Errorf("%s, so Kafka already counts it as stopped; check its network first, or restart it; %s", partitions.CutOffClause([]int32{node}), valid)
 	case f.IsBroker(node):
-		return fmt.Errorf("broker %d is already down; start it first, or restart it if it hangs; %s", node, valid)
+		return fmt.Errorf("broker %d is already down; start it before you stop another broker, or restart it if it hangs; %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil
 	case hint != "":

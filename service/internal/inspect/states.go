@@ -70,8 +70,8 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	switch {
 	case e.Current.Has(node):
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: cause + "; it sent a heartbeat moments ago, so it has just failed, or only coordsvc can't reach it",
-			Advice: "Ask again in a few seconds. If this persists, check firewalls and tunnels between coordsvc and " + english.Brokers([]int32{node}) + ", and the broker's log.",
+			State: partitions.BrokerNotChecked, Cause: cause + ". The broker sent a heartbeat moments ago, so either it has just crashed or coordsvc can't reach it",
+			Advice: "Ask again in a few seconds. If this persists, check the log of " + english.Brokers([]int32{node}) + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
 		return partitions.Broker{State: partitions.BrokerDown, Cause: cause}

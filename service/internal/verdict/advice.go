@@ -80,7 +80,7 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	case leaders != nil:
 		return &Reason{Message: message, Brokers: leaders,
 			cause:  english.Brokers(leaders) + english.Form(len(leaders), " lacks", " lack") + " the listener that coordsvc uses",
-			Advice: "Add the listener that coordsvc uses to " + english.Brokers(leaders) + ", or connect coordsvc to a listener that every broker has."}
+			Advice: "Add the missing listener to " + english.Brokers(leaders) + ", or point coordsvc at a listener that every broker has."}
 	case t.failedDisk:
 		return s.repairDisks(message)
 	default:

@@ -61,7 +61,7 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
 		const repair = "Run kafka-metadata-quorum.sh describe --status to get the controller's old directory id. " +
-			"With the same tool, run remove-controller for that id, and then add-controller."
+			"Then run remove-controller with the controller's id and that directory id, followed by add-controller."
 		names := english.Nodes(replaced, replaced)
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
@@ -104,7 +104,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 	if s.IgnoreQuorum || !mayHaveVoter || !atLimit {
 		return nil
 	}
-	const byName = "pass the ids of the rack's controllers as well. If the rack has no controllers, pass its broker ids instead of --rack."
+	const byName = "add the ids of the rack's controllers to the command. If the rack has no controllers, pass its broker ids instead of --rack."
 	message := "losing another voter would break the quorum, and " + english.Nodes(unnamed, unnamed) + " may be in this rack"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: english.Capitalized(byName), cause: "the rack may have a voter"}

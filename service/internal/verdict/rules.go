@@ -178,7 +178,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message: "min.insync.replicas of " + english.And(topics) + " is not visible",
+		Message: "coordsvc can't read min.insync.replicas for " + english.And(topics),
 		Advice:  advice,
 		cause:   "it could not check min.insync.replicas",
 	}
@@ -333,6 +333,6 @@ func loading(s *Stop) *Reason {
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading coordinator partitions",
 		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has finished loading.", " have finished loading."),
 		Brokers: nodes, WaitingHelps: true,
-		effects: []string{"some clients of " + english.Brokers(nodes) + " can't commit until their offsets are loaded"},
+		effects: []string{"some consumer groups can't commit until " + english.Brokers(nodes) + english.Form(len(nodes), " has", " have") + " loaded their offsets"},
 	}
 }

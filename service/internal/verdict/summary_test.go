@@ -62,7 +62,7 @@ func TestSummaries(t *testing.T) {
 			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets is already under-replicated on broker 3.",
-				"Some clients of broker 1 can't commit until their offsets are loaded.",
+				"Some consumer groups can't commit until broker 1 has loaded their offsets.",
 			},
 			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
 				"Do not erase the disk while a partition has no leader. Waiting will not help.",

@@ -68,7 +68,7 @@ const (
 	safe     = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
 	notSafe  = "It is not safe to stop broker 2: "
 	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
-	excepted = "It is safe to stop broker 2 with your --ignore flags: coordsvc ignored "
+	excepted = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc ignored "
 )
 
 var (
@@ -200,7 +200,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 func TestRuleForChangedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so after a restart, consumer groups would lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
-	const advice = "Before you restart a broker, stop the consumers, and save the offsets of all groups. Then delete the groups, " +
+	const advice = "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
 		"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted. " +
 		partitions.ResizeManual + " " + partitions.ResizeDoubt + " In that case, or when you are ready to restart, add --ignore-partition-count."
 	resize := func(r inspect.Resize) change {
@@ -235,7 +235,7 @@ func TestWhole(t *testing.T) {
 			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
 				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy with your --ignore flags: coordsvc ignored broker 4.", ""},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy as far as coordsvc can tell: coordsvc ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
@@ -290,7 +290,7 @@ func TestWarnings(t *testing.T) {
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that this role moves only once.",
 		"Kafka doesn't report the rack of controllers 8 and 9. If a controller is in this rack, name it too.",
-		"The ignored broker 3 is running.",
+		"Broker 3 is running, but --ignore-broker excludes it from the check.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)
 }

@@ -194,16 +194,12 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 	return strings.Join(texts, separator)
 }
 
-// proviso follows the word "safe" or "whole" if it rests on less than all facts.
+// proviso follows the word "safe" or "healthy" if it rests on less than all facts.
 func (r *Report) proviso() string {
-	switch {
-	case r.NotChecked != nil:
+	if r.limits() != "" {
 		return " as far as coordsvc can tell"
-	case r.Ignored.String() != "":
-		return " with your --ignore flags"
-	default:
-		return ""
 	}
+	return ""
 }
 
 // limits says what a good verdict leaves out, or returns "".

@@ -100,7 +100,7 @@ func (j *Judge) oddIgnoredBrokers() (list []string) {
 	for _, node := range distinct(j.IgnoreBrokers) {
 		known := j.facts.IsBroker(node) || slices.Contains(j.facts.Quorum.Voters, node)
 		if j.runs(node) {
-			list = append(list, fmt.Sprintf("The ignored broker %d is running.", node))
+			list = append(list, fmt.Sprintf("Broker %d is running, but --ignore-broker excludes it from the check.", node))
 		} else if !known {
 			list = append(list, fmt.Sprintf("The ignored broker %d has no replica that coordsvc can see.", node))
 		}
