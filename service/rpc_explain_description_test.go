@@ -49,8 +49,8 @@ func TestExplainDescribesGroups(t *testing.T) {
 		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? Broker \d would coordinate it\.$`, "does not exist"},
 		"unheard": {`^Group "unheard" does not exist\. Broker \d would coordinate it\.$`, "does not exist"},
 		"billing": {`^Group "billing" is rebalancing and waiting for its members`, "PreparingRebalance, 2 members, classic consumer group"},
-		"connect": {`serves it`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
-		"offsets": {`serves it`, "Empty, 0 members, classic group that only stores offsets"},
+		"connect": {`is answering its requests`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
+		"offsets": {`is answering its requests`, "Empty, 0 members, classic group that only stores offsets"},
 		"jobs":    {`^Broker \d coordinates group "jobs" and is answering its requests\.$`, "Stable, 2 members, share group"},
 	} {
 		resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: key, Explain: true})

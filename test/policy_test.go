@@ -93,7 +93,7 @@ rules:
 	require.NotContains(t, body, "secret")
 	_, body = get("shop", "/v1/keys")
 	require.Contains(t, body, "orders-1")
-	require.Contains(t, body, "5,002 keys: the policy")
+	require.Contains(t, body, "5,002 keys: coordsvc's policy")
 
 	const absent = "/v1/coordinator?key=orders-2&explain=true&cluster=eu"
 	_, body = get("admin", absent)

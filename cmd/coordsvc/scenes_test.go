@@ -124,7 +124,7 @@ Start broker 1.
 	"no-quorum-api": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy as far as coordsvc can tell", ""},
 		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers don't support DescribeQuorum", ""},
-		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "add --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
+		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "rerun with --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},

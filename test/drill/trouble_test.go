@@ -20,7 +20,7 @@ var (
 	// alarm matches what coordsvc must never say about a healthy cluster.
 	alarm = regexp.MustCompile(`(is|are) down|Start broker|ommits fail`)
 	// ownTrouble matches an answer in which coordsvc says that the trouble is its own.
-	ownTrouble = regexp.MustCompile(`(?i)could not check|cannot ask|ran out of time|--timeout|not_checked|no connection became free|still connecting`)
+	ownTrouble = regexp.MustCompile(`(?i)could not check|ran out of time|--timeout|not_checked|no connection became free|still connecting`)
 	// noResponse and closedConnection match a true account of what the proxy did.
 	noResponse       = regexp.MustCompile(`(?i)not respond|no response|not answer|no answer|in time|timeout|timed out|deadline`)
 	closedConnection = regexp.MustCompile(`(?i)closed|reset|EOF|connection`)

@@ -168,7 +168,7 @@ func TestRules(t *testing.T) {
 			"It is not safe to stop brokers 2 and 3 together: 3,000 groups would be unable to commit.", "Stop fewer brokers at the same time."},
 		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
-			"Give topic __consumer_offsets more replicas" + accept},
+			"Raise the replication factor of topic __consumer_offsets" + accept},
 		"as many replicas as needed": {judge(two, replicas(0, 1, 2)), NotSafe, "COMMITS_FAIL", false,
 			"It is not safe to stop broker 2: 500 groups would be unable to commit.",
 			"Raise the replication factor of topic __consumer_offsets above its min.insync.replicas" + accept},
@@ -222,8 +222,8 @@ func TestOutcomes(t *testing.T) {
 		{partitions.Moves, 3, "", "1,000 groups", true},
 	}, rows(inSync(0, 1, 2), lastReplicaIsDown))
 	require.Equal(t, []row{
-		{partitions.NoCoordinator, 0, "", "at least 1,000 groups in 2 partitions", false},
-		{partitions.Stays, 0, "", "1 partition", false},
+		{partitions.NoCoordinator, 0, "", "at least 1,000 groups", false},
+		{partitions.Stays, 0, "", "the clients of 1 coordinator partition", false},
 	}, rows(inSync(1, 2), lastReplicaIsDown))
 }
 

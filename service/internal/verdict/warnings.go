@@ -49,7 +49,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 		}
 		for _, f := range failures {
 			if indexes := failing[f.health]; indexes != nil {
-				list = append(list, "The clients of "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
+				list = append(list, "The clients that hash to "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
 			}
 		}
 	}
