@@ -129,7 +129,7 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	default:
 		message = fmt.Sprintf("Kafka returns broker %d for %s, but", node, name)
 	}
-	message += fmt.Sprintf(" broker %d leads its partition. The number of partitions of %s has probably changed since the brokers started, so %s.",
+	message += fmt.Sprintf(" broker %d leads the partition that the id hashes to. The number of partitions of %s has probably changed since the brokers started, so %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
 	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }

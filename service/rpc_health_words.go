@@ -136,7 +136,7 @@ func tooFewAdvice(t *inspect.Topic, p *partitions.Partition) string {
 // noLeaderAdvice names all brokers if no replica is in sync. Metadata then does not show which ones can lead: the
 // eligible leader replicas from Kafka 4.1 on, or the last in-sync replica up to Kafka 1.0.
 func noLeaderAdvice(start, inSync []int32, e *partitions.Evidence) string {
-	advice := cmp.Or(bringBack(start, e), "Wait until Kafka has elected a leader. If this takes a minute, check "+english.Brokers(start)+" and the controllers.")
+	advice := cmp.Or(bringBack(start, e), "Wait until Kafka has elected a leader. If there is still none after a minute, check "+english.Brokers(start)+" and the controllers.")
 	if len(start) > 1 && len(inSync) == 0 {
 		advice += " Kafka waits for a replica that has all records, so one broker may not be enough."
 	}

@@ -82,7 +82,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
 		{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
 		{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},
-		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `could not check: members: denied`},
+		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `could not check members: denied`},
 		{"brokers", `{"brokers":[` + up + `,{"nodeId":2,"state":"BROKER_STATE_DOWN"}]}`, 1, `\n2 +- +down`},
 		{"clusters", `{"clusters":[{"name":"eu","reachable":true,` + problems + `}]}`, 1, `problem: eu: Two share one.`},
 		{"keys -o json", `{"incomplete":true}`, 1, `"incomplete":true(?s:.*)the list is incomplete\n$`},

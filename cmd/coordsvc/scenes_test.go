@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "After a restart, open transactions would hang", "old producers would not be fenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but broker 2 leads its partition", "if a proxy adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but broker 2 leads the partition that the id hashes to", "if a proxy adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -96,7 +96,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"one-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `Cluster coordsvc-demo is not healthy, because broker 1 is down.
-  - 162 partitions of 4 topics are under-replicated on broker 1.
+  - 162 partitions of 4 topics are under-replicated, with broker 1 out of the ISR.
   - The controller quorum has only 2 of its 3 voters.
 Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
 

@@ -93,7 +93,7 @@ func printCommand(w io.Writer, command string) {
 // printNotSeen prints the facts that coordsvc could not see, and then the commands that show them.
 func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 	for _, what := range notSeen {
-		printf(w, "could not check: %s\n", what)
+		printf(w, "could not check %s\n", what)
 	}
 	printed := map[string]bool{}
 	for _, gap := range gaps {

@@ -57,7 +57,7 @@ func (s *Stop) damageClauses() (list []string) {
 	add(&d.refusing, "has too few in-sync replicas for writes", "have too few in-sync replicas for writes")
 	where := ""
 	if nodes := distinct(d.lagging.awaited); nodes != nil {
-		where = " on " + english.Brokers(nodes)
+		where = ", with " + english.Brokers(nodes) + " out of the ISR"
 	}
 	if d.lagging.topics.Count >= maxNamed { // a broker that is down lags in all its topics, so names do not help
 		d.lagging.topics.Names = nil

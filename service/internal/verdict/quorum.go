@@ -141,7 +141,7 @@ func quorumNotSeen(s *Stop) *Reason {
 	if s.IgnoreQuorum || !s.Strict || why == (inspect.Cause{}) || why.Failed {
 		return nil
 	}
-	r := &Reason{Message: "the controller quorum is not visible"}
+	r := &Reason{Message: "it could not check the controller quorum"}
 	if why.MissingACL == (inspect.ACL{}) {
 		r.Advice = "Check the controllers manually, and then rerun with --ignore-quorum."
 		r.effects = []string{why.Text}

@@ -141,7 +141,7 @@ func noController(s *Stop) *Reason {
 		isFault:      true,
 		cause:        "the cluster has no controller",
 		effects:      []string{"Kafka can't elect leaders"},
-		action:       "Wait until the cluster has elected a controller. If this takes a minute, check the controllers or ZooKeeper.",
+		action:       "Wait until the cluster has elected a controller. If there is still none after a minute, check the controllers or ZooKeeper.",
 	}
 }
 

@@ -49,7 +49,7 @@ func TestSummaries(t *testing.T) {
 			Effects: []string{
 				"1 partition of topic __consumer_offsets has no leader.",
 				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
-				"1 partition of topic __consumer_offsets is under-replicated on broker 3.",
+				"1 partition of topic __consumer_offsets is under-replicated, with broker 3 out of the ISR.",
 			},
 			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay offline or under-replicated.", Down: []int32{3}, Leaderless: true,
 		}},
@@ -61,7 +61,7 @@ func TestSummaries(t *testing.T) {
 		"a repair comes before waiting": {withDisk.Stop(two), Summary{
 			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
 			Effects: []string{
-				"1 partition of topic __consumer_offsets is already under-replicated on broker 3.",
+				"1 partition of topic __consumer_offsets is already under-replicated, with broker 3 out of the ISR.",
 				"Some consumer groups can't commit until broker 1 has loaded their offsets.",
 			},
 			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +

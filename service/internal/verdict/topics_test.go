@@ -125,7 +125,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
 			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
-			unknown + "it could not check 2 topics that ACLs hide, and the controller quorum is not visible.",
+			unknown + "it could not check 2 topics that ACLs hide, and it could not check the controller quorum.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
@@ -163,7 +163,7 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
 		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the controller quorum (no API).", ""},
 		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
-			unknown + "the controller quorum is not visible.", "Check the controllers manually, and then rerun with --ignore-quorum."},
+			unknown + "it could not check the controller quorum.", "Check the controllers manually, and then rerun with --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
 			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Give the quorum three voters" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
@@ -289,7 +289,7 @@ func TestWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that this role moves only once.",
-		"Kafka doesn't report the rack of controllers 8 and 9. If a controller is in this rack, name it too.",
+		"Kafka doesn't report the rack of controllers 8 and 9. If a controller is in this rack, add its id to the command.",
 		"Broker 3 is running, but --ignore-broker excludes it from the check.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)

@@ -17,7 +17,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that this role moves only once.")
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
-		list = append(list, "Kafka doesn't report the rack of "+english.Nodes(others, others)+". If a controller is in this rack, name it too.")
+		list = append(list, "Kafka doesn't report the rack of "+english.Nodes(others, others)+". If a controller is in this rack, add its id to the command.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it lacks", " are running, they lack")+" the listener that coordsvc uses, and waiting will not help.")
