@@ -143,3 +143,13 @@ func dropFirstBroker(m *kafkawire.MetadataResponse) {
 		}
 	}
 }
+
+// On a slow link, the call ends before coordsvc has repeated the request as often as it would like.
+func TestQuorumErrorCountsAlthoughTheRetriesRunOutOfTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
+		askEverything(t, s, 30*time.Second)
+		a := askEverything(t, s, 3*time.Second)
+		require.Contains(t, a.whole.GetSummary().GetHeadline(), "the controller quorum does not respond")
+	})
+}

@@ -99,12 +99,19 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 		return q
 	}
 	err = i.cluster.NameQuota(err, pool.Want{})
-	hasNoLeader := errors.Is(err, errNoLeader) || errors.As(err, new(codeError))
+	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) { // the time ran out during the retries
+		err = refusal
+	}
 	hadTime := isPlainTimeout(err) && i.quorumWait.duration() >= enough
 	if hadTime {
 		return &Quorum{NotSeen: Cause{Text: "it does not respond", Failed: true}, Silent: true}
 	}
-	return &Quorum{NotSeen: failed(err), Silent: hasNoLeader}
+	return &Quorum{NotSeen: failed(err), Silent: showsNoLeader(err)}
+}
+
+// showsNoLeader reports whether a broker has responded that it got no answer from a quorum leader.
+func showsNoLeader(err error) bool {
+	return errors.Is(err, errNoLeader) || errors.As(err, new(codeError))
 }
 
 // A quorumWait measures how long requests for the quorum have gone unanswered, without the time spent waiting for a
@@ -113,6 +120,8 @@ type quorumWait struct {
 	mu           sync.Mutex
 	open         int
 	since, ended time.Time
+	refusal      error // the error of the last response, if it shows that the quorum has no leader
+	refusedAt    time.Time
 }
 
 // timed wraps a request so that w measures how long it waits.
@@ -131,6 +140,11 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 		w.ended = time.Now()
 		if !timedOut(err) {
 			w.since = w.ended
+			w.refusal = nil
+		}
+		if showsNoLeader(err) {
+			w.refusal = err
+			w.refusedAt = w.ended
 		}
 		return q, err
 	}
@@ -143,6 +157,16 @@ func (w *quorumWait) duration() time.Duration {
 		return 0
 	}
 	return time.Since(w.since)
+}
+
+// refusalSince returns the error of the last response, if that came after began and shows that the quorum has no leader.
+func (w *quorumWait) refusalSince(began time.Time) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.refusedAt.Before(began) {
+		return nil
+	}
+	return w.refusal
 }
 
 // isIdle reports whether no request is in flight, and none has timed out recently. The caller holds w.mu.
