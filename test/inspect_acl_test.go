@@ -88,7 +88,7 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 	user.await(func() bool { resp = user.okToStop(2); return resp.GetVerdict() == coordsvcv1.OkToStopResponse_SAFE })
 	require.Regexp(t, `^It is safe to stop broker 2 in cluster \S+ as far as coordsvc can tell: coordsvc could not check topics that ACLs may hide `+
 		`\(grant coordsvc DESCRIBE on TOPIC \*\), whether the number of partitions of __consumer_offsets has changed \(grant coordsvc DESCRIBE on GROUP \*\), `+
-		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
+		`whether the number of partitions of __transaction_state has changed \(grant coordsvc DESCRIBE on TRANSACTIONAL_ID \*\) and the controller quorum \(grant coordsvc DESCRIBE on CLUSTER\)\.$`, resp.GetMessage())
 	require.Len(t, resp.GetNotChecked(), 4)
 	user.expect("UNKNOWN TOPICS_NOT_SEEN QUORUM_NOT_SEEN", "2")
 
