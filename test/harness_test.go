@@ -43,13 +43,18 @@ func TestMain(m *testing.M) {
 		}
 		defer os.RemoveAll(dir)
 		program = filepath.Join(dir, "coordsvc")
-		build := exec.Command("go", append(append([]string{"build", "-ldflags=-s -w"}, buildFlags...), "-o", program, "../cmd/coordsvc")...)
-		if out, err := build.CombinedOutput(); err != nil {
+		if out, err := buildProgram(program, buildFlags...); err != nil {
 			fmt.Fprintf(os.Stderr, "cannot build coordsvc: %v\n%s", err, out)
 			return 1
 		}
 		return m.Run()
 	}())
+}
+
+// buildProgram builds coordsvc into the file at path, and returns the compiler's output.
+func buildProgram(path string, flags ...string) ([]byte, error) {
+	args := slices.Concat([]string{"build", "-ldflags=-s -w"}, flags, []string{"-o", path, "../cmd/coordsvc"})
+	return exec.Command("go", args...).CombinedOutput()
 }
 
 // command runs the program without the settings that this environment happens to have.

@@ -1,6 +1,8 @@
 package test
 
 import (
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"testing"
@@ -16,8 +18,13 @@ func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
 		maxPerPackage = 1 << 20
 		maxTotal      = 4 << 20
 	)
-	cmd := command("version")
-	cmd.Env = append(cmd.Env, "GODEBUG=inittrace=1")
+	// The race detector makes sync.Pool drop items at random, which can triple what a package allocates.
+	// So measure the program as users build it, even if the other tests run it with the race detector.
+	plain := filepath.Join(t.TempDir(), "coordsvc")
+	out, err := buildProgram(plain)
+	require.NoError(t, err, "%s", out)
+	cmd := exec.Command(plain, "version")
+	cmd.Env = []string{"GODEBUG=inittrace=1"}
 	trace, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", trace)
 	packages := regexp.MustCompile(`(?m)^init (\S+) .* (\d+) bytes`).FindAllStringSubmatch(string(trace), -1)
