@@ -39,7 +39,7 @@ var ruleMeanings = map[string]string{
 	"REDPANDA":             "The cluster is Redpanda, which chooses coordinators differently from Kafka.",
 	"NO_CONTROLLER":        "The cluster has no active controller, so Kafka can't elect leaders.",
 	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](operations.md#if-zookeeper-is-down).",
-	"QUORUM_SILENT":        "The controller quorum does not respond, or coordsvc could not check it. The message says which.",
+	"QUORUM_SILENT":        "The controller quorum is not responding, or coordsvc could not check it. The message says which.",
 	"PARTITIONS_NOT_SEEN":  "An ACL or the vendor hides an internal topic.",
 	"TOPICS_NOT_SEEN":      "A request for topics or topic configs failed. With `--strict`, this reason also applies if ACLs hide topics or their configs.",
 	"QUORUM_NOT_SEEN":      "An ACL hides the controller quorum, or the brokers don't support DescribeQuorum. Only with `--strict`.",

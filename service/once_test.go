@@ -1,9 +1,11 @@
 package service
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -50,6 +52,28 @@ func TestExplainRetriesAnInvalidResponse(t *testing.T) {
 		once.Do(func() { resp.Coordinators[0].Port = -1 })
 	})
 	require.Equal(t, []string{"SERVING"}, got)
+}
+
+// Kafka has responded, so the call must not claim that it has not.
+func TestExplainKeepsAnInvalidResponseIfItsRetryTimesOut(t *testing.T) {
+	s, stub := serviceOver(t, kafkawire.MetadataTopic{
+		Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}},
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var requests atomic.Int32
+	stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+		if requests.Add(1) > 1 {
+			cancel() // ends the call as its deadline would
+			return
+		}
+		resp := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
+		resp.Coordinators[0].Port = -1
+		r.Reply(resp)
+	})
+	resp, err := s.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a"}, Explain: true})
+	require.NoError(t, err)
+	require.Equal(t, "INVALID_ANSWER", resp.GetResults()[0].GetExplanation().GetFinding())
 }
 
 func TestSplitKeysLimitsBytes(t *testing.T) {

@@ -63,7 +63,7 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 		first += " Did you mean " + quoteKey(d.Similar) + "?"
 	}
 	if e.Finding == inspect.Serving {
-		m.Message = fmt.Sprintf("broker %d would coordinate it.", e.Found.NodeID)
+		m.Message = fmt.Sprintf("if a client starts using this id, broker %d will be its coordinator.", e.Found.NodeID)
 		m.Advice = absenceAdvice[t]
 	}
 	if e.Finding == inspect.CommitsFail {
@@ -79,9 +79,9 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 // These have the advice for a key that does not exist, by its type.
 var (
 	absenceAdvice = map[kafkawire.KeyType]string{
-		kafkawire.KeyTypeGroup: "Check the group id and the cluster. The group may also have expired: " +
-			"Kafka deletes a group without members when its offsets expire (offsets.retention.minutes).",
-		kafkawire.KeyTypeTransaction: "Check the transactional id and the cluster. The id may also have expired: " +
+		kafkawire.KeyTypeGroup: "Check that you have the right group id and cluster. The group may also have expired: " +
+			"Kafka deletes an empty group once its offsets expire (offsets.retention.minutes).",
+		kafkawire.KeyTypeTransaction: "Check that you have the right transactional id and cluster. The id may also have expired: " +
 			"Kafka deletes an id that no producer uses (transactional.id.expiration.ms).",
 	}
 	otherTypeAdvice = map[kafkawire.KeyType]string{

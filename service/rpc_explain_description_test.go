@@ -46,8 +46,8 @@ func TestExplainDescribesGroups(t *testing.T) {
 	}})
 	for key, want := range map[string][2]string{
 		"orders":  {`^Broker \d coordinates group "orders" and is answering its requests\.$`, "Stable, 2 members, consumer group"},
-		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? Broker \d would coordinate it\.$`, "does not exist"},
-		"unheard": {`^Group "unheard" does not exist\. Broker \d would coordinate it\.$`, "does not exist"},
+		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? If a client starts using this id, broker \d will be its coordinator\.$`, "does not exist"},
+		"unheard": {`^Group "unheard" does not exist\. If a client starts using this id, broker \d will be its coordinator\.$`, "does not exist"},
 		"billing": {`^Group "billing" is rebalancing and waiting for its members`, "PreparingRebalance, 2 members, classic consumer group"},
 		"connect": {`is answering its requests`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
 		"offsets": {`is answering its requests`, "Empty, 0 members, classic group that only stores offsets"},

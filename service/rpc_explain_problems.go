@@ -124,7 +124,7 @@ func reconcilingProblem(d *inspect.Description) keyProblem {
 	default:
 		return keyProblem{
 			text:   "is rebalancing, so some " + workOf(d) + "s may have no member",
-			advice: "Ask again in a few seconds, after the next heartbeats. If this persists, check that the members are running.",
+			advice: "Try again in a few seconds, after the next heartbeats. If this persists, check that the members are running.",
 		}
 	}
 }

@@ -88,7 +88,7 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		"another is only late":             {"consumer", "Reconciling", assigned(member(4, 0, 2), member(3, 4, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
 		"it loses one and gains two":       {"consumer", "Reconciling", assigned(member(5, 0, 1), member(4, 1, 2)), "waiting for member " + app1 + " to give up", "restart that client"},
 		"nobody waits for partitions":      {"consumer", "Reconciling", assigned(member(5, 2, 2), member(4, 2, 2)), app1 + " to accept the new assignment", "restart that client"},
-		"no member is outdated":            {"consumer", "Reconciling", assigned(member(5, 0, 2)), "some partitions may have no member", "Ask again"},
+		"no member is outdated":            {"consumer", "Reconciling", assigned(member(5, 0, 2)), "some partitions may have no member", "Try again"},
 		"a member keeps tasks":             {"streams", "Reconciling", assigned(member(5, 0, 2), member(4, 4, 2)), app1 + " to give up tasks", "restart that client"},
 		"a static member has left":         {"consumer", "Reconciling", assigned(member(5, 2, 2), member(-2, 2, 2)), "static member " + app1 + ", which has left", "group.instance.id"},
 		"no partition":                     {"consumer", "Stable", assigned(idle, idle), `no member with a partition, although its members subscribe to topics "refunds" and "sales"`, "exist"},

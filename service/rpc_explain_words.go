@@ -38,14 +38,14 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
 				"Start a client with this id. If one is already running, let coordsvc describe the topic."
 		}
-		return fmt.Sprintf("%s does not exist. Kafka creates it when the first client needs it.", topic),
+		return fmt.Sprintf("Kafka has not created %s yet. It creates this topic when the first client needs it.", topic),
 			"Start " + firstClient(t) + ". If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."
 	case inspect.NoLeader:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.NoLeader)
-		return fmt.Sprintf("%s has no coordinator, because its partition has no leader. %s", name, problem), advice
+		return fmt.Sprintf("%s has no coordinator, because its %s partition has no leader. %s", name, topic, problem), advice
 	case inspect.ListenerMissing:
 		_, advice := healthWords(e.Topic, e.Partition, partitions.ListenerMissing)
 		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name), advice
@@ -57,14 +57,14 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		if why := e.Coordinator; why.Cause != "" {
 			return fmt.Sprintf("coordsvc could not check %s at %s: %s.", name, broker, why.Cause), why.Advice
 		}
-		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Ask again with a longer --timeout, or with fewer keys."
+		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Try again with a longer --timeout, or with fewer keys."
 	case inspect.Loading:
 		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
 	case inspect.NotServing:
 		if e.Found.ErrorCode != kafkawire.ErrNone {
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
-		return fmt.Sprintf("%s should coordinate %s, but rejects requests for it.", broker, name), refusedAdvice(e)
+		return fmt.Sprintf("%s is the coordinator of %s, but is rejecting its requests.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
 		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
@@ -103,6 +103,8 @@ func downSentence(e *inspect.Explanation) string {
 		named = e.Partition.ToStart()
 	} else if e.Coordinator.Fails() {
 		named = []int32{e.Found.NodeID}
+	} else if blocking := e.Partition.Blocking(e.Topic.Evidence); blocking.Without(down) == nil {
+		named = blocking
 	}
 	if down.Without(named) == nil {
 		return ""
@@ -111,11 +113,12 @@ func downSentence(e *inspect.Explanation) string {
 }
 
 func refusedAdvice(e *inspect.Explanation) string {
-	advice := "Try again in a few seconds, because the coordinator may be moving. If this persists, the broker has probably failed to load the partition. " + partitions.NotServedAdvice([]int32{e.Found.NodeID})
+	partition := "the coordinator partition"
 	if e.Partition != nil {
-		advice += " The partition is " + e.Topic.Names([]int32{e.Partition.Index}) + "."
+		partition = e.Topic.Names([]int32{e.Partition.Index})
 	}
-	return advice
+	return "Try again in a few seconds, because the coordinator may be moving. If this persists, the broker has probably failed to load " + partition + ". " +
+		partitions.NotServedAdvice([]int32{e.Found.NodeID})
 }
 
 func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
@@ -123,15 +126,15 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.Found.Err != nil:
 		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
-		message = fmt.Sprintf("broker %d answers as the coordinator of %s, but", node, name)
+		message = fmt.Sprintf("broker %d accepts requests for %s, although", node, name)
 	case e.AtCoordinator == inspect.NotServing:
-		message = fmt.Sprintf("broker %d should coordinate %s but rejects requests for it, and", node, name)
+		message = fmt.Sprintf("Kafka routes %s to broker %d, which rejects its requests, although", name, node)
 	default:
-		message = fmt.Sprintf("Kafka returns broker %d for %s, but", node, name)
+		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" broker %d leads the partition that the id hashes to. The number of partitions of %s has probably changed since the brokers started, so %s.",
+	message += fmt.Sprintf(" the id hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
+	return message, strings.Join([]string{partitions.ResizeDoubt, "Otherwise, don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.

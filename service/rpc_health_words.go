@@ -65,7 +65,7 @@ func failureOf(b partitions.Broker) string {
 	if b.State == partitions.BrokerDown {
 		return "is down"
 	}
-	return "does not respond"
+	return "is not responding"
 }
 
 // silentAdvice is for a leader that fails, although Kafka still lists it.
@@ -97,13 +97,17 @@ func bringBack(nodes []int32, e *partitions.Evidence) string {
 func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advice string) {
 	blocking := p.Blocking(t.Evidence)
 	if blocking == nil {
-		return fmt.Sprintf("The partition has %s and needs %d (min.insync.replicas).", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
+		return fmt.Sprintf("The coordinator partition has only %s, but min.insync.replicas requires %d.", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
 	}
-	problem = "Commits time out waiting for " + english.Brokers(blocking) + english.Form(len(blocking), ", which doesn't respond but is", ", which don't respond but are") + " still in the ISR."
+	state := " not responding"
+	if blocking.Without(t.Evidence.In(partitions.BrokerDown)) == nil {
+		state = " down"
+	}
+	problem = "Commits time out because " + english.Brokers(blocking) + english.Form(len(blocking), " is", " are") + state + " but still in the ISR."
 	if t.Evidence.Frozen {
-		return problem + " " + english.Capitalized(t.Evidence.FrozenClause()) + ", so Kafka cannot change the in-sync replicas.", outageAction(t.Evidence)
+		return problem + " " + english.Capitalized(t.Evidence.FrozenClause()) + ", so Kafka can't shrink the ISR.", outageAction(t.Evidence)
 	}
-	return problem, cmp.Or(bringBack(blocking, t.Evidence), partitions.SilentAdvice(blocking)) + " Otherwise Kafka changes the in-sync replicas within a minute."
+	return problem, cmp.Or(bringBack(blocking, t.Evidence), partitions.SilentAdvice(blocking)) + " Kafka should shrink the ISR within a minute."
 }
 
 // doubtWords returns nothing if coordsvc only lacks a fact. A gap or a problem of an address says that.

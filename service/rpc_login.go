@@ -66,9 +66,9 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 	case a.IAM:
 		return "Allow coordsvc's IAM identity " + shown.Permission(true) + ".", ""
 	case a.principal != "":
-		advice = "Grant " + a.principal + " " + shown.Permission(false) + "."
+		advice = "Grant " + shown.Permission(false) + " to " + a.principal + "."
 	default:
-		advice = "Grant coordsvc's principal " + shown.Permission(false) + "."
+		advice = "Grant " + shown.Permission(false) + " to coordsvc's principal."
 	}
 	if acl.Operation == "CLUSTER_ACTION" {
 		advice += " This lets the principal act as a broker and read every topic. To look up a share group, use the key type GROUP instead."

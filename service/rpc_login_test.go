@@ -12,7 +12,7 @@ import (
 func TestGrant(t *testing.T) {
 	team := adviser{Login: Login{Secured: true}, server: "kafka-1:9093", principal: "User:team"}
 	advice, command := team.grant(inspect.KeyACL(kafkawire.KeyTypeTransaction, "pay"))
-	require.Equal(t, `Grant User:team DESCRIBE on TRANSACTIONAL_ID "pay". In the command, admin.properties is a client config with admin permissions.`, advice)
+	require.Equal(t, `Grant DESCRIBE on TRANSACTIONAL_ID "pay" to User:team. In the command, admin.properties is a client config with admin permissions.`, advice)
 	require.Equal(t, "kafka-acls.sh --bootstrap-server kafka-1:9093 --command-config admin.properties --add --allow-principal User:team --operation Describe --transactional-id pay", command)
 
 	for _, name := range []string{"*", "orders ", "\torders", "", "a\x00b"} {

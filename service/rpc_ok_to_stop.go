@@ -72,11 +72,11 @@ func (s *CoordinatorService) stoppingNodes(ctx context.Context, facts *inspect.F
 		return nodes, err
 	}
 	bad := violations{cause: verdict.NoBrokerRemains, retriable: facts.MayReturn()}
-	advice := "leave out at least one of the running brokers"
+	advice := "Keep at least one broker running"
 	if bad.retriable {
-		advice = "wait until another broker is back, or " + advice
+		advice += ", or wait until another broker is back"
 	}
-	bad.add("node_ids", fmt.Sprintf("no broker would remain; %s (%s)", advice, english.And(facts.Brokers)))
+	bad.add("node_ids", fmt.Sprintf("no broker would remain after stopping %s. %s", english.Brokers(facts.Brokers), advice))
 	return nil, bad.status()
 }
 

@@ -23,7 +23,7 @@ import (
 // In these tests Kafka is healthy, and the trouble is between it and coordsvc.
 
 // alarm matches the claims that need evidence about Kafka.
-const alarm = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum does not respond|is not healthy`
+const alarm = `(is|are) down|Start broker|ommits fail|COMMITS_FAIL|LEADER_SILENT|quorum is not responding|is not healthy`
 
 const tripsOfTLSAndSCRAM = 5
 

@@ -25,7 +25,7 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 		for _, summary := range []*coordsvcv1.Summary{stop.GetSummary(), a.whole.GetSummary()} {
 			require.Contains(t, summary.GetHeadline(), "because brokers 1 and 3 are down")
 		}
-		require.Contains(t, a.explanation().GetMessage(), "Brokers 1 and 3 are down")
+		require.Contains(t, a.explanation().GetMessage(), "brokers 1 and 3 are down")
 
 		const action = "Start brokers 1 and 3. If that doesn't bring the quorum back, check the other controllers."
 		for _, advice := range []string{stop.GetSummary().GetAction(), a.whole.GetSummary().GetAction(), a.explanation().GetAdvice()} {
@@ -150,6 +150,6 @@ func TestQuorumErrorCountsAlthoughTheRetriesRunOutOfTime(t *testing.T) {
 		s := newLink(t, democluster.Scene("migration-frozen"), 250*time.Millisecond).service(t)
 		askEverything(t, s, 30*time.Second)
 		a := askEverything(t, s, 3*time.Second)
-		require.Contains(t, a.whole.GetSummary().GetHeadline(), "the controller quorum does not respond")
+		require.Contains(t, a.whole.GetSummary().GetHeadline(), "the controller quorum is not responding")
 	})
 }

@@ -162,7 +162,7 @@ func inspectionFailure(err error) error {
 		late := timeoutFailure(err, err.Error())
 		if !errors.As(err, new(*pool.QuotaError)) {
 			late.Happened = "the call ran out of time"
-			late.Do = "ask again with a longer timeout (--timeout); if that doesn't help, check the network and the load of the brokers"
+			late.Do = "try again with a longer timeout (--timeout); if that doesn't help, check the network and the load of the brokers"
 		}
 		return statusOf(late)
 	case errors.As(err, &e):

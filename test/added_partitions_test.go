@@ -41,7 +41,7 @@ func TestKafkaAddedPartitions(t *testing.T) {
 			require.Contains(t, o.expect("NOT_SAFE PARTITIONS_CHANGED", "2").GetAdvice(), "save the offsets")
 			code, text := o.run("is-whole")
 			require.Equal(t, 1, code, text)
-			require.Contains(t, text, "After a restart, consumer groups would lose their offsets")
+			require.Contains(t, text, "Restarting a broker would make consumer groups lose their offsets")
 			explained := o.explainAll(kafkatest.WellFormedKeys(0, "of", 15)...)
 			n := slices.IndexFunc(explained, func(r *coordsvcv1.CoordinatorResult) bool {
 				return r.GetExplanation().GetFinding() == "PARTITIONS_CHANGED"

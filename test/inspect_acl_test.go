@@ -107,10 +107,10 @@ func aclsHideFacts(t *testing.T, admin, user operator) {
 func aclDeniesOneTopic(t *testing.T, admin, user operator) {
 	admin.placeTopic("salaries", []int32{2})
 	admin.addACL(kmsg.ACLPermissionTypeDeny, kmsg.ACLResourceTypeTopic, "salaries", kmsg.ACLOperationDescribe)
-	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetMessage(), "1 topic that ACLs hide")
+	require.Contains(t, user.expect("UNKNOWN TOPICS_NOT_SEEN", "2").GetMessage(), "1 topic hidden by ACLs")
 	code, text := user.run("ok-to-stop", "2")
 	require.Equal(t, 0, code, text)
-	require.Contains(t, text, "could not check 1 topic that ACLs hide")
+	require.Contains(t, text, "could not check 1 topic hidden by ACLs")
 	require.NotContains(t, text, "salaries")
 	user.expect("SAFE", "2", "--ignore-topic", "salaries")
 	user.expect("SAFE", "1")

@@ -68,6 +68,7 @@ type gateAnswer interface {
 	GetWarnings() []string
 	GetNotSeen() []string
 	GetGaps() []*coordsvcv1.Gap
+	GetNotChecked() []*coordsvcv1.Gap
 }
 
 func isGood(a gateAnswer) bool {
@@ -155,7 +156,7 @@ func finishGate(inv *invocation, format string, answer gateAnswer, tables func(i
 		if _, err = io.WriteString(inv.out, sentencesOf(answer)); err == nil && tables != nil {
 			err = tables(inv.out)
 		}
-		printNotSeen(inv.err, answer.GetNotSeen(), answer.GetGaps())
+		printNotSeen(inv.err, notSeenBesidesSummary(answer), answer.GetGaps())
 	}
 	switch {
 	case err != nil:

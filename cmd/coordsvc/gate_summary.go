@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -55,4 +56,13 @@ func lastResortText(last *coordsvcv1.LastResort) string {
 	advice := last.GetAdvice()
 	first := min(1, len(advice))
 	return last.GetCondition() + ", " + strings.ToLower(advice[:first]) + advice[first:]
+}
+
+// notSeenBesidesSummary returns the facts that coordsvc could not check, except for those that the summary has named.
+func notSeenBesidesSummary(a gateAnswer) []string {
+	notSeen := slices.Clone(a.GetNotSeen())
+	for _, gap := range a.GetNotChecked() {
+		notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
+	}
+	return notSeen
 }

@@ -102,7 +102,7 @@ func TestWrongQuestionsAboutStops(t *testing.T) {
 		"ok-to-stop 2147483645":                   `2147483645 in client logs means broker 2`,
 		"ok-to-stop kafka-9":                      `no running broker has the host "kafka-9"; the nodes are 127.0.0.1:\d+ \(1\), .* and .* \(3\)`,
 		"ok-to-stop 127.0.0.1":                    `the host "127.0.0.1" has several nodes: .*\(1\).*; give their ids, or host:port`,
-		"ok-to-stop --rack=d":                     `--rack: no running broker is in the rack "d"; racks: a, b and c`,
+		"ok-to-stop --rack=d":                     `--rack: no running broker is in the rack "d"\. Choose a, b or c`,
 		"ok-to-stop 2 --ignore-topic=^a.*$":       `--ignore-topic: .* is not a topic name or a pattern`,
 		"ok-to-stop 2 --wait=10s":                 `--wait 10s is shorter than --stable-for 30s`,
 		"is-whole --wait=1m --stable-for=-1s":     `--stable-for is -1s`,

@@ -34,11 +34,11 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and run this check before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not regular expressions"},
-		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain; leave out at least one of the running brokers (1, 2 and 3)", "NOT SAFE to stop brokers 1, 2 and 3"},
+		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain after stopping brokers 1, 2 and 3. Keep at least one broker running", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
-		{"explain orders,payments", "SERVING", exitOK, "looks like a list or a table row", "looks like a list or a table row"},
-		{"lookup orders,payments", "found", exitOK, "looks like a list or a table row", "looks like a list or a table row"},
+		{"explain orders,payments", "SERVING", exitOK, "looks like several values", "looks like several values"},
+		{"lookup orders,payments", "found", exitOK, "looks like several values", "looks like several values"},
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
@@ -55,31 +55,31 @@ var scenes = map[string][]sceneRow{
 	},
 	"scratch": {
 		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "--ignore-topic scratch", "scratch Goes offline"},
-		{"ok-to-stop 2 --ignore-topic=scr*", "SAFE", exitOK, "coordsvc ignored topic scratch", "--strict --ignore-topic 'scr*' --wait 10m"},
+		{"ok-to-stop 2 --ignore-topic=scr*", "SAFE", exitOK, `this check ignored topic "scratch"`, "--strict --ignore-topic 'scr*' --wait 10m"},
 	},
 	"retired": {
 		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, "--ignore-broker 4", "WAIT before you stop broker 2"},
-		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "coordsvc ignored broker 4", "coordsvc ignored broker 4"},
+		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "this check ignored broker 4", "this check ignored broker 4"},
 	},
 	"controllers": {
 		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Start controller 9 if it is down", "NOT SAFE to stop broker 1"},
-		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the quorum", "ignored the quorum"},
+		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the controller quorum", "ignored the controller quorum"},
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the controller quorum (nodes 1, 8 and 9)"},
 		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop controller 8", "NOT SAFE to stop controller 8"},
-		{"ok-to-stop 9", "SAFE", exitOK, "the quorum keeps its majority", "SAFE to stop controller 9"},
-		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "controllers: 8 and 9", "controllers: 8 and 9"},
+		{"ok-to-stop 9", "SAFE", exitOK, "the controller quorum will keep its majority", "SAFE to stop controller 9"},
+		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the controllers are 8 and 9", "the controllers are 8 and 9"},
 	},
 	"resized": {
-		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "After a restart, open transactions would hang", "old producers would not be fenced"},
-		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the number of partitions", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but broker 2 leads the partition that the id hashes to", "if a proxy adds a prefix"},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
+		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "although the id hashes to a partition that broker 2 leads", "if a proxy adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
 		{"explain billing-daily", "SERVING", exitOK, "commits will fail as soon as one in-sync replica goes down", "commits will fail as soon as one in-sync replica goes down"},
 	},
 	"hidden-topic": {
-		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic that ACLs hide", "--topic '*'"},
+		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic hidden by ACLs", "--topic '*'"},
 		{"ok-to-stop 2 --strict --ignore-topic=salaries", "SAFE", exitOK, "ignored 1 topic", "ignored 1 topic"},
 		{"ok-to-stop 3 --strict", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
@@ -102,14 +102,14 @@ Start broker 1. To go on without it, add --ignore-broker 1; its partitions then 
 
 If broker 1 is permanently lost, replace the broker as described at https://`, "is not healthy"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
-  - Writes to 12 partitions of topic orders would fail.
+  - Writes to 12 partitions of topic "orders" would fail.
   - 20 groups would be unable to commit.
   - Only 1 of 3 voters would be left, and the controller quorum needs 2.
 Start broker 1.
 `, "NOT SAFE to stop broker 2"},
 	},
 	"one-replica": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so stopping a single broker leaves clients without a coordinator. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so some clients lose their coordinator whenever a broker stops. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
 		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
 		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
 	},
@@ -132,7 +132,7 @@ Start broker 1.
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
-		{"explain orders", "TOPIC_MISSING", exitFailed, "__consumer_offsets does not exist", "orders has no coordinator yet"},
+		{"explain orders", "TOPIC_MISSING", exitFailed, "Kafka has not created __consumer_offsets yet", "orders has no coordinator yet"},
 	},
 	"hidden": {
 		{"ok-to-stop 2", "UNKNOWN PARTITIONS_NOT_SEEN", exitFailed, "grant coordsvc DESCRIBE on TOPIC __consumer_offsets", "--topic __consumer_offsets"},
@@ -150,7 +150,7 @@ Start broker 1.
 		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "Redpanda's own tools", "UNKNOWN whether broker 2 may stop"},
 	},
 	"old-single": {
-		{"explain orders", "COMMITS_FAIL", exitFailed, "has 1 in-sync replica and needs 2", "has 1 in-sync replica and needs 2"},
+		{"explain orders", "COMMITS_FAIL", exitFailed, "has only 1 in-sync replica, but min.insync.replicas requires 2", "has only 1 in-sync replica, but min.insync.replicas requires 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
 		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "above their min.insync.replicas", "is not healthy"},
 	},
@@ -165,9 +165,9 @@ Start broker 1.
 	"damaged": {
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the server log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
-		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 rejects requests for a partition that it leads", "The keys in 3 partitions are not served"},
+		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 is rejecting requests for a partition that it leads", "The keys in 3 partitions are not served"},
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "hash to __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
-		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting will not help", "WAIT before you stop broker 3"},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting alone won't fix this", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
@@ -179,9 +179,9 @@ Start broker 1.
 		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Check the server log"},
 	},
 	"frozen": {
-		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3, which don't respond but are still in the ISR. The controller quorum", "Start brokers 1 and 3"},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3 are down but still in the ISR. The controller quorum", "Start brokers 1 and 3"},
 		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The controller quorum", "The controller quorum"},
-		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "cannot change the in-sync replicas", "cannot change the in-sync replicas"},
+		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "can't shrink the ISR", "can't shrink the ISR"},
 	},
 	"behind": {
 		{"ok-to-stop 2", "WAIT BROKER_CUT_OFF", exitFailed, "check the network between broker 1 and the controllers", "WAIT before you stop broker 2"},
@@ -192,7 +192,7 @@ Start broker 1.
 	},
 	"migration-frozen": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "the controller quorum does not respond"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "the controller quorum is not responding"},
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
@@ -200,10 +200,10 @@ Start broker 1.
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 is also a broker", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether node 4 hosts replicas", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
-		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "ids of the rack's controllers"},
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},
 		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
 		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop", "NOT SAFE to stop"},
 	},
@@ -212,7 +212,7 @@ Start broker 1.
 	},
 	"new-disk": {
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "remove-controller", ""},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "add-controller. Waiting will not help.", "remove-controller"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Add controller 9 back to the quorum", "remove-controller"},
 	},
 	"gone": {
 		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},

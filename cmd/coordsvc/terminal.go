@@ -108,10 +108,13 @@ func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 	var notSeen []string
 	for _, gap := range gaps {
-		notSeen = append(notSeen, gap.GetFact()+": "+gap.GetCause())
+		notSeen = append(notSeen, gapText(gap))
 	}
 	printNotSeen(w, notSeen, gaps)
 }
+
+// gapText returns a gap as the field not_seen has it.
+func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
 
 func printProblems(w io.Writer, prefix string, problems []*coordsvcv1.AddressProblem) {
 	for _, problem := range problems {

@@ -139,7 +139,7 @@ func (a *oddAPI) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordin
 	return resp, err
 }
 
-// ListBrokers returns nothing that makes the terminal wait and ask again.
+// ListBrokers returns nothing that makes the terminal wait and try again.
 func (a *oddAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	resp := new(coordsvcv1.ListBrokersResponse)
 	err := a.respond(resp)
@@ -150,7 +150,7 @@ func (a *oddAPI) ListBrokers(context.Context, *coordsvcv1.ListBrokersRequest) (*
 	return resp, err
 }
 
-// ListClusters returns nothing that makes the terminal wait and ask again.
+// ListClusters returns nothing that makes the terminal wait and try again.
 func (a *oddAPI) ListClusters(context.Context, *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
 	resp := new(coordsvcv1.ListClustersResponse)
 	err := a.respond(resp)

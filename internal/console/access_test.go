@@ -151,7 +151,7 @@ func TestRoutes(t *testing.T) {
 func TestPolicyHidesNamesOfTopics(t *testing.T) {
 	c := onCall(t)
 	const path = "ok-to-stop?cluster=prod-eu&nodeIds=2"
-	c.get(path).says(t, http.StatusOK, "12 partitions of topic orders")
+	c.get(path).says(t, http.StatusOK, `12 partitions of topic "orders"`)
 	billing := c.with("Authorization", "Bearer "+consoletest.Billing)
 	page := billing.get(path)
 	page.says(t, http.StatusOK, "12 partitions of 1 topic would have too few")

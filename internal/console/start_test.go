@@ -151,7 +151,7 @@ func TestStartPageObeysThePolicy(t *testing.T) {
 	c := onCall(t)
 	const path = "lookup?cluster=healing"
 	page := c.get(path)
-	page.says(t, http.StatusOK, "__consumer_offsets and logs", "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
+	page.says(t, http.StatusOK, `__consumer_offsets and "logs"`, "10 groups are rebalancing", "billing-reminders-eu", "carts-1", "PreparingRebalance")
 	c.get(page.all(`href="([^"]+)">All groups that are`)[0]).says(t, http.StatusOK, "10 groups in the state")
 
 	page = c.as(consoletest.Billing).get(path)

@@ -24,7 +24,7 @@ func administer[Response kmsg.Response](c *cluster, request kmsg.Request, check 
 			return err
 		}
 		if l.controller < 1 {
-			return errors.New("the cluster has no controller")
+			return errors.New("the cluster has no active controller")
 		}
 		response, err := send[Response](c.Broker(l.controller), request)
 		if err != nil {

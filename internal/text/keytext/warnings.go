@@ -19,7 +19,7 @@ type Warning struct {
 }
 
 const (
-	onlyKeys = "it is looked up as a single name, so pass one name per argument or line"
+	onlyKeys = "coordsvc treats it as a single name, so put each name in its own argument or line"
 	asIs     = "coordsvc looks up the keys as they are; "
 )
 
@@ -32,7 +32,7 @@ type oddity struct {
 var oddities = []oddity{
 	{containsAny("\x00"), "has a zero byte, as in UTF-16", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
-	{isRow, "looks like a list or a table row", onlyKeys},
+	{isRow, "looks like several values", onlyKeys},
 	{hasBlankEnd, "has a blank at its start or end", asIs + "remove the blank if the key does not have it"},
 	{HasInvisible, "has an invisible character", asIs + "remove the character if the key does not have it"},
 	{isQuoted, "has quotes", asIs + "remove the quotes if the key does not have them"},

@@ -169,7 +169,7 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 // fact "groups of broker 2".
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
-		cause.Text += "; ask again with a longer --timeout"
+		cause.Text += "; try again with a longer --timeout"
 	}
 	return Gap{Kind: GapKeys, Fact: Plural(t.KeyType) + " " + which, Cause: cause, Topic: t, Brokers: brokers}
 }

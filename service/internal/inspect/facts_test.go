@@ -247,9 +247,9 @@ func TestNodesByName(t *testing.T) {
 		require.Equal(t, want, f.NodesAt(host), host)
 	}
 	require.NoError(t, f.CheckNode(9))
-	require.EqualError(t, f.CheckNode(7), "the cluster has no broker 7; running brokers: 1, 2 and 3; controllers: 8 and 9")
+	require.EqualError(t, f.CheckNode(7), "the cluster has no broker 7. The running brokers are 1, 2 and 3, and the controllers are 8 and 9")
 	f.Quorum = &Quorum{NotSeen: missing(describeCluster)}
-	require.ErrorContains(t, f.CheckNode(9), "if it is a controller, grant coordsvc DESCRIBE on CLUSTER")
+	require.ErrorContains(t, f.CheckNode(9), "If node 9 is a controller, grant coordsvc DESCRIBE on CLUSTER")
 }
 
 // With ZooKeeper, the brokers get requests for a topic one after the other, but those for their own settings together.

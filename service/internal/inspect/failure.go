@@ -71,10 +71,10 @@ func (c Cause) Advice() string {
 	case c.Overdue:
 		return "If this persists, check the broker's log and its disks, and any proxy in front of it."
 	case c.throttled:
-		return "Ask again with a longer --timeout, or raise the quota if the broker has spare capacity."
+		return "Try again with a longer --timeout, or raise the quota if the broker has spare capacity."
 	case c.late:
-		return "Ask again with a longer --timeout."
+		return "Try again with a longer --timeout."
 	default:
-		return "Ask again. If this persists, check the broker and any proxy in front of it."
+		return "Try again. If this persists, check the broker and any proxy in front of it."
 	}
 }

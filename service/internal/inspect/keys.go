@@ -134,7 +134,7 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 		k.Incomplete = Cause{Text: why.Text}
 		return false
 	case left != nil:
-		k.Incomplete = Cause{Text: "it no longer leads " + topic.Names(left) + "; ask again"}
+		k.Incomplete = Cause{Text: "it no longer leads " + topic.Names(left) + "; try again"}
 	case why == Cause{} && refused == nil:
 		return false
 	case why == Cause{}:

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
@@ -26,7 +25,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	}
 	for _, node := range brokers {
 		if !slices.Contains(view.Brokers, node) {
-			return nil, &WrongBrokersError{fmt.Sprintf("broker %d is not running; running brokers: %s", node, english.And(view.Brokers))}
+			return nil, &WrongBrokersError{fmt.Sprintf("broker %d is not running. %s", node, runningClause(view.Brokers))}
 		}
 	}
 	for _, p := range indexes {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -26,20 +27,26 @@ type LookUp func(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, ke
 
 var errDoubtful = errors.New("another broker may have better results")
 
-// find looks up the keys at one of the sources, and tries another source if a result is Doubtful. If every attempt has
-// such a result, it returns the last attempt's results. The internal topic must exist.
+// find looks up the keys at one of the sources, and tries another source if a result is Doubtful. If no attempt does
+// better, it returns the last results that it got, even if the time ran out during a later attempt. The internal topic
+// must exist.
 func (i *Inspector) find(ctx context.Context, view *View, t kafkawire.KeyType, keys []string, lookUp LookUp) ([]Found, error) {
+	var doubtful atomic.Pointer[[]Found]
 	found, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		found, err := lookUp(ctx, lease, t, keys)
 		if slices.ContainsFunc(found, func(f Found) bool { return f.Doubtful }) {
-			err = errDoubtful
+			doubtful.Store(&found)
+			return nil, errDoubtful
 		}
 		return found, err
 	})
-	if found == nil {
-		return nil, err
+	if found != nil {
+		return found, nil
 	}
-	return found, nil
+	if last := doubtful.Load(); last != nil {
+		return *last, nil
+	}
+	return nil, err
 }
 
 // checkKeyType returns an error that wraps [kafkawire.ErrKeyType] if the brokers do not

@@ -44,29 +44,34 @@ func (view *View) HasReplica(node int32) bool {
 // CheckNode returns an error unless the node is a running broker or a controller. If the request for the quorum failed,
 // it also accepts unknown nodes, because they may be controllers. f.Hosts must be filled if Metadata omits the node.
 func (f *Facts) CheckNode(node int32) error {
-	valid := "running brokers: " + english.And(f.Brokers)
+	valid := runningClause(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
-		valid += "; controllers: " + english.And(controllers)
+		valid += ", and " + english.Form(len(controllers), "the controller is ", "the controllers are ") + english.And(controllers)
 	}
 	hint := keytext.CoordinatorIDHint(int(node))
 	switch {
 	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
-		return fmt.Errorf("%s, so Kafka already counts it as stopped; check its network first, or restart it; %s", partitions.CutOffClause([]int32{node}), valid)
+		return fmt.Errorf("%s, so Kafka already counts it as stopped. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
 	case f.IsBroker(node):
-		return fmt.Errorf("broker %d is already down; start it before you stop another broker, or restart it if it hangs; %s", node, valid)
+		return fmt.Errorf("broker %d is already down. Start it, or restart it if it hangs, before you stop any other broker. %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil
 	case hint != "":
-		return fmt.Errorf("%s; %s", hint, valid)
+		return fmt.Errorf("%s. %s", hint, valid)
 	case f.Quorum.NotSeen.Failed && node >= 0:
 		return nil
 	case f.Quorum.NotSeen.MissingACL != ACL{}:
-		return fmt.Errorf("the cluster has no broker %d; %s; if it is a controller, %s", node, valid, f.Quorum.NotSeen.Text)
+		return fmt.Errorf("the cluster has no broker %d. %s. If node %d is a controller, %s", node, valid, node, f.Quorum.NotSeen.Text)
 	default:
-		return fmt.Errorf("the cluster has no broker %d; %s", node, valid)
+		return fmt.Errorf("the cluster has no broker %d. %s", node, valid)
 	}
+}
+
+// runningClause returns "The running brokers are 1, 2 and 3", without a period.
+func runningClause(brokers []int32) string {
+	return english.Form(len(brokers), "The only running broker is ", "The running brokers are ") + english.And(brokers)
 }
 
 // NodesAt returns the running brokers and the controllers that advertise a host, given as host or host:port. Without an
@@ -148,7 +153,7 @@ func (view *View) BrokersOf(rack string) ([]int32, error) {
 	case racks == nil:
 		return nil, fmt.Errorf("no running broker is in the rack %s, because none has the setting broker.rack", quoted(rack))
 	default:
-		return nil, fmt.Errorf("no running broker is in the rack %s; racks: %s", quoted(rack), english.And(racks))
+		return nil, fmt.Errorf("no running broker is in the rack %s. Choose %s", quoted(rack), english.Or(racks))
 	}
 }
 

@@ -30,7 +30,7 @@ func TestALeaderThatNamesAnotherCoordinator(t *testing.T) {
 			topic := &view.Topics[0]
 			require.Equal(t, want, topic.Health(&topic.Partitions[1]))
 			if moved {
-				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; ask again"}, notSeen)
+				require.Equal(t, []string{"groups of broker 2: it no longer leads __consumer_offsets-1; try again"}, notSeen)
 			} else {
 				require.Empty(t, notSeen)
 			}

@@ -61,7 +61,8 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 		return own
 	}
 	cause := "it does not respond"
-	if contact.Unanswered && !timedOut(contact.DialError.Err()) {
+	dialFailed := contact.Unanswered && !timedOut(contact.DialError.Err())
+	if dialFailed {
 		cause = contact.DialError.Cause
 	} else if contact.Silence < view.pace().enoughForBroker() {
 		return notChecked(err)
@@ -69,9 +70,15 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	refuses := contact.Unanswered && errors.Is(contact.DialError.Err(), syscall.ECONNREFUSED)
 	switch {
 	case e.Current.Has(node):
+		symptom := "the broker is not responding"
+		if refuses {
+			symptom = "the broker refuses connections"
+		} else if dialFailed {
+			symptom = "the connection to the broker failed (" + cause + ")"
+		}
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: cause + ". The broker sent a heartbeat moments ago, so either it has just crashed or coordsvc can't reach it",
-			Advice: "Ask again in a few seconds. If this persists, check the log of " + english.Brokers([]int32{node}) + " and any firewall or tunnel in front of it.",
+			State: partitions.BrokerNotChecked, Cause: symptom + ", although it sent a heartbeat moments ago. Either it has just crashed, or coordsvc can't reach it",
+			Advice: "Try again in a few seconds. If this persists, check the log of " + english.Brokers([]int32{node}) + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
 		return partitions.Broker{State: partitions.BrokerDown, Cause: cause}
@@ -96,7 +103,7 @@ func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Brok
 		b.Advice = "Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
 	case contact.DialError != nil && pool.IsLoginOutage(contact.DialError.Err()):
 		b.Cause = "coordsvc cannot log in at the moment: " + contact.DialError.Cause
-		b.Advice = "Check the service that issues coordsvc's tokens or tickets, and ask again."
+		b.Advice = "Check the service that issues coordsvc's tokens or tickets, and try again."
 	case contact.DialError != nil && !contact.Unanswered && !timedOut(err):
 		b.Cause = "the connection or the login failed: " + contact.DialError.Cause
 		b.Advice = english.Capitalized(cmp.Or(contact.DialError.Advice, "check kafka.tls.* and kafka.sasl.*, and read the broker's log")) + "."

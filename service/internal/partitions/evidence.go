@@ -102,7 +102,7 @@ func (e *Evidence) FrozenClause() string {
 	if e.ZooKeeperDown {
 		return "ZooKeeper is probably down"
 	}
-	return "the controller quorum does not respond"
+	return "the controller quorum is not responding"
 }
 
 // Action returns the next step in an outage, or "". Every answer takes it from here, so that they all agree. down are
@@ -122,7 +122,7 @@ func (e *Evidence) Action(down Nodes) string {
 	case e.Frozen && steps != nil:
 		steps = append(steps, "If that doesn't bring the quorum back, check the other controllers.")
 	case e.Frozen:
-		steps = append(steps, "Check that a majority of the controllers is running.")
+		steps = append(steps, "Check that a majority of the controllers are running.")
 	}
 	return strings.Join(steps, " ")
 }

@@ -97,12 +97,12 @@ func DiskProblem(nodes []int32) string {
 // DiskAdvice returns the remedy for DiskProblem.
 func DiskAdvice(nodes []int32) string {
 	return "Check the server log of " + english.Brokers(nodes) + " to see which disk failed. Repair the disk, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
-		". Do not erase the disk while a partition has no leader."
+		". Don't erase the disk while any partition is offline, because it may hold the only complete copy."
 }
 
 // NotServedProblem returns a clause about leaders that refuse the keys of the named partitions.
 func NotServedProblem(leaders []int32, names string) string {
-	return english.Brokers(leaders) + english.Form(len(leaders), " rejects requests for ", " reject requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
+	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
 // NotServedAdvice returns the remedy for NotServedProblem.

@@ -31,7 +31,7 @@ func GoneCondition(nodes []int32) string {
 func GoneAdvice(nodes []int32, leaderless bool) string {
 	replace := english.Form(len(nodes), "the broker", "the brokers") + " as described at " + replacePage + "."
 	if leaderless {
-		return "Try to recover " + english.Form(len(nodes), "its", "their") + " data" + " first, because no other broker has all records of the offline partitions. Then replace " + replace
+		return "Try to recover " + english.Form(len(nodes), "its", "their") + " data first, because no other broker has a complete copy of the offline partitions. Then replace " + replace
 	}
 	return "Replace " + replace
 }

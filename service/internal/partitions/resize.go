@@ -9,11 +9,11 @@ import "github.com/coordsvc/coordsvc/kafkawire"
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
-		return "after a restart, open transactions would hang and old producers would not be fenced"
+		return "restarting a broker would leave open transactions hanging and old producers unfenced"
 	case kafkawire.KeyTypeShare:
-		return "after a restart, share groups would lose their offsets and acknowledgments"
+		return "restarting a broker would make share groups lose their offsets and acknowledgments"
 	default:
-		return "after a restart, consumer groups would lose their offsets"
+		return "restarting a broker would make consumer groups lose their offsets"
 	}
 }
 
@@ -33,5 +33,5 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = "The commands are at " + ResizePage + "."
-	ResizeDoubt  = "Skip these steps if a proxy adds a prefix to your ids and the partition count has never changed."
+	ResizeDoubt  = "This is a false alarm if a proxy adds a prefix to your ids and the partition count has never changed."
 )

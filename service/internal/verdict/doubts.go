@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+" is also a broker with replicas", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether node "+english.Or(observers)+" hosts replicas or is only a controller", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -74,7 +74,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
 	}
 	if hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] }); hidden != nil {
-		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" that ACLs hide", inspect.DescribeTopics, s.Strict)
+		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" hidden by ACLs", inspect.DescribeTopics, s.Strict)
 	}
 	for _, node := range s.concerned() {
 		if v := s.facts.Visibility[node]; v.NoACLs {
@@ -111,7 +111,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.action = advice[0]
 	if !r.WaitingHelps {
-		const accept = "To accept the risk, omit --strict, or pass the topics to --ignore-topic if you know their names."
+		const accept = "To accept the risk, drop --strict, or name the hidden topics with --ignore-topic."
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
@@ -187,7 +187,7 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 			describe, settings := inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC"}, inspect.ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "TOPIC"}
 			cause = "Grant coordsvc " + settings.Action(s.IAM) + " on each internal topic."
 			if kind == inspect.GapPartitions {
-				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on each internal topic, even if it does not exist yet."
+				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on each internal topic, including those that don't exist yet."
 			}
 		}
 		names, causes = append(names, gap.Topic.Name), append(causes, cause)

@@ -17,7 +17,7 @@ func metadataOutdated(s *Stop) *Reason {
 	}
 	return &Reason{
 		Message:      s.facts.Gaps[n].Cause.Text,
-		Advice:       "Ask again in a few seconds. If this persists, check the network between the brokers and the controllers.",
+		Advice:       "Try again in a few seconds. If this persists, check the network between the brokers and the controllers.",
 		WaitingHelps: true,
 		cause:        "no broker that responds is up to date",
 	}
@@ -35,7 +35,7 @@ func diskFailed(s *Stop) *Reason {
 func (s *Stop) repairDisks(message string) *Reason {
 	return &Reason{
 		Message: message, Advice: partitions.DiskAdvice(s.failedDisks), Brokers: s.failedDisks,
-		cause: english.Form(len(s.failedDisks), "a disk of ", "disks of ") + english.Brokers(s.failedDisks) + english.Form(len(s.failedDisks), " has", " have") + " failed",
+		cause: english.Form(len(s.failedDisks), "a disk has", "disks have") + " failed on " + english.Brokers(s.failedDisks),
 	}
 }
 
@@ -81,7 +81,7 @@ func brokerCutOff(s *Stop) *Reason {
 	r := &Reason{
 		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " cut off from the controllers",
 		Advice:  partitions.CutOffAdvice(nodes), Brokers: nodes, WaitingHelps: true,
-		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but does", " are still running, but do") + " not learn of new leaders"},
+		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but no longer gets", " are still running, but no longer get") + " metadata updates"},
 	}
 	s.blameCutOff(r, nodes)
 	return r

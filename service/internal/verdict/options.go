@@ -125,7 +125,7 @@ type Ignored struct {
 	everyTopic bool
 }
 
-// String returns "topic scratch, broker 7 and the quorum", or "".
+// String returns a list such as "2 topics, broker 7 and the controller quorum", or "".
 func (i Ignored) String() string {
 	var parts []string
 	if i.everyTopic {
@@ -138,10 +138,10 @@ func (i Ignored) String() string {
 		parts = append(parts, english.Brokers(i.Brokers))
 	}
 	if i.Quorum {
-		parts = append(parts, "the quorum")
+		parts = append(parts, "the controller quorum")
 	}
 	if i.PartitionCount {
-		parts = append(parts, "the number of partitions of internal topics")
+		parts = append(parts, "the internal topics' partition count")
 	}
 	return english.And(parts)
 }

@@ -60,9 +60,9 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	nodes := s.awaitedVoters()
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
-		const repair = "Run kafka-metadata-quorum.sh describe --status to get the controller's old directory id. " +
-			"Then run remove-controller with the controller's id and that directory id, followed by add-controller."
 		names := english.Nodes(replaced, replaced)
+		repair := "Add " + names + " back to the quorum with kafka-metadata-quorum.sh. " +
+			"Look up the old directory id with \"describe --status\", pass it to \"remove-controller\", and then run \"add-controller\"."
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
 			cause: names + english.Form(len(replaced), " has a new disk and is no longer a voter", " have new disks and are no longer voters"), action: repair,
@@ -104,14 +104,14 @@ func rackMayHaveVoter(s *Stop) *Reason {
 	if s.IgnoreQuorum || !mayHaveVoter || !atLimit {
 		return nil
 	}
-	const byName = "add the ids of the rack's controllers to the command. If the rack has no controllers, pass its broker ids instead of --rack."
-	message := "losing another voter would break the quorum, and " + english.Nodes(unnamed, unnamed) + " may be in this rack"
+	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
+	message := "the quorum can't lose another voter, and coordsvc can't tell whether controller " + english.Or(unnamed) + " is in this rack"
 	if s.awaitedVoters() == nil {
-		return &Reason{Message: message, Advice: english.Capitalized(byName), cause: "the rack may have a voter"}
+		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}
 	r := s.waitForVoters(message)
-	r.Advice += " Or " + byName
-	r.action += " Or " + byName
+	r.Advice += " " + byID
+	r.action += " " + byID
 	return r
 }
 
@@ -124,14 +124,14 @@ func quorumSilent(s *Stop) *Reason {
 		return notChecked("the controller quorum", q.NotSeen.Text, q.NotSeen.Advice())
 	}
 	r := &Reason{
-		Message:      "the controller quorum does not respond, so Kafka may be unable to elect leaders",
-		Advice:       "Check that a majority of the controllers is running, and wait until they have elected a leader.",
+		Message:      "the controller quorum is not responding, so Kafka may be unable to elect leaders",
+		Advice:       "Check that a majority of the controllers are running, and wait until they have elected a leader.",
 		WaitingHelps: true,
 		isFault:      true,
 		cause:        s.facts.Evidence.FrozenClause(),
 		action:       s.facts.Evidence.Action(nil),
 	}
-	r.effects = slices.Concat([]string{r.cause}, s.failingCommits(), []string{"without a quorum, Kafka can neither elect leaders nor change the in-sync replicas"})
+	r.effects = slices.Concat([]string{r.cause}, s.failingCommits(), []string{"without a quorum, Kafka can't elect leaders or update the ISR"})
 	s.blameDown(r, s.down)
 	return r
 }

@@ -83,7 +83,7 @@ func noBrokerRemains(s *Stop) *Reason {
 }
 
 func recordsLost(s *Stop) *Reason {
-	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would go through an unclean election and lose acknowledged records")
+	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would have an unclean leader election and lose acknowledged records")
 }
 
 func topicsOffline(s *Stop) *Reason {
@@ -125,7 +125,7 @@ func redpanda(s *Stop) *Reason {
 	return &Reason{
 		Message: "this cluster is Redpanda, which chooses coordinators differently from Kafka",
 		Advice:  "Check the cluster with Redpanda's own tools.",
-		cause:   "this cluster is Redpanda",
+		cause:   "it is a Redpanda cluster",
 		effects: []string{"Redpanda chooses coordinators differently from Kafka"},
 	}
 }
@@ -139,7 +139,7 @@ func noController(s *Stop) *Reason {
 		Advice:       "Wait until the cluster has elected a controller.",
 		WaitingHelps: true,
 		isFault:      true,
-		cause:        "the cluster has no controller",
+		cause:        "the cluster has no active controller",
 		effects:      []string{"Kafka can't elect leaders"},
 		action:       "Wait until the cluster has elected a controller. If there is still none after a minute, check the controllers or ZooKeeper.",
 	}
@@ -163,7 +163,7 @@ func partitionsNotSeen(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message: "the partitions of " + english.And(topics) + " are not visible",
+		Message: "coordsvc can't read the metadata of " + english.And(topics),
 		Advice:  advice,
 		cause:   "it could not check the internal topics",
 	}
@@ -255,7 +255,7 @@ func brokerSilent(s *Stop) *Reason {
 	r := &Reason{
 		Message: "there is no response from " + english.Brokers(failing) + ", which Kafka still lists",
 		Advice:  partitions.SilentAdvice(failing), Brokers: failing, WaitingHelps: true, isFault: true,
-		cause: english.Brokers(failing) + english.Form(len(failing), " does", " do") + " not respond",
+		cause: english.Brokers(failing) + english.Form(len(failing), " is", " are") + " not responding",
 	}
 	r.effects = append(s.failingCommits(), r.Message)
 	if s.facts.Evidence.Frozen {

@@ -63,14 +63,14 @@ func (r *Report) Summary() Summary {
 
 // goodSummary gives each limit of the answer a line, unless all fit into the headline.
 func (r *Report) goodSummary() Summary {
-	s := r.headline(": ", r.Cause)
-	if s.Cause != "" || r.NotChecked == nil {
+	s := r.headline(r.separator(), r.Cause)
+	if s.Cause != "" || r.limits() == "" {
 		return s
 	}
-	s.Effects = nil
+	s = Summary{Headline: r.answer(r.clusterName()) + " as far as coordsvc can tell."}
 	s.addNotChecked(r.NotChecked)
-	if ignored := r.Ignored.String(); ignored != "" {
-		s.addEffects([]string{"coordsvc ignored " + ignored}, "")
+	if ignored := r.ignoredClause(); ignored != "" {
+		s.addEffects([]string{ignored}, "")
 	}
 	return s
 }
@@ -112,7 +112,7 @@ func (r *Report) answer(cluster string) string {
 		case knowsFault:
 			return english.Capitalized(subject) + " is not healthy"
 		case r.Verdict == Safe:
-			return english.Capitalized(subject) + " is healthy" + r.proviso()
+			return english.Capitalized(subject) + " is healthy"
 		default:
 			return "coordsvc cannot tell whether " + subject + " is healthy"
 		}
@@ -128,9 +128,7 @@ func (r *Report) answer(cluster string) string {
 	case r.facts.Mixed != nil:
 		return "coordsvc cannot tell whether it is safe to stop any broker"
 	case r.Verdict == Safe:
-		return "It is safe to stop " + subject + r.proviso()
-	case r.Verdict == Wait && r.WaitingHelps:
-		return "Wait before you stop " + subject
+		return "It is safe to stop " + subject
 	case r.Verdict == Wait, r.Verdict == Unknown && knowsFault:
 		return "Do not stop " + subject + " yet"
 	case r.Verdict == Unknown:
@@ -184,7 +182,10 @@ func (r *Report) action(lead Reason) string {
 	if lead.choice.flags != "" {
 		lead.action = lead.adviceAmong(lasting)
 	}
-	return lead.action + " Waiting will not help."
+	if r.Verdict == Wait && !r.whole { // the name of this verdict suggests otherwise
+		return lead.action + " Waiting alone won't fix this."
+	}
+	return lead.action
 }
 
 // goOnWithout returns the advice for brokers that will not come back soon. who names them.

@@ -35,9 +35,9 @@ func TestSummaries(t *testing.T) {
 	withDisk := newJudge(failedDisk, minInSync(1), oneLoads)
 	withDisk.facts.Topics[0].Partitions[0].OnFailedDisk = []int32{3}
 	const (
-		noMoves     = "Without a quorum, Kafka can neither elect leaders nor change the in-sync replicas."
-		askProxy    = "Ask again. If this persists, check the broker and any proxy in front of it."
-		checkVoters = "Check that a majority of the controllers is running, and wait until they have elected a leader."
+		noMoves     = "Without a quorum, Kafka can't elect leaders or update the ISR."
+		askProxy    = "Try again. If this persists, check the broker and any proxy in front of it."
+		checkVoters = "Check that a majority of the controllers are running, and wait until they have elected a leader."
 	)
 
 	for name, c := range map[string]struct {
@@ -59,17 +59,17 @@ func TestSummaries(t *testing.T) {
 			Action:   "Stop them one at a time, and run this check before each stop.",
 		}},
 		"a repair comes before waiting": {withDisk.Stop(two), Summary{
-			Headline: "Do not stop broker 2 yet, because a disk of broker 3 has failed.", Cause: "a disk of broker 3 has failed",
+			Headline: "Do not stop broker 2 yet, because a disk has failed on broker 3.", Cause: "a disk has failed on broker 3",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets is already under-replicated, with broker 3 out of the ISR.",
 				"Some consumer groups can't commit until broker 1 has loaded their offsets.",
 			},
 			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
-				"Do not erase the disk while a partition has no leader. Waiting will not help.",
+				"Don't erase the disk while any partition is offline, because it may hold the only complete copy. Waiting alone won't fix this.",
 		}},
 		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{
-			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum does not respond.",
-			Cause:    "the controller quorum does not respond", Effects: []string{noMoves}, Action: checkVoters,
+			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum is not responding.",
+			Cause:    "the controller quorum is not responding", Effects: []string{noMoves}, Action: checkVoters,
 		}},
 		"the id makes room for the cause": {judge(two, withID, quorumNotSeenBy(wasReset)), Summary{
 			Headline: "coordsvc cannot tell whether it is safe to stop broker 2, because it could not check the controller quorum.",

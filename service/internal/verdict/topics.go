@@ -35,12 +35,19 @@ func (l *TopicList) add(topic string, visible bool) {
 	}
 }
 
-// String returns "topic orders", "topics a, b, c and 5 more", or "8 topics".
+// String returns `topic "orders"`, `topics "a", "b", "c" and 5 more`, or "8 topics". It quotes the names of user topics,
+// because they are often ordinary words.
 func (l TopicList) String() string {
 	if l.Names == nil {
 		return english.Count(l.Count, "topic")
 	}
-	return english.Form(l.Count, "topic ", "topics ") + english.Some(l.Names, maxNamed, l.Count)
+	names := slices.Clone(l.Names)
+	for n, name := range names {
+		if !inspect.IsInternal(name) {
+			names[n] = `"` + name + `"`
+		}
+	}
+	return english.Form(l.Count, "topic ", "topics ") + english.Some(names, maxNamed, l.Count)
 }
 
 // A tally adds up the partitions with one effect.
@@ -54,7 +61,7 @@ type tally struct {
 	failedDisk bool
 }
 
-// String returns "3 partitions of topic orders".
+// String returns `3 partitions of topic "orders"`.
 func (t *tally) String() string {
 	return english.Count(t.partitions, "partition") + " of " + t.topics.String()
 }

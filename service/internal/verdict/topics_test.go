@@ -54,7 +54,7 @@ func voters(all, lagging string) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{Leader: 1, Voters: nodes(all), Lagging: nodes(lagging)} }
 }
 
-const askAgain = "The connection was reset. Ask again. If this persists, check the broker and any proxy in front of it."
+const askAgain = "The connection was reset. Try again. If this persists, check the broker and any proxy in front of it."
 
 func quorumNotSeenBy(cause inspect.Cause) change {
 	return func(c *cluster) { c.Quorum = &inspect.Quorum{NotSeen: cause} }
@@ -68,7 +68,7 @@ const (
 	safe     = "It is safe to stop broker 2: 1,000 groups will move to another coordinator."
 	notSafe  = "It is not safe to stop broker 2: "
 	asFarAs  = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc could not check "
-	excepted = "It is safe to stop broker 2 as far as coordsvc can tell: coordsvc ignored "
+	excepted = "It is safe to stop broker 2, but this check ignored "
 )
 
 var (
@@ -80,8 +80,8 @@ func TestRulesForTopics(t *testing.T) {
 	const (
 		accept     = ", or accept the risk with --ignore-topic a."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
-		writesFail = notSafe + "1 partition of topic a would have too few in-sync replicas for writes."
-		offline    = notSafe + "1 partition of topic a would go offline."
+		writesFail = notSafe + `1 partition of topic "a" would have too few in-sync replicas for writes.`
+		offline    = notSafe + `1 partition of topic "a" would go offline.`
 	)
 	checkRulings(t, map[string]ruling{
 		"all in sync":              {judge(two, topic("a", "231", "231", 2)), Safe, "", false, safe, ""},
@@ -90,15 +90,15 @@ func TestRulesForTopics(t *testing.T) {
 		"only the broker lags":     {judge(two, topic("a", "231", "31", 2)), Safe, "", false, safe, ""},
 		"a topic on other brokers": {judge(two, topic("a", "13", "1", 2)), Safe, "", false, safe, ""},
 		"lag above the minimum": {judge(two, topic("a", "231", "23", 1)), Wait, "REPLICAS_LAGGING", true,
-			"Wait before you stop broker 2: replicas on broker 1 are not in sync in 1 partition of topic a.", waitForOne},
+			`Do not stop broker 2 yet: replicas on broker 1 are not in sync in 1 partition of topic "a".`, waitForOne},
 		"already below the minimum": {judge(two, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
-			"Wait before you stop broker 2: 1 partition of topic a already has no leader or too few in-sync replicas.",
+			`Do not stop broker 2 yet: 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Wait until replicas on brokers 1 and 2 are back in sync."},
-		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, "Raise the replication factor of topic a" + accept},
+		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
-			"Raise the replication factor of topic a above its min.insync.replicas" + accept},
+			`Raise the replication factor of topic "a" above its min.insync.replicas` + accept},
 		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
-			notSafe + "1 partition of topic a would go through an unclean election and lose acknowledged records.", waitForOne},
+			notSafe + `1 partition of topic "a" would have an unclean leader election and lose acknowledged records.`, waitForOne},
 		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
 		"a replica is added":          {judge(two, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
 		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
@@ -107,38 +107,38 @@ func TestRulesForTopics(t *testing.T) {
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
 			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
 
-		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + "topic ab.", ""},
+		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + `topic "ab".`, ""},
 		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
 			notSafe + "1,000 groups would be unable to commit.", waitForOne},
 		"an ignored internal topic": {judge(two, replicas(1, 2), ignoreTopics("__*")), Safe, "", false, excepted + "topic __consumer_offsets.", ""},
 		"an ignored broker":         {judge(two, topic("a", "234", "23", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
 		"it had the last replica":   {judge(two, topic("a", "42", "4", 1), ignoreFour), Safe, "", false, excepted + "broker 4.", ""},
 		"it does not make writes work": {judge(two, topic("a", "234", "23", 2), ignoreFour), NotSafe, "WRITES_FAIL", false, writesFail,
-			"Move the replicas of topic a away from the ignored brokers" + accept},
+			`Move the replicas of topic "a" away from the ignored brokers` + accept},
 	})
 }
 
 func TestRulesForHiddenFacts(t *testing.T) {
-	const accept = " To accept the risk, omit --strict, or pass the topics to --ignore-topic if you know their names."
+	const accept = " To accept the risk, drop --strict, or name the hidden topics with --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 	checkRulings(t, map[string]ruling{
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
-			asFarAs + "2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
+			asFarAs + "2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *) and the controller quorum (grant coordsvc DESCRIBE on CLUSTER).", ""},
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
-			unknown + "it could not check 2 topics that ACLs hide, and it could not check the controller quorum.",
+			unknown + "it could not check 2 topics hidden by ACLs, and it could not check the controller quorum.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
-			"Wait before you stop broker 2: broker 1 is still loading coordinator partitions, and coordsvc could not check 2 topics that ACLs hide (grant coordsvc DESCRIBE on TOPIC *).",
+			"Do not stop broker 2 yet: broker 1 is still loading coordinator partitions, and coordsvc could not check 2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *).",
 			"Wait until broker 1 has finished loading."},
 		"a pattern does not probe hidden names": {judge(two, hidden, ignoreTopics("x", "y*")), Safe, "", false,
-			asFarAs + "1 topic that ACLs hide (grant coordsvc DESCRIBE on TOPIC *), and coordsvc ignored 1 topic.", ""},
+			asFarAs + "1 topic hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *), and this check ignored 1 topic.", ""},
 		"a star accepts them": {judge(two, hidden, strict, ignoreTopics("*")), Safe, "", false, excepted + "all user topics.", ""},
 		"only a DENY can hide a topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL, Likely: true}), strict), Safe, "", false,
 			asFarAs + "topics that a DENY ACL may hide (grant coordsvc DESCRIBE on CLUSTER).", ""},
-		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + "min.insync.replicas of topic a (grant more).", ""},
+		"a hidden minimum": {judge(two, topic("a", "12", "12", 0)), Safe, "", false, asFarAs + `min.insync.replicas of topic "a" (grant more).`, ""},
 		"a hidden minimum, strict": {judge(two, topic("a", "12", "12", 0), strict), Unknown, "TOPICS_NOT_SEEN", false,
-			unknown + "it could not check min.insync.replicas of topic a.", "Grant more." + accept},
+			unknown + `it could not check min.insync.replicas of topic "a".`, "Grant more." + accept},
 		"the default of a broker": {judge(two, func(c *cluster) { c.DefaultsNotSeen = wasReset }), Unknown, "TOPICS_NOT_SEEN", true,
 			unknown + "it could not check the default min.insync.replicas of every broker.",
 			askAgain},
@@ -160,21 +160,21 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"it has no vote":    {judge(two, voters("189", "9")), Safe, "", false, safe, ""},
 		"already lost":      {judge(two, voters("189", "89")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controllers 8 and 9 are up and have caught up."},
 		"an ignored voter":  {judge(two, voters("124", "4"), ignoreFour), NotSafe, "NO_MAJORITY", false, tooFew, "Replace the ignored voters" + accept},
-		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the quorum.", ""},
+		"an ignored quorum": {judge(two, voters("12", ""), func(c *cluster) { c.options.IgnoreQuorum = true }), Safe, "", false, excepted + "the controller quorum.", ""},
 		"no request":        {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Safe, "", false, asFarAs + "the controller quorum (no API).", ""},
 		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
 			unknown + "it could not check the controller quorum.", "Check the controllers manually, and then rerun with --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
 			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Give the quorum three voters" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
-			"It is safe to stop controller 9: the quorum keeps its majority.", ""},
+			"It is safe to stop controller 9: the controller quorum will keep its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
 			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer voters at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
-			"Do not stop broker 2 yet, because the controller quorum does not respond, so Kafka may be unable to elect leaders.",
-			"Check that a majority of the controllers is running, and wait until they have elected a leader."},
+			"Do not stop broker 2 yet, because the controller quorum is not responding, so Kafka may be unable to elect leaders.",
+			"Check that a majority of the controllers are running, and wait until they have elected a leader."},
 		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
-			unknown + "it could not check the controller quorum.", "Ask again. If this persists, check the broker and any proxy in front of it."},
+			unknown + "it could not check the controller quorum.", "Try again. If this persists, check the broker and any proxy in front of it."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
 			asFarAs + "whether controller 9 runs (this Kafka version doesn't report when a voter last caught up).", ""},
 	})
@@ -189,7 +189,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 		want    string
 	}{
 		"one topic has one replica": {[]change{topic("a", "2", "2", 1), topic("b", "23", "23", 1)}, fewer},
-		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, "Raise the replication factor of topic a. " + fewer},
+		"it has another effect":     {[]change{topic("a", "2", "2", 1), topic("b", "123", "123", 2)}, `Raise the replication factor of topic "a". ` + fewer},
 		"a broker is ignored":       {[]change{topic("a", "1234", "123", 2), ignoreFour}, fewer},
 		"a voter is ignored":        {[]change{voters("123459", "4"), ignoreFour}, fewer},
 	} {
@@ -198,7 +198,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 }
 
 func TestRuleForChangedPartitions(t *testing.T) {
-	const changed = "the number of partitions of __consumer_offsets has probably changed, so after a restart, consumer groups would lose their offsets."
+	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
 		"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted. " +
@@ -215,7 +215,7 @@ func TestRuleForChangedPartitions(t *testing.T) {
 		"an ignored topic": {judge(two, grown, ignoreTopics("__*")), NotSafe, "PARTITIONS_CHANGED", false, notSafe + changed, advice},
 		"whole":            {newJudge(grown).Whole(nil, nil), Wait, "PARTITIONS_CHANGED", false, "The cluster is not healthy: " + changed, advice},
 		"accepted": {judge(two, grown, func(c *cluster) { c.options.IgnorePartitionCount = true }), Safe, "", false,
-			excepted + "the number of partitions of internal topics.", ""},
+			excepted + "the internal topics' partition count.", ""},
 		"denied, strict":   {judge(two, resize(inspect.Resize{NotSeen: noACL}), strict), Safe, "", false, asFarAs + fact + " (" + noACL.Text + ").", ""},
 		"only for brokers": {judge(two, resize(inspect.Resize{NotSeen: inspect.Cause{Text: "no ACL helps"}})), Safe, "", false, safe, ""},
 		"no response": {judge(two, resize(inspect.Resize{NotSeen: wasReset})), Unknown, "TOPICS_NOT_SEEN", true, unknown + "it could not check " + fact + ".",
@@ -230,12 +230,12 @@ func TestWhole(t *testing.T) {
 		"too few replicas are no damage": {whole(topic("a", "2", "2", 2), func(c *cluster) { c.options.Cluster = "prod" }), Safe, "", false,
 			"Cluster prod is healthy: all 3 brokers are up, and all replicas are in sync.", ""},
 		"under-replicated": {whole(topic("a", "231", "31", 1)), Wait, "REPLICAS_LAGGING", true,
-			notWhole + "replicas on broker 2 are not in sync in 1 partition of topic a.", "Wait until replicas on broker 2 are back in sync."},
+			notWhole + `replicas on broker 2 are not in sync in 1 partition of topic "a".`, "Wait until replicas on broker 2 are back in sync."},
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
-			notWhole + "broker 4 is not running, and 1 partition of topic a already has no leader or too few in-sync replicas.",
+			notWhole + `broker 4 is not running, and 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
 				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
-		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy as far as coordsvc can tell: coordsvc ignored broker 4.", ""},
+		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
@@ -288,8 +288,8 @@ func TestPatternsDoNotRevealNames(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
-		"Broker 1 is the active controller. Restart it last, so that this role moves only once.",
-		"Kafka doesn't report the rack of controllers 8 and 9. If a controller is in this rack, add its id to the command.",
+		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
+		"Kafka doesn't report racks for controllers. If controller 8 or 9 is also in this rack, add its id and run the check again.",
 		"Broker 3 is running, but --ignore-broker excludes it from the check.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)

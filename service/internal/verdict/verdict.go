@@ -141,11 +141,7 @@ func (s *Stop) report(rules []rule) *Report {
 		r.Cause = r.safeCause()
 	}
 	r.Warnings = s.warnings(r.Verdict)
-	separator := ": "
-	if r.Verdict == Unknown {
-		separator = ", because "
-	}
-	r.Message = r.answer(s.clusterName()) + separator + r.Cause + "."
+	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
 	return r
 }
 
@@ -194,12 +190,18 @@ func join(reasons []Reason, separator string, textOf func(Reason) string) string
 	return strings.Join(texts, separator)
 }
 
-// proviso follows the word "safe" or "healthy" if it rests on less than all facts.
-func (r *Report) proviso() string {
-	if r.limits() != "" {
-		return " as far as coordsvc can tell"
+// separator returns the text between the answer and its cause.
+func (r *Report) separator() string {
+	switch {
+	case r.Verdict == Unknown:
+		return ", because "
+	case r.Verdict == Safe && r.NotChecked != nil:
+		return " as far as coordsvc can tell: "
+	case r.Verdict == Safe && r.limits() != "":
+		return ", but "
+	default:
+		return ": "
 	}
-	return ""
 }
 
 // limits says what a good verdict leaves out, or returns "".
@@ -208,10 +210,18 @@ func (r *Report) limits() string {
 	if r.NotChecked != nil {
 		clauses = append(clauses, notCheckedClause(r.NotChecked))
 	}
-	if ignored := r.Ignored.String(); ignored != "" {
-		clauses = append(clauses, "coordsvc ignored "+ignored)
+	if ignored := r.ignoredClause(); ignored != "" {
+		clauses = append(clauses, ignored)
 	}
 	return strings.Join(clauses, ", and ")
+}
+
+// ignoredClause says what the --ignore flags have excluded, or returns "".
+func (r *Report) ignoredClause() string {
+	if ignored := r.Ignored.String(); ignored != "" {
+		return "this check ignored " + ignored
+	}
+	return ""
 }
 
 func (r *Report) wholeCause() string {
@@ -230,7 +240,7 @@ func (r *Report) safeCause() string {
 	case r.limits() != "":
 		return r.limits()
 	case r.Brokers == nil:
-		return "the quorum keeps its majority"
+		return "the controller quorum will keep its majority"
 	case moving != nil:
 		return moving.String() + " will move to another coordinator"
 	case slices.ContainsFunc(r.facts.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }):

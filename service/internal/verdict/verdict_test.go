@@ -156,7 +156,7 @@ func TestRules(t *testing.T) {
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
 			"It is not safe to stop broker 2: no broker would remain.", "Start another broker first."},
 		"lag and load": {judge(two, inSync(0, 1, 2), minInSync(1), oneLoads), Wait, "REPLICAS_LAGGING LOADING", true,
-			"Wait before you stop broker 2: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading coordinator partitions.",
+			"Do not stop broker 2 yet: replicas on broker 3 are not in sync in 1 partition of topic __consumer_offsets, and broker 1 is still loading coordinator partitions.",
 			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has finished loading."},
 		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
@@ -181,7 +181,7 @@ func TestRules(t *testing.T) {
 			c.view.Gaps = []inspect.Gap{{Kind: "NEW", Fact: "the racks", Cause: inspect.Cause{Text: "upgrade Kafka"}}}
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
 		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
-			"Wait before you stop broker 2: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
+			"Do not stop broker 2 yet: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
 			"Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync. To go on without broker 3, add --ignore-broker 3; its partitions then stay offline or under-replicated."},
 		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
@@ -193,8 +193,8 @@ func TestRules(t *testing.T) {
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Add the missing listener to broker 3, or point coordsvc at a listener that every broker has."},
 		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
-			unknown + "the partitions of __consumer_offsets are not visible.",
-			"Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each internal topic, even if it does not exist yet."},
+			unknown + "coordsvc can't read the metadata of __consumer_offsets.",
+			"Grant coordsvc DESCRIBE and DESCRIBE_CONFIGS on each internal topic, including those that don't exist yet."},
 		"hidden setting": {judge(two, minInSync(0), notSeen(inspect.GapMinInSync)), Unknown, "MIN_IN_SYNC_NOT_SEEN", false,
 			unknown + "coordsvc can't read min.insync.replicas for __consumer_offsets.",
 			"Grant coordsvc DESCRIBE_CONFIGS on each internal topic."},

@@ -14,10 +14,10 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
 	if known && s.stops(active) && verdict == Safe { // after another verdict, this advice would hide the action
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
-		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that this role moves only once.")
+		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
-		list = append(list, "Kafka doesn't report the rack of "+english.Nodes(others, others)+". If a controller is in this rack, add its id to the command.")
+		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is also in this rack, add its id and run the check again.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it lacks", " are running, they lack")+" the listener that coordsvc uses, and waiting will not help.")
@@ -78,7 +78,7 @@ func (s *Stop) oneReplicaWarnings() []string {
 	if t.partitions == 0 {
 		return nil
 	}
-	return []string{t.String() + english.Form(t.partitions, " has", " have") + " only one replica, so stopping a single broker leaves clients without a coordinator. " +
+	return []string{t.String() + english.Form(t.partitions, " has", " have") + " only one replica, so some clients lose their coordinator whenever a broker stops. " +
 		partitions.OneReplicaAdvice}
 }
 
