@@ -20,6 +20,8 @@ func describe(m *coordsvcv1.Explanation, t kafkawire.KeyType, key string, e *ins
 	problems := problemsOf(t, d)
 	switch {
 	case e.Finding == inspect.TopicCannotBeCreated: // this is why no key exists
+	case !d.Exists && e.Finding == inspect.PartitionsChanged: // the key may exist in another partition
+		m.Message += fmt.Sprintf(" Broker %d has no record of this %s.", e.Found.NodeID, keyNoun(t))
 	case !d.Exists:
 		describeAbsence(m, t, name, e)
 	case problems == nil:

@@ -82,7 +82,7 @@ func unreachableWords(name string, e *inspect.Explanation) (message, advice stri
 	b, evidence := e.Coordinator, e.Topic.Evidence
 	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
 	if !b.Fails() {
-		return coordinates + ", but coordsvc could not check it: " + b.Cause + ".", b.Advice
+		return coordinates + ", but coordsvc could not check that broker: " + b.Cause + ".", b.Advice
 	}
 	message = coordinates + ", but " + failureOf(b) + "."
 	if evidence.Frozen {
@@ -126,13 +126,13 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.Found.Err != nil:
 		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
-		message = fmt.Sprintf("broker %d accepts requests for %s, although", node, name)
+		message = fmt.Sprintf("broker %d acts as the coordinator of %s, although", node, name)
 	case e.AtCoordinator == inspect.NotServing:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, which rejects its requests, although", name, node)
 	default:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" the id hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
+	message += fmt.Sprintf(" with the current partition count it should be broker %d. This usually means that partitions were added to %s after the brokers started. If so, %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
 	return message, strings.Join([]string{partitions.ResizeDoubt, "Otherwise, don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }

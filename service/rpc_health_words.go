@@ -103,7 +103,11 @@ func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advic
 	if blocking.Without(t.Evidence.In(partitions.BrokerDown)) == nil {
 		state = " down"
 	}
-	problem = "Commits time out because " + english.Brokers(blocking) + english.Form(len(blocking), " is", " are") + state + " but still in the ISR."
+	writes := "Commits"
+	if t.KeyType == kafkawire.KeyTypeShare {
+		writes = "Acknowledgments"
+	}
+	problem = writes + " time out because " + english.Brokers(blocking) + english.Form(len(blocking), " is", " are") + state + " but still in the ISR."
 	if t.Evidence.Frozen {
 		return problem + " " + english.Capitalized(t.Evidence.FrozenClause()) + ", so Kafka can't shrink the ISR.", outageAction(t.Evidence)
 	}

@@ -180,3 +180,23 @@ func TestLookupWarnsIfOnlyACutOffBrokerIsLeft(t *testing.T) {
 		require.Contains(t, resp.GetWarning(), "they come from the broker at broker-2:9092, which another broker no longer lists")
 	})
 }
+
+// In a large cluster, pings don't fetch the broker list, so only discovery can notice a broker that is cut off.
+func TestLargeClusterAvoidsACutOffBroker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var fenced atomic.Bool
+		layout := fenceTwo(&fenced)
+		layout.Brokers = 150
+		s := newLink(t, layout, time.Millisecond).service(t)
+		sources := func() (seen []string) {
+			time.Sleep(10 * time.Second) // the limit in the README
+			for range 2 * layout.Brokers {
+				seen = append(seen, lookUpKey(t, s).GetResult().GetAnsweredBy())
+			}
+			return seen
+		}
+		require.Contains(t, sources(), brokerAddr(2))
+		fenced.Store(true)
+		require.NotContains(t, sources(), brokerAddr(2))
+	})
+}

@@ -28,7 +28,7 @@ func (brokersCmd) Help() string {
     coordsvc brokers
     coordsvc brokers --kafka-brokers kafka-1.example:9092 -o json
 
-If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service.
+If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. A broker is "unusable" if the TLS handshake, the login or the version negotiation fails, although it may work for other clients.
 
 Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -120,7 +120,7 @@ func printBrokers(w io.Writer, list []*coordsvcv1.Broker) error {
 	rack("RACK")
 	fmt.Fprintln(table, "FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
 	for _, b := range list {
-		printf(table, "%s\t%s\t%s\t", nodeText(b), addressText(b), stateTexts[b.GetState()])
+		printf(table, "%s\t%s\t%s\t", nodeText(b), addressText(b), stateText(b))
 		rack(b.GetRack())
 		printf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
 			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), lastErrorText(b.GetLastError()))
@@ -132,7 +132,21 @@ var stateTexts = map[coordsvcv1.BrokerState]string{
 	coordsvcv1.BrokerState_BROKER_STATE_UNTRIED: "untried",
 	coordsvcv1.BrokerState_BROKER_STATE_UP:      "up",
 	coordsvcv1.BrokerState_BROKER_STATE_SUSPECT: "suspect",
-	coordsvcv1.BrokerState_BROKER_STATE_DOWN:    "down",
+}
+
+func stateText(b *coordsvcv1.Broker) string {
+	if b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
+		return notConnectedText(b.GetLastError())
+	}
+	return stateTexts[b.GetState()]
+}
+
+// notConnectedText doesn't call a broker or a cluster "down" if only coordsvc's handshake with it fails.
+func notConnectedText(last *coordsvcv1.BrokerError) string {
+	if last.GetHandshakeFailed() {
+		return "unusable"
+	}
+	return "down"
 }
 
 // none is the text of an empty cell.

@@ -487,3 +487,18 @@ func TestServeIsSeen(t *testing.T) {
 	require.Equal(t, exitOK, b.end(t), b.err.String())
 	require.Less(t, time.Since(began), 8*time.Second)
 }
+
+// The broker works for other clients, so "down" would be a false alarm.
+func TestBrokerThatRefusesTheLoginIsNotCalledDown(t *testing.T) {
+	t.Parallel()
+	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
+	stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ops": "hunter2"}})
+	password := filepath.Join(t.TempDir(), "password")
+	require.NoError(t, os.WriteFile(password, []byte("wrong"), 0o600))
+	for _, command := range []string{"brokers", "clusters"} {
+		got := coordsvc(t, command, "--kafka-brokers", stub.Addr(),
+			"--kafka-sasl-mechanism", "PLAIN", "--kafka-sasl-username", "ops", "--kafka-sasl-password-file", password)
+		require.Equal(t, exitUnreachable, got.code, got.err)
+		require.Regexp(t, ` unusable .*SASL_AUTHENTICATION_FAILED`, got.out)
+	}
+}

@@ -164,7 +164,7 @@ func printClusters(w io.Writer, list *coordsvcv1.ListClustersResponse) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "CLUSTER\tSTATE\tID\tLAST ERROR")
 	for _, cluster := range list.GetClusters() {
-		state := "down"
+		state := notConnectedText(cluster.GetLastError())
 		if cluster.GetReachable() {
 			state = "up"
 		}

@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "although the id hashes to a partition that broker 2 leads", "if a proxy adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "although with the current partition count it should be broker 2", "if a proxy adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "sent a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "sent a heartbeat to the controller moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -200,7 +200,7 @@ Start broker 1.
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether node 4 hosts replicas", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 also hosts topics", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},

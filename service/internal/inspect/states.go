@@ -77,7 +77,7 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 			symptom = "the connection to the broker failed (" + cause + ")"
 		}
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: symptom + ", although it sent a heartbeat moments ago. Either it has just crashed, or coordsvc can't reach it",
+			State: partitions.BrokerNotChecked, Cause: symptom + ". It sent a heartbeat to the controller moments ago, so either it has just crashed or coordsvc can't reach it",
 			Advice: "Try again in a few seconds. If this persists, check the log of " + english.Brokers([]int32{node}) + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):

@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether node "+english.Or(observers)+" hosts replicas or is only a controller", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+english.Form(len(observers), " also hosts", " also host")+" topics as a broker", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts

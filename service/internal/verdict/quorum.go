@@ -105,7 +105,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := "the quorum can't lose another voter, and coordsvc can't tell whether controller " + english.Or(unnamed) + " is in this rack"
+	message := english.Nodes(unnamed, unnamed) + " might also be in this rack, and stopping one more controller would break the quorum"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}
