@@ -131,6 +131,9 @@ func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.
 	if problem == "" {
 		return
 	}
+	if e.Partition.OnFailedDisk != nil {
+		m.Message += " However, this coordinator's partition " + e.Topic.Names([]int32{e.Partition.Index}) + " has an offline replica."
+	}
 	if e.SettingsNotSeen == nil || e.Partition.OnFailedDisk != nil { // its sentence names ZooKeeper
 		m.Message += " " + problem
 	}

@@ -21,7 +21,7 @@ func describe(m *coordsvcv1.Explanation, t kafkawire.KeyType, key string, e *ins
 	switch {
 	case e.Finding == inspect.TopicCannotBeCreated: // this is why no key exists
 	case !d.Exists && e.Finding == inspect.PartitionsChanged: // the key may exist in another partition
-		m.Message += fmt.Sprintf(" Broker %d has no record of this %s.", e.Found.NodeID, keyNoun(t))
+		m.Message += fmt.Sprintf(" Broker %d has no state for this %s. Either the %[2]s doesn't exist, or its state was lost in an earlier restart.", e.Found.NodeID, keyNoun(t))
 	case !d.Exists:
 		describeAbsence(m, t, name, e)
 	case problems == nil:

@@ -29,7 +29,7 @@ func TestExplanationTexts(t *testing.T) {
 		"no leader": {inspect.Explanation{Finding: inspect.NoLeader, Topic: group, Partition: dead, Found: at(-1, kafkawire.ErrCoordinatorNotAvailable)},
 			`Group "billing's" has no coordinator, because its __consumer_offsets partition has no leader. Broker 2 has the only in-sync replica and is down.`, "Start broker 2.", ""},
 		"group not allowed": {inspect.Explanation{Finding: inspect.NotAllowed, MissingACL: inspect.KeyACL(kafkawire.KeyTypeGroup, "billing's")},
-			`Kafka does not allow coordsvc to see group "billing's".`, `Grant DESCRIBE on GROUP "billing's" to coordsvc's principal.`,
+			`coordsvc is not authorized to describe group "billing's".`, `Grant DESCRIBE on GROUP "billing's" to coordsvc's principal.`,
 			`kafka-acls.sh --bootstrap-server kafka-1.example:9092 --add --allow-principal User:coordsvc --operation Describe --group 'billing'\''s'`},
 		"topic cannot be created": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 1},
 			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 1.",
@@ -43,10 +43,10 @@ func TestExplanationTexts(t *testing.T) {
 				"because the topic keeps its number of replicas.", ""},
 		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
 			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
-			`Broker 2 coordinates group "billing's", but coordsvc could not check that broker: unknown broker.`, "Turn discovery on.", ""},
+			`Broker 2 coordinates group "billing's", but coordsvc could not check its health: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
 			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 3}, InSync: []int32{1}}},
-			`Broker 1 coordinates group "billing's", but cannot store its offsets. The coordinator partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
+			`Broker 1 coordinates group "billing's", but cannot store its offsets. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
 			"Wait until broker 3 is back in sync.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestEveryFindingHasWords(t *testing.T) {
 			Finding: finding, Topic: &inspect.Topic{Evidence: new(partitions.Evidence), Name: "__transaction_state", MinInSync: 2}, Partition: p, Found: &inspect.Found{},
 			Coordinator: partitions.Broker{State: partitions.BrokerSilent},
 		})
-		require.Regexp(t, `^[A-Z_].*\.$`, got.GetMessage(), finding)
+		require.Regexp(t, `^([A-Z_]|coordsvc).*\.$`, got.GetMessage(), finding)
 		require.Equal(t, finding == inspect.Serving, got.GetAdvice() == "", finding)
 		require.Equal(t, finding == inspect.Serving, got.GetCause() == "", finding)
 		require.NotContains(t, got.GetCause(), `"tx"`, finding)

@@ -22,7 +22,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return "the brokers have just started and do not know the cluster yet.",
 			"Try again in a few seconds. If this persists, check that the cluster has a controller."
 	case inspect.NotAllowed:
-		return fmt.Sprintf("Kafka does not allow coordsvc to see %s.", name), ""
+		return fmt.Sprintf("coordsvc is not authorized to describe %s.", name), ""
 	case inspect.TopicCannotBeCreated:
 		setting := inspect.FactorSetting(t)
 		cause := fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d", topic, e.Factor, setting, e.Brokers)
@@ -38,7 +38,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
 				"Start a client with this id. If one is already running, let coordsvc describe the topic."
 		}
-		return fmt.Sprintf("Kafka has not created %s yet. It creates this topic when the first client needs it.", topic),
+		return fmt.Sprintf("Kafka has not created %s yet. The topic is created when a client first uses it.", topic),
 			"Start " + firstClient(t) + ". If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
@@ -82,7 +82,7 @@ func unreachableWords(name string, e *inspect.Explanation) (message, advice stri
 	b, evidence := e.Coordinator, e.Topic.Evidence
 	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
 	if !b.Fails() {
-		return coordinates + ", but coordsvc could not check that broker: " + b.Cause + ".", b.Advice
+		return coordinates + ", but coordsvc could not check its health: " + b.Cause + ".", b.Advice
 	}
 	message = coordinates + ", but " + failureOf(b) + "."
 	if evidence.Frozen {
@@ -126,13 +126,13 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.Found.Err != nil:
 		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
-		message = fmt.Sprintf("broker %d acts as the coordinator of %s, although", node, name)
+		message = fmt.Sprintf("broker %d is acting as the coordinator of %s, but", node, name)
 	case e.AtCoordinator == inspect.NotServing:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, which rejects its requests, although", name, node)
 	default:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" with the current partition count it should be broker %d. This usually means that partitions were added to %s after the brokers started. If so, %s.",
+	message += fmt.Sprintf(" the id now hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
 	return message, strings.Join([]string{partitions.ResizeDoubt, "Otherwise, don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
 }
@@ -183,7 +183,7 @@ func stored(t kafkawire.KeyType) string {
 	case kafkawire.KeyTypeTransaction:
 		return "transactions"
 	case kafkawire.KeyTypeShare:
-		return "acknowledgments"
+		return "state"
 	default:
 		return "offsets"
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // lockoutWarning follows the advice to grant an ACL for all resources of a type.
-const lockoutWarning = ", unless the brokers have allow.everyone.if.no.acl.found=true: an ACL for * then locks other clients out"
+const lockoutWarning = ", unless the brokers have allow.everyone.if.no.acl.found=true, because an ACL for * would then lock out other clients"
 
 // gapsToProto returns the fields gaps and not_seen of a response.
 func (a *adviser) gapsToProto(gaps []inspect.Gap) (list []*coordsvcv1.Gap, notSeen []string) {

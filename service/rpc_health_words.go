@@ -97,7 +97,7 @@ func bringBack(nodes []int32, e *partitions.Evidence) string {
 func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advice string) {
 	blocking := p.Blocking(t.Evidence)
 	if blocking == nil {
-		return fmt.Sprintf("The coordinator partition has only %s, but min.insync.replicas requires %d.", english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
+		return fmt.Sprintf("The %s partition has only %s, but min.insync.replicas requires %d.", t.Name, english.Count(len(p.InSync), "in-sync replica"), p.Required(t.MinInSync)), tooFewAdvice(t, p)
 	}
 	state := " not responding"
 	if blocking.Without(t.Evidence.In(partitions.BrokerDown)) == nil {
@@ -105,7 +105,7 @@ func commitsFailWords(t *inspect.Topic, p *partitions.Partition) (problem, advic
 	}
 	writes := "Commits"
 	if t.KeyType == kafkawire.KeyTypeShare {
-		writes = "Acknowledgments"
+		writes = "Writes"
 	}
 	problem = writes + " time out because " + english.Brokers(blocking) + english.Form(len(blocking), " is", " are") + state + " but still in the ISR."
 	if t.Evidence.Frozen {
@@ -119,7 +119,7 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 	silent := p.SilentFollowers(e)
 	switch {
 	case e.Frozen:
-		return english.Capitalized(e.FrozenClause()) + ", so commits will fail as soon as one in-sync replica goes down.", outageAction(e)
+		return english.Capitalized(e.FrozenClause()) + ", so Kafka can't shrink the ISR. If any in-sync replica goes down, commits will time out.", outageAction(e)
 	case silent != nil:
 		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc, so commits may stall until Kafka drops it.",
 			cmp.Or(bringBack(silent, e), partitions.SilentAdvice(silent))

@@ -74,7 +74,7 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 		advice += " This lets the principal act as a broker and read every topic. To look up a share group, use the key type GROUP instead."
 	}
 	if a.principal == "User:ANONYMOUS" {
-		advice += " Note that this applies to every unauthenticated client."
+		advice += " Be aware that this ACL applies to every unauthenticated client, not just coordsvc."
 	}
 	if a.server == "" {
 		return advice + " The brokers offer no API for ACLs, so use the tool that manages their permissions.", ""

@@ -83,7 +83,7 @@ func TestNoAdviceToGrantWhatMetadataShows(t *testing.T) {
 			require.NoError(t, err)
 			notSeen := strings.Join(verdict.GetNotSeen(), "\n")
 			for _, action := range []string{"list its groups", "list its log directories", "list reassignments"} {
-				require.Equal(t, granted != 0, strings.Contains(notSeen, "the broker refuses to "+action+", although coordsvc has DESCRIBE on CLUSTER"), notSeen)
+				require.Equal(t, granted != 0, strings.Contains(notSeen, "the broker denied the request to "+action+", although coordsvc has DESCRIBE on CLUSTER"), notSeen)
 			}
 			require.Equal(t, granted == 0, strings.Contains(notSeen, "grant coordsvc DESCRIBE on CLUSTER"), notSeen)
 
@@ -154,7 +154,7 @@ func TestRespondingBrokerIsNotSilent(t *testing.T) {
 				require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), c.want)
 				require.NotRegexp(t, `no response|not respond|LEADER_SILENT`, verdict.String())
 				if name == "invalid probe" {
-					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but coordsvc could not check that broker: kafkawire: cannot decode")
+					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but coordsvc could not check its health: kafkawire: cannot decode")
 				}
 			})
 		})

@@ -39,7 +39,7 @@ func printHints(w io.Writer, keys []askedKey) {
 func keyHints(keys []askedKey) []string {
 	var hints []string
 	if slices.ContainsFunc(keys, func(k askedKey) bool { return k.key == "" }) {
-		hints = append(hints, "one of the names is empty; is a shell variable unset?")
+		hints = append(hints, "one of the keys is empty; is a shell variable unset?")
 	}
 	for _, id := range coordinatorIDs(keys) {
 		hints = append(hints, coordinatorIDHint(id))

@@ -19,11 +19,11 @@ orders          purchases       1          2               2               0    
 `
 
 func TestKeyWarning(t *testing.T) {
-	const table = "; coordsvc treats it as a single name, so put each name in its own argument or line"
+	const table = "; coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	for in, want := range map[string]string{
 		"orders\npayments\n":      "",
 		"my group\n  \n":          `line 2 of standard input: "  " has a blank at its start or end; coordsvc looks up the keys as they are; remove the blank if the key does not have it`,
-		"a\nb \nc\nd\t\n":         `line 4 of standard input: "d\t" looks like several values` + table,
+		"a\nb \nc\nd\t\n":         `line 4 of standard input: "d\t" looks like a list` + table,
 		"a \n b\nc\n":             `line 1 of standard input: "a " has a blank at its start or end (and 1 more); coordsvc looks up the keys as they are; remove the blank if the key does not have it`,
 		"GROUP\norders\n":         `line 1 of standard input: "GROUP" looks like a header` + table,
 		"Group ID\norders\n":      `line 1 of standard input: "Group ID" looks like a header` + table,
@@ -33,9 +33,9 @@ func TestKeyWarning(t *testing.T) {
 		"group of Ann\norders\n":  "",
 		"group\n":                 "",
 		"orders\ngroup\n":         "",
-		"group_id,lag\norders,4":  `line 1 of standard input: "group_id,lag" looks like several values (and 1 more)` + table,
+		"group_id,lag\norders,4":  `line 1 of standard input: "group_id,lag" looks like a list (and 1 more)` + table,
 		"\"orders\"\n\"billing\"": `line 1 of standard input: "\"orders\"" has quotes (and 1 more); coordsvc looks up the keys as they are; remove the quotes if the key does not have them`,
-		described:                 `line 2 of standard input: "GROUP           TOPIC           PARTITION  CURRENT-OFFSET  L…" looks like several values (and 2 more)` + table,
+		described:                 `line 2 of standard input: "GROUP           TOPIC           PARTITION  CURRENT-OFFSET  L…" looks like a list (and 2 more)` + table,
 		"a\rb\rc":                 `line 1 of standard input: "a\rb\rc" has a carriage return; coordsvc looks up the keys as they are; end the lines with a line feed`,
 		"a\x00b\x00\n":            `line 1 of standard input: "a\x00b\x00" has a zero byte, as in UTF-16; coordsvc looks up the keys as they are; save the list as UTF-8`,
 	} {
@@ -43,7 +43,7 @@ func TestKeyWarning(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, keyWarning(keys), in)
 	}
-	require.Equal(t, `"orders,payments" looks like several values`, strings.SplitN(keyWarning([]askedKey{{key: "orders,payments"}}), ";", 2)[0])
+	require.Equal(t, `"orders,payments" looks like a list`, strings.SplitN(keyWarning([]askedKey{{key: "orders,payments"}}), ";", 2)[0])
 	require.Empty(t, keyWarning([]askedKey{{key: "group"}, {key: "orders"}}), "an argument is never a header")
 	require.Empty(t, keyWarning([]askedKey{{key: "#orders"}}), "an argument is never a comment")
 }

@@ -37,8 +37,8 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain after stopping brokers 1, 2 and 3. Keep at least one broker running", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
 		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
-		{"explain orders,payments", "SERVING", exitOK, "looks like several values", "looks like several values"},
-		{"lookup orders,payments", "found", exitOK, "looks like several values", "looks like several values"},
+		{"explain orders,payments", "SERVING", exitOK, "looks like a list", "looks like a list"},
+		{"lookup orders,payments", "found", exitOK, "looks like a list", "looks like a list"},
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
 	},
 	"prod-eu": {
@@ -72,11 +72,11 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "although with the current partition count it should be broker 2", "if a proxy adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but the id now hashes to a partition that broker 2 leads", "A proxy that adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"explain billing-daily", "SERVING", exitOK, "commits will fail as soon as one in-sync replica goes down", "commits will fail as soon as one in-sync replica goes down"},
+		{"explain billing-daily", "SERVING", exitOK, "If any in-sync replica goes down, commits will time out", "If any in-sync replica goes down, commits will time out"},
 	},
 	"hidden-topic": {
 		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic hidden by ACLs", "--topic '*'"},
@@ -97,8 +97,8 @@ var scenes = map[string][]sceneRow{
 	"one-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `Cluster coordsvc-demo is not healthy, because broker 1 is down.
   - 162 partitions of 4 topics are under-replicated, with broker 1 out of the ISR.
-  - The controller quorum has only 2 of its 3 voters.
-Start broker 1. To go on without it, add --ignore-broker 1; its partitions then stay under-replicated.
+  - Only 2 of the 3 quorum voters are available.
+Start broker 1. To proceed without it, add --ignore-broker 1. The affected partitions will then stay under-replicated.
 
 If broker 1 is permanently lost, replace the broker as described at https://`, "is not healthy"},
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
@@ -119,16 +119,16 @@ Start broker 1.
 		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
 	},
 	"refused-quorum": {
-		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "refuses to describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "denied the request to describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
 	},
 	"no-quorum-api": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy as far as coordsvc can tell", ""},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy, but coordsvc could not check everything", ""},
 		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers don't support DescribeQuorum", ""},
 		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "rerun with --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "sent a heartbeat to the controller moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller got a heartbeat from it moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -152,7 +152,7 @@ Start broker 1.
 	"old-single": {
 		{"explain orders", "COMMITS_FAIL", exitFailed, "has only 1 in-sync replica, but min.insync.replicas requires 2", "has only 1 in-sync replica, but min.insync.replicas requires 2"},
 		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "above their min.insync.replicas", "is not healthy"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "higher than min.insync.replicas", "is not healthy"},
 	},
 	"no-address": {
 		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
@@ -167,7 +167,7 @@ Start broker 1.
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
 		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 is rejecting requests for a partition that it leads", "The keys in 3 partitions are not served"},
 		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "hash to __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
-		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "Waiting alone won't fix this", "WAIT before you stop broker 3"},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "fix the cause and restart the broker", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {
 		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
@@ -196,11 +196,11 @@ Start broker 1.
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
-		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Add the missing listener to broker 4", "Add the missing listener"},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Configure broker 4 with the listener", "Configure broker 4 with the listener"},
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 also hosts topics", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 also runs as a broker", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},
@@ -212,7 +212,7 @@ Start broker 1.
 	},
 	"new-disk": {
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "remove-controller", ""},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Add controller 9 back to the quorum", "remove-controller"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Remove controller 9 from the quorum and add it again", "remove-controller"},
 	},
 	"gone": {
 		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},

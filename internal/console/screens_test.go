@@ -25,7 +25,7 @@ func TestScreens(t *testing.T) {
 			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
 			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
-		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "The controller quorum has only 2 of its 3 voters.",
+		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "Only 2 of the 3 quorum voters are available.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
@@ -39,7 +39,7 @@ func TestScreens(t *testing.T) {
 			"3 of 6 groups have no known coordinator · outage", "Failed: 3 keys", "Broker 1: 2 keys", "Broker 3: 1 key",
 			"2 groups have no coordinator. Broker 2 has the only in-sync replica and is down. Start broker 2. COORDINATOR_NOT_AVAILABLE billing-daily none 43",
 			"not allowed to see 1 group", "--operation Describe --group audit-trail",
-			"1 group cannot commit. The coordinator partition has only 1 in-sync replica, but min.insync.replicas requires 2. Start broker 2.",
+			"1 group cannot commit. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Start broker 2.",
 			"2 groups do not exist.", "checkout 1 kafka-1.outage.example:9093 18 Does not exist orders 3"},
 		"lookup?cluster=prod-us" + keys("audit-a1 audit-a2 audit-a3 audit-a4 audit-a5 audit-a6"): {"allow.everyone.if.no.acl.found=true", "that start with audit-:", "--group audit- --resource-pattern-type prefixed"},
 		"lookup?cluster=prod-us" + keys("audit1 audit2 audit3 audit4 audit5 audit6"):             {"cover 5 of these keys", "--group audit4", "--group audit5 Copy"},
@@ -47,7 +47,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=prod-eu&keys=orders&keys=billing-daily":       {"All 2 groups have a coordinator, but 1 has a problem"},
 		"Lookup/?cluster=STAGING&key_type=transaction&key=-a&key=b;c": {"All 2 transactional ids", "coordsvc lookup --cluster staging --type transaction --read-only --server " + c.site.URL + " -- -a 'b;c'"},
 		"lookup?cluster=staging&keys=%23old":                          {"1 key looks like a comment"},
-		"lookup?cluster=staging&keys=a,b":                             {"1 key looks like several values"},
+		"lookup?cluster=staging&keys=a,b":                             {"1 key looks like a list"},
 		"lookup?cluster=empty&keys=a":                                 {"a has no coordinator yet", "Kafka has not created __consumer_offsets yet"},
 
 		"explain?cluster=outage&key=billing-daily": {
@@ -63,13 +63,13 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=prod-eu&sort=Groups": {
 			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share would be 795.",
 			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition An even share: 795 groups and 180 transactional ids per broker",
-			"52 groups cannot commit. __consumer_offsets-43: The coordinator partition has only 1 in-sync replica, but min.insync.replicas requires 2."},
+			"52 groups cannot commit. __consumer_offsets-43: The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2."},
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 has been down since", "Until it is back, don't stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
 		"brokers?cluster=outage":  {"have no coordinator. __consumer_offsets-43: Broker 2 has the only in-sync replica and is down. Start broker 2."},
 		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 has been down", "If you removed it on purpose"},
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count the groups on every broker", "Stop broker 1: Unknown", "Not checked 2", "coordsvc could not check broker 2.",
-			"Could not check: groups of broker 2; transactional ids of broker 2 Why The broker refuses connections"},
+			"Could not check: groups of broker 2; transactional ids of broker 2 Why Broker 2 is refusing connections"},
 		"brokers?cluster=empty":  {"The cluster has no groups yet."},
 		"brokers?cluster=hidden": {"could not count the groups", "Up 1", "unknown Stop broker 1: Unknown"},
 
@@ -84,7 +84,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (offline)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 works", "refuses connections"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 works", "is refusing connections"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",
 			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 

@@ -19,7 +19,7 @@ type Warning struct {
 }
 
 const (
-	onlyKeys = "coordsvc treats it as a single name, so put each name in its own argument or line"
+	onlyKeys = "coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	asIs     = "coordsvc looks up the keys as they are; "
 )
 
@@ -32,7 +32,7 @@ type oddity struct {
 var oddities = []oddity{
 	{containsAny("\x00"), "has a zero byte, as in UTF-16", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
-	{isRow, "looks like several values", onlyKeys},
+	{isRow, "looks like a list", onlyKeys},
 	{hasBlankEnd, "has a blank at its start or end", asIs + "remove the blank if the key does not have it"},
 	{HasInvisible, "has an invisible character", asIs + "remove the character if the key does not have it"},
 	{isQuoted, "has quotes", asIs + "remove the quotes if the key does not have them"},

@@ -62,7 +62,7 @@ var noPermissionsShown = Cause{Text: "they do not offer DescribeAcls, and Metada
 // the user to grant that permission, unless the view shows that coordsvc already has it.
 func (view *View) refusal(action string) Cause {
 	if view.SeesAllGroups {
-		return Cause{Text: "the broker refuses to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
+		return Cause{Text: "the broker denied the request to " + action + ", although coordsvc has " + describeCluster.Permission(false)}
 	}
 	return missing(describeCluster)
 }

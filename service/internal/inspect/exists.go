@@ -20,7 +20,7 @@ type seen [kafkawire.KeyTypeShare + 1]atomic.Bool
 type Absence struct {
 	// Hidden means that the topic may exist, although coordsvc can neither see it nor find a coordinator.
 	Hidden bool
-	// Denied has the keys that Kafka does not allow coordsvc to see. It is filled only if Hidden is true.
+	// Denied has the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
 }
 

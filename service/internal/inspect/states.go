@@ -70,15 +70,16 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 	refuses := contact.Unanswered && errors.Is(contact.DialError.Err(), syscall.ECONNREFUSED)
 	switch {
 	case e.Current.Has(node):
-		symptom := "the broker is not responding"
+		name := english.Brokers([]int32{node})
+		symptom := name + " is not responding"
 		if refuses {
-			symptom = "the broker refuses connections"
+			symptom = name + " is refusing connections"
 		} else if dialFailed {
-			symptom = "the connection to the broker failed (" + cause + ")"
+			symptom = name + " is unreachable (" + cause + ")"
 		}
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: symptom + ". It sent a heartbeat to the controller moments ago, so either it has just crashed or coordsvc can't reach it",
-			Advice: "Try again in a few seconds. If this persists, check the log of " + english.Brokers([]int32{node}) + " and any firewall or tunnel in front of it.",
+			State: partitions.BrokerNotChecked, Cause: symptom + ". The controller got a heartbeat from it moments ago, so either the broker has just crashed or there is a network problem on coordsvc's side",
+			Advice: "Try again in a few seconds. If this persists, check the log of " + name + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
 		return partitions.Broker{State: partitions.BrokerDown, Cause: cause}

@@ -97,7 +97,7 @@ func DiskProblem(nodes []int32) string {
 // DiskAdvice returns the remedy for DiskProblem.
 func DiskAdvice(nodes []int32) string {
 	return "Check the server log of " + english.Brokers(nodes) + " to see which disk failed. Repair the disk, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
-		". Don't erase the disk while any partition is offline, because it may hold the only complete copy."
+		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
 }
 
 // NotServedProblem returns a clause about leaders that refuse the keys of the named partitions.
@@ -107,5 +107,5 @@ func NotServedProblem(leaders []int32, names string) string {
 
 // NotServedAdvice returns the remedy for NotServedProblem.
 func NotServedAdvice(leaders []int32) string {
-	return "Search the server log of " + english.Brokers(leaders) + " for errors while loading coordinator partitions. If there are any, fix the cause and restart the broker."
+	return "Search the server log of " + english.Brokers(leaders) + " for errors that mention an internal topic. If you find any, fix the cause and restart the broker."
 }

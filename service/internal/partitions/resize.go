@@ -33,5 +33,5 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = "The commands are at " + ResizePage + "."
-	ResizeDoubt  = "This is a false alarm if a proxy adds a prefix to your ids and the partition count has never changed."
+	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids also triggers this warning. If you use one and nobody has added partitions, ignore the warning."
 )

@@ -79,8 +79,8 @@ func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 		return t.choice().reason(message)
 	case leaders != nil:
 		return &Reason{Message: message, Brokers: leaders,
-			cause:  english.Brokers(leaders) + english.Form(len(leaders), " lacks", " lack") + " the listener that coordsvc uses",
-			Advice: "Add the missing listener to " + english.Brokers(leaders) + ", or point coordsvc at a listener that every broker has."}
+			cause:  english.Brokers(leaders) + english.Form(len(leaders), " is", " are") + " missing a listener",
+			Advice: "Configure " + english.Brokers(leaders) + " with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."}
 	case t.failedDisk:
 		return s.repairDisks(message)
 	default:
@@ -100,7 +100,7 @@ func (t *tally) choice() choice {
 	}
 	c := map[obstacle]choice{
 		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
-		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Raise the replication factor of " + topics + " above " + english.Form(t.lasting.Count, "its", "their") + " min.insync.replicas"},
+		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
 	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle

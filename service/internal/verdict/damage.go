@@ -54,7 +54,7 @@ func (s *Stop) damageClauses() (list []string) {
 	add(&d.onlyReplica, "has no leader, because its only replica is on "+host, "have no leader, because each has its only replica on "+host)
 	add(&d.leaderless, "has no leader", "have no leader")
 	add(&d.noListener, "has no leader on this listener", "have no leader on this listener")
-	add(&d.refusing, "has too few in-sync replicas for writes", "have too few in-sync replicas for writes")
+	add(&d.refusing, "has fewer in-sync replicas than min.insync.replicas", "have fewer in-sync replicas than min.insync.replicas")
 	where := ""
 	if nodes := distinct(d.lagging.awaited); nodes != nil {
 		where = ", with " + english.Brokers(nodes) + " out of the ISR"

@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+english.Form(len(observers), " also hosts", " also host")+" topics as a broker", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+english.Form(len(observers), " also runs as a broker and hosts", " also run as brokers and host")+" partitions", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -111,7 +111,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.action = advice[0]
 	if !r.WaitingHelps {
-		const accept = "To accept the risk, drop --strict, or name the hidden topics with --ignore-topic."
+		const accept = "To proceed anyway, either drop --strict or pass the hidden topics to --ignore-topic."
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
@@ -187,7 +187,7 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 			describe, settings := inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC"}, inspect.ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "TOPIC"}
 			cause = "Grant coordsvc " + settings.Action(s.IAM) + " on each internal topic."
 			if kind == inspect.GapPartitions {
-				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on each internal topic, including those that don't exist yet."
+				cause = "Grant coordsvc " + describe.Action(s.IAM) + " and " + settings.Action(s.IAM) + " on all three internal topics, even if Kafka hasn't created them yet."
 			}
 		}
 		names, causes = append(names, gap.Topic.Name), append(causes, cause)

@@ -61,11 +61,11 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
 		names := english.Nodes(replaced, replaced)
-		repair := "Add " + names + " back to the quorum with kafka-metadata-quorum.sh. " +
-			"Look up the old directory id with \"describe --status\", pass it to \"remove-controller\", and then run \"add-controller\"."
+		repair := "Remove " + names + " from the quorum and add " + english.Form(len(replaced), "it", "them") + " again with kafka-metadata-quorum.sh. " +
+			"\"remove-controller\" needs the old directory id, which \"describe --status\" shows. Then run \"add-controller\" on the controller's own host."
 		return &Reason{
-			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose disk is new. " + repair,
-			cause: names + english.Form(len(replaced), " has a new disk and is no longer a voter", " have new disks and are no longer voters"), action: repair,
+			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose directory id has changed. " + repair,
+			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: repair,
 		}
 	}
 	names := english.Nodes(nodes, nodes)
@@ -86,9 +86,10 @@ func votersLagging(s *Stop) *Reason {
 	}
 	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader")
 	voters := len(s.facts.Quorum.Voters)
-	r.effects = []string{fmt.Sprintf("the controller quorum has only %d of its %s", voters-len(s.LaggingVoters()), english.Count(voters, "voter"))}
+	available := voters - len(s.LaggingVoters())
+	r.effects = []string{fmt.Sprintf("only %d of the %d quorum voters %s available", available, voters, english.Form(available, "is", "are"))}
 	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
-		r.effects[0] += "; " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " missing"
+		r.effects[0] += ", because " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " missing"
 	}
 	return r
 }
@@ -105,7 +106,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := english.Nodes(unnamed, unnamed) + " might also be in this rack, and stopping one more controller would break the quorum"
+	message := "if controller " + english.Or(unnamed) + " is also in this rack, stopping the rack would break the quorum (Kafka doesn't report racks for controllers)"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}

@@ -36,7 +36,7 @@ func partitionsChanged(s *Stop) *Reason {
 		cause:   "partitions seem to have been added to an internal topic",
 		effects: append([]string{"the partition count of " + english.And(topics) + " has probably changed"}, costs...),
 		action: "Don't restart any broker before you have followed " + partitions.ResizePage + ". " +
-			"Then run this check again with --ignore-partition-count. Also use that flag if this is a false alarm, which a proxy that prefixes group ids can cause.",
+			"Then run this check again with --ignore-partition-count. If a proxy adds a prefix to your ids and the partition count has never changed, this is a false alarm, so just add the flag.",
 	}
 }
 

@@ -83,14 +83,19 @@ func noBrokerRemains(s *Stop) *Reason {
 }
 
 func recordsLost(s *Stop) *Reason {
-	return s.topicFailure(&s.Topics.tallies[RecordsLost], "would have an unclean leader election and lose acknowledged records")
+	t := &s.Topics.tallies[RecordsLost]
+	r := s.topicFailure(t, "would lose acknowledged records in an unclean leader election")
+	if r != nil {
+		r.effects = []string{"stopping " + english.Brokers(s.Brokers) + " would trigger an unclean leader election on " + t.String() + ", which would lose acknowledged records"}
+	}
+	return r
 }
 
 func topicsOffline(s *Stop) *Reason {
 	t := &s.Topics.tallies[Offline]
 	r := s.topicFailure(t, "would go offline")
 	if r != nil && t.obstacle == noListener {
-		r.effects = []string{t.String() + " would get a leader that clients on this listener can't reach"}
+		r.effects = []string{english.Brokers(distinct(t.noListener)) + " would take over " + t.String() + ", so clients on the missing listener would lose access"}
 	}
 	return r
 }
@@ -330,7 +335,7 @@ func loading(s *Stop) *Reason {
 		return nil
 	}
 	return &Reason{
-		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading coordinator partitions",
+		Message: english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " still loading group or transaction state",
 		Advice:  "Wait until " + english.Brokers(nodes) + english.Form(len(nodes), " has finished loading.", " have finished loading."),
 		Brokers: nodes, WaitingHelps: true,
 		effects: []string{"some consumer groups can't commit until " + english.Brokers(nodes) + english.Form(len(nodes), " has", " have") + " loaded their offsets"},

@@ -67,7 +67,7 @@ func (r *Report) goodSummary() Summary {
 	if s.Cause != "" || r.limits() == "" {
 		return s
 	}
-	s = Summary{Headline: r.answer(r.clusterName()) + " as far as coordsvc can tell."}
+	s = Summary{Headline: r.answer(r.clusterName()) + ", but coordsvc could not check everything."}
 	s.addNotChecked(r.NotChecked)
 	if ignored := r.ignoredClause(); ignored != "" {
 		s.addEffects([]string{ignored}, "")
@@ -182,9 +182,6 @@ func (r *Report) action(lead Reason) string {
 	if lead.choice.flags != "" {
 		lead.action = lead.adviceAmong(lasting)
 	}
-	if r.Verdict == Wait && !r.whole { // the name of this verdict suggests otherwise
-		return lead.action + " Waiting alone won't fix this."
-	}
 	return lead.action
 }
 
@@ -194,7 +191,7 @@ func (r *Report) goOnWithout(who string, nodes []int32) string {
 	if r.hasLeaderless() {
 		state = "offline or under-replicated"
 	}
-	return fmt.Sprintf("To go on without %s, add --ignore-broker %s; %s partitions then stay %s.", who, commas(nodes), english.Form(len(nodes), "its", "their"), state)
+	return fmt.Sprintf("To proceed without %s, add --ignore-broker %s. The affected partitions will then stay %s.", who, commas(nodes), state)
 }
 
 // hasLeaderless reports whether a partition of any topic has no leader now.

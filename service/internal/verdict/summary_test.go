@@ -48,10 +48,10 @@ func TestSummaries(t *testing.T) {
 			Headline: "The cluster is not healthy, because broker 3 is down.", Cause: "broker 3 is down",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets has no leader.",
-				"1 partition of topic __consumer_offsets has too few in-sync replicas for writes.",
+				"1 partition of topic __consumer_offsets has fewer in-sync replicas than min.insync.replicas.",
 				"1 partition of topic __consumer_offsets is under-replicated, with broker 3 out of the ISR.",
 			},
-			Action: "Start broker 3. To go on without it, add --ignore-broker 3; its partitions then stay offline or under-replicated.", Down: []int32{3}, Leaderless: true,
+			Action: "Start broker 3. To proceed without it, add --ignore-broker 3. The affected partitions will then stay offline or under-replicated.", Down: []int32{3}, Leaderless: true,
 		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
@@ -65,7 +65,7 @@ func TestSummaries(t *testing.T) {
 				"Some consumer groups can't commit until broker 1 has loaded their offsets.",
 			},
 			Action: "Check the server log of broker 3 to see which disk failed. Repair the disk, and restart the broker. " +
-				"Don't erase the disk while any partition is offline, because it may hold the only complete copy. Waiting alone won't fix this.",
+				"If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy.",
 		}},
 		"a known fault is no doubt": {judge(two, named, silentQuorum), Summary{
 			Headline: "Do not stop broker 2 in cluster payments-production-europe-west yet, because the controller quorum is not responding.",
@@ -80,7 +80,7 @@ func TestSummaries(t *testing.T) {
 			Effects:  []string{"It could not check the controller quorum.", "The connection was reset."}, Action: askProxy,
 		}},
 		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
-			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA as far as coordsvc can tell.",
+			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but coordsvc could not check everything.",
 			Effects:  []string{"coordsvc could not check the controller quorum (no API)."},
 		}},
 	} {

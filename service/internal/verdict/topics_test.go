@@ -96,9 +96,9 @@ func TestRulesForTopics(t *testing.T) {
 			"Wait until replicas on brokers 1 and 2 are back in sync."},
 		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
-			`Raise the replication factor of topic "a" above its min.insync.replicas` + accept},
+			`Set a replication factor higher than min.insync.replicas for topic "a"` + accept},
 		"unclean election": {judge(two, topic("a", "21", "2", 1), unclean), NotSafe, "RECORDS_LOST", true,
-			notSafe + `1 partition of topic "a" would have an unclean leader election and lose acknowledged records.`, waitForOne},
+			notSafe + `1 partition of topic "a" would lose acknowledged records in an unclean leader election.`, waitForOne},
 		"the only replica moves away": {judge(two, topic("a", "12", "2", 2), moving("a", "1", "2")), NotSafe, "TOPICS_OFFLINE", true, offline, waitForOne},
 		"a replica is added":          {judge(two, topic("a", "123", "12", 1), moving("a", "3", "")), Safe, "", false, safe, ""},
 		"ZooKeeper still lists a dead broker": {judge(two, topic("a", "234", "234", 2), func(c *cluster) { c.Quorum = &inspect.Quorum{ZooKeeper: true} }),
@@ -119,7 +119,7 @@ func TestRulesForTopics(t *testing.T) {
 }
 
 func TestRulesForHiddenFacts(t *testing.T) {
-	const accept = " To accept the risk, drop --strict, or name the hidden topics with --ignore-topic."
+	const accept = " To proceed anyway, either drop --strict or pass the hidden topics to --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 	checkRulings(t, map[string]ruling{
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
@@ -129,7 +129,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
 				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
-			"Do not stop broker 2 yet: broker 1 is still loading coordinator partitions, and coordsvc could not check 2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *).",
+			"Do not stop broker 2 yet: broker 1 is still loading group or transaction state, and coordsvc could not check 2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *).",
 			"Wait until broker 1 has finished loading."},
 		"a pattern does not probe hidden names": {judge(two, hidden, ignoreTopics("x", "y*")), Safe, "", false,
 			asFarAs + "1 topic hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *), and this check ignored 1 topic.", ""},
@@ -234,7 +234,7 @@ func TestWhole(t *testing.T) {
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + `broker 4 is not running, and 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
-				" To go on without broker 4, add --ignore-broker 4; its partitions then stay offline or under-replicated."},
+				" To proceed without broker 4, add --ignore-broker 4. The affected partitions will then stay offline or under-replicated."},
 		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
@@ -289,7 +289,7 @@ func TestWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
-		"Kafka doesn't report racks for controllers. If controller 8 or 9 is also in this rack, add its id and run the check again.",
+		"Kafka doesn't report racks for controllers. If controller 8 or 9 is also in this rack, run the command again with its id as another argument.",
 		"Broker 3 is running, but --ignore-broker excludes it from the check.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)

@@ -226,8 +226,11 @@ func (r *Report) ignoredClause() string {
 
 func (r *Report) wholeCause() string {
 	up := fmt.Sprintf("all %d brokers are up", len(r.facts.Brokers))
-	if len(r.facts.Brokers) == 1 {
+	switch len(r.facts.Brokers) {
+	case 1:
 		up = "its only broker is up"
+	case 2:
+		up = "both brokers are up"
 	}
 	if r.copying {
 		return up + ", and only the new replicas of a reassignment are still catching up"
