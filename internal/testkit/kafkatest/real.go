@@ -193,6 +193,22 @@ func (c *Cluster) start(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.startNodes(ctx); err != nil {
+		return err
+	}
+	for c.lostBootstrapRecords() {
+		if err := c.eraseNodes(); err != nil {
+			return err
+		}
+		if err := c.startNodes(ctx); err != nil { // startTimeout ends this loop
+			return err
+		}
+	}
+	return nil
+}
+
+// startNodes starts all brokers and controllers, and waits until they are ready.
+func (c *Cluster) startNodes(ctx context.Context) error {
 	var all []int32
 	for _, b := range c.brokers {
 		all = append(all, b.ID)
