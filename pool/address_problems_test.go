@@ -266,7 +266,7 @@ func TestCrashedBrokerIsNoAddressProblem(t *testing.T) {
 		c := newCluster(t, network, []string{"alias:9092"}, aliasOf(stubs[0]))
 		c.Start()
 		_, err := c.AcquireFor(t.Context(), Want{Node: new(int32(2))})
-		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start the broker, or set kafka.address-map if its address in advertised.listeners works only for other clients")
+		requireKind(t, err, Unreachable, "broker 2 is not reachable", "start Kafka, or set kafka.address-map if its address in advertised.listeners works only for other clients")
 		require.NotContains(t, err.Error(), "kafka.brokers", "the address does not come from that setting")
 		require.Empty(t, c.AddressProblems())
 

@@ -190,7 +190,7 @@ func TestRefusedDialIsOneDial(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		c := newCluster(t, network, []string{"nobody:9092"})
 		_, err := c.Acquire(t.Context(), 0)
-		requireKind(t, err, Unreachable, "nobody:9092: nothing is listening on this port", "refused", "start the broker")
+		requireKind(t, err, Unreachable, "nobody:9092: nothing is listening", "refused", "start Kafka")
 		require.Equal(t, 1, network.Dials("nobody:9092"))
 	})
 }

@@ -55,7 +55,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		never   string
 	}{
 		{"down", func(s *kafkatest.Stub, _ *pool.Config) { s.Down() }, service.ReasonBrokerUnreachable,
-			"broker-0:9092: nothing is listening on this port", "start the broker, or correct kafka.brokers", networkAdvice},
+			"broker-0:9092: nothing is listening", "start Kafka, or correct kafka.brokers", networkAdvice},
 		{"closes every connection", both(kafkatest.Hangup), service.ReasonBrokerUnreachable,
 			"broker-0:9092: the server closes each connection", "kafka.tls.*", networkAdvice},
 		{"requires SASL", func(s *kafkatest.Stub, _ *pool.Config) { s.RequireSASL(sasl) }, service.ReasonBrokerUnreachable,

@@ -132,7 +132,7 @@ func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.
 		return
 	}
 	if e.Partition.OnFailedDisk != nil {
-		m.Message += " However, this coordinator's partition " + e.Topic.Names([]int32{e.Partition.Index}) + " has an offline replica."
+		m.Message += " However, " + e.Topic.Names([]int32{e.Partition.Index}) + " has an offline replica on " + english.Brokers(e.Partition.OnFailedDisk) + "."
 	}
 	if e.SettingsNotSeen == nil || e.Partition.OnFailedDisk != nil { // its sentence names ZooKeeper
 		m.Message += " " + problem

@@ -70,7 +70,7 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 	}
 	if e.Finding == inspect.CommitsFail {
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
-		m.Message = fmt.Sprintf("its coordinator would be broker %d, which can't store %s at the moment. %s", e.Found.NodeID, stored(t), problem)
+		m.Message = fmt.Sprintf("broker %d would be its coordinator, but commits would fail. %s", e.Found.NodeID, problem)
 	}
 	if d.OtherType {
 		m.Advice = otherTypeAdvice[t]

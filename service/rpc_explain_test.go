@@ -43,10 +43,10 @@ func TestExplanationTexts(t *testing.T) {
 				"because the topic keeps its number of replicas.", ""},
 		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
 			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
-			`Broker 2 coordinates group "billing's", but coordsvc could not check its health: unknown broker.`, "Turn discovery on.", ""},
+			`Broker 2 coordinates group "billing's", but coordsvc could not check any further: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
 			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 3}, InSync: []int32{1}}},
-			`Broker 1 coordinates group "billing's", but cannot store its offsets. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
+			`Broker 1 coordinates group "billing's", but offset commits are failing. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
 			"Wait until broker 3 is back in sync.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -67,7 +67,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s is the coordinator of %s, but is rejecting its requests.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
-		return fmt.Sprintf("%s coordinates %s, but cannot store its %s. %s", broker, name, stored(t), problem), advice
+		return fmt.Sprintf("%s coordinates %s, but %s are failing. %s", broker, name, writesOf(t), problem), advice
 	case inspect.Serving:
 		if e.OnlyPinged {
 			return fmt.Sprintf("%s coordinates %s and responds. This Kafka version doesn't report whether it has finished loading.", broker, name), ""
@@ -82,7 +82,7 @@ func unreachableWords(name string, e *inspect.Explanation) (message, advice stri
 	b, evidence := e.Coordinator, e.Topic.Evidence
 	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
 	if !b.Fails() {
-		return coordinates + ", but coordsvc could not check its health: " + b.Cause + ".", b.Advice
+		return coordinates + ", but coordsvc could not check any further: " + b.Cause + ".", b.Advice
 	}
 	message = coordinates + ", but " + failureOf(b) + "."
 	if evidence.Frozen {
@@ -132,9 +132,9 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	default:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" the id now hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
+	message += fmt.Sprintf(" its id hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
-	return message, strings.Join([]string{partitions.ResizeDoubt, "Otherwise, don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual}, " ")
+	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }
 
 // cause returns the cause of a finding without the name of the key.
@@ -187,6 +187,14 @@ func stored(t kafkawire.KeyType) string {
 	default:
 		return "offsets"
 	}
+}
+
+// writesOf names the writes that a coordinator makes for a key.
+func writesOf(t kafkawire.KeyType) string {
+	if t == kafkawire.KeyTypeGroup {
+		return "offset commits"
+	}
+	return "writes to " + internalTopic(t)
 }
 
 // firstClient names the client that makes Kafka create the internal topic for a key type.

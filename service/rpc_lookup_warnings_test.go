@@ -30,7 +30,7 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 		fault func(*link, int32)
 		cause string
 	}{
-		"killed": {(*link).kill, "nothing is listening on this port"},
+		"killed": {(*link).kill, "nothing is listening"},
 		"frozen": {(*link).freeze, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -154,7 +154,7 @@ func TestRespondingBrokerIsNotSilent(t *testing.T) {
 				require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), c.want)
 				require.NotRegexp(t, `no response|not respond|LEADER_SILENT`, verdict.String())
 				if name == "invalid probe" {
-					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but coordsvc could not check its health: kafkawire: cannot decode")
+					require.Contains(t, explainAll(t, s.CoordinatorService, coordsvcv1.KeyType_GROUP, "orders")[0].GetMessage(), "but coordsvc could not check any further: kafkawire: cannot decode")
 				}
 			})
 		})

@@ -59,10 +59,13 @@ func lastResortText(last *coordsvcv1.LastResort) string {
 }
 
 // notSeenBesidesSummary returns the facts that coordsvc could not check, except for those that the summary has named.
+// It keeps those that need an ACL, because only their text warns of what the ACL can break.
 func notSeenBesidesSummary(a gateAnswer) []string {
 	notSeen := slices.Clone(a.GetNotSeen())
 	for _, gap := range a.GetNotChecked() {
-		notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
+		if gap.GetMissingAcl() == nil {
+			notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
+		}
 	}
 	return notSeen
 }

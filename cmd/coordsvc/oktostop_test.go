@@ -182,3 +182,13 @@ func TestStopTable(t *testing.T) {
 		"",
 	}, lines)
 }
+
+func TestUncheckedFactsAreRepeatedOnlyForTheirWarning(t *testing.T) {
+	t.Parallel()
+	got := startStage(t, "no-quorum-api").run(t, "is-whole")
+	require.Equal(t, 1, strings.Count(got.out+got.err, "DescribeQuorum"), got)
+
+	got = startStage(t, "hidden-topic").run(t, "ok-to-stop", "2")
+	require.Contains(t, got.out, "1 topic hidden by ACLs")
+	require.Contains(t, got.err, "would then lock out other clients")
+}

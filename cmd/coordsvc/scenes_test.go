@@ -43,7 +43,7 @@ var scenes = map[string][]sceneRow{
 	},
 	"prod-eu": {
 		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "It is not safe to stop broker 2", "NOT SAFE to stop broker 2"},
-		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "cannot store its offsets", "1 group cannot commit"},
+		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "offset commits are failing", "1 group cannot commit"},
 	},
 	"healing": {
 		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},
@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but the id now hashes to a partition that broker 2 leads", "A proxy that adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but its id hashes to a partition that broker 2 leads", "A proxy that adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -111,7 +111,7 @@ Start broker 1.
 	"one-replica": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so some clients lose their coordinator whenever a broker stops. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
 		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
-		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas", "NOT SAFE to stop broker 2"},
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas configured", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, try to recover its data", "its only replica on broker 2"},
@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller got a heartbeat from it moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "It was still sending heartbeats moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
@@ -200,7 +200,7 @@ Start broker 1.
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether controller 4 also runs as a broker", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether node 4 is also a broker", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},

@@ -126,7 +126,7 @@ func TestNoAnswer(t *testing.T) {
 	c := onCall(t)
 	for _, path := range []string{"lookup?", "lookup?keys=a", "explain?key=a", "brokers?", "ok-to-stop?nodeIds=2", "keys?"} {
 		c.get(path+"&cluster=gone").says(t, http.StatusServiceUnavailable,
-			"No broker in gone is responding", "kafka-1.gone.example:9093 Nothing is listening", "Start the broker", "Other clusters are reachable: prod-eu")
+			"No broker in gone is responding", "kafka-1.gone.example:9093 Nothing is listening", "Start Kafka", "Other clusters are reachable: prod-eu")
 	}
 	for path, want := range map[string]string{
 		"ok-to-stop?nodeIds=2":                    "Which cluster do you mean?",

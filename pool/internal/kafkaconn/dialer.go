@@ -209,7 +209,7 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("nothing is listening on this port (%w)", cause), d.orCorrectAddress("start the broker"))
+		return Advise(fmt.Errorf("nothing is listening (%w)", cause), d.orCorrectAddress("start Kafka"))
 	case errors.As(err, &dns) && dns.IsNotFound:
 		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), d.orCorrectAddress("correct DNS"))
 	default:

@@ -117,7 +117,7 @@ func TestErrorNamesEachAddress(t *testing.T) {
 		network.SetSilent("10.0.0.2:9092", true)
 		_, err := threeAddresses(network).Connect(t.Context())
 		require.Equal(t, Unreachable, KindOf(err))
-		require.EqualError(t, err, "kafka:9092: 10.0.0.1:9092, 10.0.0.3:9092: nothing is listening on this port (connect: connection refused); "+
-			"10.0.0.2:9092: dial: i/o timeout; start the broker, or correct kafka.brokers")
+		require.EqualError(t, err, "kafka:9092: 10.0.0.1:9092, 10.0.0.3:9092: nothing is listening (connect: connection refused); "+
+			"10.0.0.2:9092: dial: i/o timeout; start Kafka, or correct kafka.brokers")
 	})
 }

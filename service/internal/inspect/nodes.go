@@ -55,7 +55,7 @@ func (f *Facts) CheckNode(node int32) error {
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
 		return fmt.Errorf("%s, so Kafka already counts it as stopped. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
 	case f.IsBroker(node):
-		return fmt.Errorf("broker %d is already down. Start it (or restart it, if its process hangs) before you stop any other broker. %s", node, valid)
+		return fmt.Errorf("broker %d is already down. Start it before you stop any other broker. If the process is still running but hangs, restart it. %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil
 	case hint != "":

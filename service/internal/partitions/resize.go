@@ -26,12 +26,12 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 		return "Before you restart a broker, stop the consumers of share groups, and save their offsets. Restore these after all brokers have restarted."
 	default:
 		return "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
-			"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted."
+			"so that their stale offsets can't be reloaded. Finally, restart all brokers and restore the offsets."
 	}
 }
 
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
 	ResizeManual = "The commands are at " + ResizePage + "."
-	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids also triggers this warning. If you use one and nobody has added partitions, ignore the warning."
+	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids also causes this mismatch. If you use such a proxy and nobody has added partitions, there is nothing to fix."
 )

@@ -100,11 +100,11 @@ func (t *tally) choice() choice {
 	}
 	c := map[obstacle]choice{
 		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
-		tooFewReplicas:     {cause: have + " too few replicas", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
+		tooFewReplicas:     {cause: have + " too few replicas configured", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
 	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle
-		c.cause = have + " too few replicas"
+		c.cause = have + " too few replicas configured"
 	}
 	patterns := "PATTERN"
 	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count

@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether "+english.Nodes(observers, observers)+english.Form(len(observers), " also runs as a broker and hosts", " also run as brokers and host")+" partitions", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether node "+english.Or(observers)+" is also a broker that hosts replicas", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -111,7 +111,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.action = advice[0]
 	if !r.WaitingHelps {
-		const accept = "To proceed anyway, either drop --strict or pass the hidden topics to --ignore-topic."
+		const accept = "To proceed anyway, drop --strict. To keep --strict and skip only the hidden topics, name them with --ignore-topic."
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}

@@ -58,7 +58,7 @@ func notServed(s *Stop) *Reason {
 	r := &Reason{
 		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders), Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
-		effects: []string{"the groups and transactions that hash to " + some + " have no working coordinator"},
+		effects: []string{"the groups, transactional ids and share partitions that hash to " + some + " have no working coordinator"},
 		action:  partitions.NotServedAdvice(leaders),
 	}
 	if !s.whole {

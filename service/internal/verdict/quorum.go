@@ -62,7 +62,7 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	if replaced != nil {
 		names := english.Nodes(replaced, replaced)
 		repair := "Remove " + names + " from the quorum and add " + english.Form(len(replaced), "it", "them") + " again with kafka-metadata-quorum.sh. " +
-			"\"remove-controller\" needs the old directory id, which \"describe --status\" shows. Then run \"add-controller\" on the controller's own host."
+			"Get the old directory id from \"describe --status\", and pass it to \"remove-controller\". Then run \"add-controller\" on the controller's own host."
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose directory id has changed. " + repair,
 			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: repair,
@@ -106,7 +106,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := "if controller " + english.Or(unnamed) + " is also in this rack, stopping the rack would break the quorum (Kafka doesn't report racks for controllers)"
+	message := "the rack that you want to stop may also contain controller " + english.Or(unnamed) + ", and losing another voter would break the quorum"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}

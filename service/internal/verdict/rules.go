@@ -95,7 +95,7 @@ func topicsOffline(s *Stop) *Reason {
 	t := &s.Topics.tallies[Offline]
 	r := s.topicFailure(t, "would go offline")
 	if r != nil && t.obstacle == noListener {
-		r.effects = []string{english.Brokers(distinct(t.noListener)) + " would take over " + t.String() + ", so clients on the missing listener would lose access"}
+		r.effects = []string{"clients on the listener that coordsvc uses would lose access to " + t.String()}
 	}
 	return r
 }

@@ -119,7 +119,7 @@ func TestRulesForTopics(t *testing.T) {
 }
 
 func TestRulesForHiddenFacts(t *testing.T) {
-	const accept = " To proceed anyway, either drop --strict or pass the hidden topics to --ignore-topic."
+	const accept = " To proceed anyway, drop --strict. To keep --strict and skip only the hidden topics, name them with --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 	checkRulings(t, map[string]ruling{
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
@@ -201,7 +201,7 @@ func TestRuleForChangedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
 	const advice = "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
-		"so that brokers can't reload stale offsets later. Restore the offsets after all brokers have restarted. " +
+		"so that their stale offsets can't be reloaded. Finally, restart all brokers and restore the offsets. " +
 		partitions.ResizeManual + " " + partitions.ResizeDoubt + " In that case, or when you are ready to restart, add --ignore-partition-count."
 	resize := func(r inspect.Resize) change {
 		return func(c *cluster) {
@@ -289,7 +289,7 @@ func TestWarnings(t *testing.T) {
 	r := judge(nodes("1"), voters("189", ""), func(c *cluster) { c.options.ByRack, c.options.IgnoreBrokers = true, nodes("37") })
 	require.Equal(t, []string{
 		"Broker 1 is the active controller. Restart it last, so that the controller fails over only once.",
-		"Kafka doesn't report racks for controllers. If controller 8 or 9 is also in this rack, run the command again with its id as another argument.",
+		"Kafka doesn't report racks for controllers. If controller 8 or 9 is in the rack that you want to stop, add that controller's id to the command and run it again.",
 		"Broker 3 is running, but --ignore-broker excludes it from the check.",
 		"The ignored broker 7 has no replica that coordsvc can see.",
 	}, r.Warnings)

@@ -17,7 +17,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
-		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is also in this rack, run the command again with its id as another argument.")
+		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is in the rack that you want to stop, add that controller's id to the command and run it again.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it lacks", " are running, they lack")+" the listener that coordsvc uses, and waiting will not help.")
