@@ -158,7 +158,7 @@ func eachStateHasItsVerdict(t *testing.T, o operator) {
 		resp := o.expect(state.want, state.broker, "--ignore-topic", strings.Join(others, ","))
 		require.Equal(t, state.waitingHelps, resp.GetWaitingHelps(), state)
 		if state.want != "SAFE" {
-			require.Contains(t, resp.GetMessage(), "topic "+state.topic)
+			require.Contains(t, resp.GetMessage(), `topic "`+state.topic+`"`)
 		}
 	}
 	require.True(t, slices.ContainsFunc(o.topics(), func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == "growing" && len(t.Partitions[0].ISR) == 2 }),
