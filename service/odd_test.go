@@ -112,7 +112,8 @@ func newOddRig(t testing.TB, s setting, broker *kafkatest.OddBroker, good int) *
 }
 
 func (r *oddRig) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	// A connection stays in use while its response is being decoded, which the race detector slows down too.
+	ctx, cancel := context.WithTimeout(context.Background(), unforeseen)
 	defer cancel()
 	return errors.Join(r.finder.Close(ctx), r.cluster.Close(ctx))
 }
