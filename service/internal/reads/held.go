@@ -82,7 +82,7 @@ func Reserve(ctx context.Context, bytes int64) error {
 	if c == nil {
 		return nil
 	}
-	if err := c.take(ctx, bytes, 0); err != nil {
+	if err := c.reserve(ctx, bytes); err != nil {
 		c.refuse(ctx, err)
 		return err
 	}

@@ -21,6 +21,8 @@ type Memory struct {
 	used    int64
 	passing int64         // the part of used that is free again when the responses in progress are decoded
 	freed   chan struct{} // closed and replaced when used falls
+
+	reservers int // the accounts that hold a reservation
 }
 
 // NewMemory returns a Memory of so many bytes.
@@ -77,8 +79,9 @@ func costOf(resp kafkawire.Response) (kept, passing float64) {
 
 // An Account has the memory of one call, or of one read that calls share.
 type Account struct {
-	memory *Memory
-	held   int64 // guarded by memory.mu
+	memory   *Memory
+	held     int64 // guarded by memory.mu, like reserves
+	reserves bool
 }
 
 // NewAccount returns an Account for a read that belongs to no call. The caller must release it.
@@ -105,6 +108,29 @@ func (a *Account) admit(ctx context.Context, resp kafkawire.Response, bytes int)
 		m.passing -= passing
 		m.free(passing)
 	}, nil
+}
+
+// reserve takes memory that a call allocates itself. Unless it is the only such call, it leaves an eighth of the memory
+// free. Otherwise a burst of calls could fill the memory, and then all of them would fail at their next response.
+func (a *Account) reserve(ctx context.Context, bytes int64) *MemoryError {
+	if err := a.take(ctx, bytes, 0); err != nil {
+		return err
+	}
+	m := a.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if a.reserves {
+		return nil
+	}
+	nearlyFull := m.used-m.passing > m.max-m.max/8
+	if m.reservers > 0 && nearlyFull {
+		a.held -= bytes
+		m.free(bytes)
+		return &MemoryError{Need: bytes, Max: m.max}
+	}
+	a.reserves = true
+	m.reservers++
+	return nil
 }
 
 // take waits only for responses that are in progress. Two calls that waited for each other's results would never end.
@@ -144,4 +170,8 @@ func (a *Account) Release() {
 	defer a.memory.mu.Unlock()
 	a.memory.free(a.held)
 	a.held = 0
+	if a.reserves {
+		a.reserves = false
+		a.memory.reservers--
+	}
 }
