@@ -96,7 +96,7 @@ func (c *Cluster) noteProblems() {
 	c.problems.Store(&list)
 }
 
-const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the section clusters."
+const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the clusters section of the settings."
 
 // differentIDs returns one problem if the bootstrap addresses have different cluster ids, and otherwise nil.
 // address_mixed.go handles separate clusters that have the same id. c.mu is held.

@@ -123,7 +123,7 @@ func (b *broker) logTrouble(message string, err error, now int64) {
 func (b *broker) logThrottle(d time.Duration, clientID string, now int64) {
 	if b.throttleLoggedAt == 0 || now-b.throttleLoggedAt > int64(warnEvery) {
 		b.throttleLoggedAt = now
-		b.log.Warn("a quota of the broker throttles coordsvc; if the broker has spare capacity, raise the quota of its user or client id", "for", d.Round(time.Millisecond), "client_id", clientID)
+		b.log.Warn("the broker is throttling coordsvc because of a client quota; if the broker has spare capacity, raise the quota for coordsvc's user or client id", "for", d.Round(time.Millisecond), "client_id", clientID)
 	}
 }
 

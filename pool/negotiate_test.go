@@ -125,7 +125,7 @@ func TestNegotiationFails(t *testing.T) {
 		dials   int
 	}{
 		"no FindCoordinator": {prepare: func(s *kafkatest.Stub) { s.RemoveAPI(findCoordinator) }, kind: Unsupported, dials: 1,
-			parts: []string{"offers no FindCoordinator", "KRaft controller"}},
+			parts: []string{"doesn't support FindCoordinator", "KRaft controller"}},
 		"no common version": {prepare: func(s *kafkatest.Stub) { s.SetAPI(findCoordinator, kafkawire.VersionRange{Min: 7, Max: 9}) },
 			kind: Unsupported, dials: 1, parts: []string{"7", "9", "0", "6"}},
 		"TLS alert": {handler: tlsAlert, kind: NotKafka, dials: 1, parts: []string{"TLS alert (decode_error)"}},

@@ -147,7 +147,7 @@ func (ln *lane) refusal(once bool) error {
 // error names both possible causes: the broker hangs, or all of its threads wait for ZooKeeper. The caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
-		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it hangs, or ZooKeeper is probably down")
+		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
 	}
 	return ln.overdueError(ln.stuck)
 }
@@ -222,7 +222,7 @@ func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
-		b.log.Warn("an overdue request lost its connection, and may still hold a thread of the broker", "cause", ln.stuck, "pause", ln.pause.String())
+		b.log.Warn("an overdue request lost its connection, and may still be blocking a request handler thread on the broker", "cause", ln.stuck, "pause", ln.pause.String())
 	}
 	return false
 }

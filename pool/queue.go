@@ -197,8 +197,8 @@ func (c *Cluster) exhausted(what error) error {
 	}
 	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being opened, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
 	if c.resting > 0 {
-		err = kafkaconn.Advise(fmt.Errorf("a quota of the brokers throttles coordsvc (%w)", what),
-			fmt.Sprintf("raise the quota of its user or of client id %q only if the brokers have spare capacity, or send fewer calls", c.cfg.ClientID))
+		err = kafkaconn.Advise(fmt.Errorf("the brokers are throttling coordsvc because of a client quota (%w)", what),
+			fmt.Sprintf("raise the quota for its user or for client id %q only if the brokers have spare capacity, or send fewer calls", c.cfg.ClientID))
 	}
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
@@ -437,7 +437,7 @@ func (c *Cluster) noneServes(want *Want) error {
 func tooOld(highest *conn, least kafkawire.Version) error {
 	return &Error{Kind: Unsupported, Op: "acquire", Have: highest.Versions().Offered(kafkawire.APIKeyFindCoordinator),
 		Want: kafkawire.VersionRange{Min: least, Max: kafkawire.Supported(kafkawire.APIKeyFindCoordinator).Max},
-		Err: fmt.Errorf("FindCoordinator v%d or later is needed; the highest version that a reachable broker offers is v%d (%s)",
+		Err: fmt.Errorf("FindCoordinator v%d or later is needed; the highest version that a reachable broker supports is v%d (%s)",
 			least, highest.Versions().FindCoordinator, highest.Addr())}
 }
 

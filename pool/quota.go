@@ -18,7 +18,7 @@ type QuotaError struct {
 }
 
 func (e *QuotaError) Error() string {
-	return "a quota of the broker at " + e.addr + " throttles coordsvc"
+	return "the broker at " + e.addr + " is throttling coordsvc because of a client quota"
 }
 
 // Unwrap returns the timeout.
@@ -26,7 +26,7 @@ func (e *QuotaError) Unwrap() error { return e.timeout }
 
 // Advice says what to do, in lower case and without a period.
 func (e *QuotaError) Advice() string {
-	return fmt.Sprintf("allow a longer timeout, or raise the quota of coordsvc's user or of client id %q if the broker has spare capacity", e.clientID)
+	return fmt.Sprintf("allow a longer timeout, or raise the quota for coordsvc's user or for client id %q if the broker has spare capacity", e.clientID)
 }
 
 // NameQuota wraps a timeout in a [QuotaError] if a broker that want accepts has just throttled coordsvc. It returns

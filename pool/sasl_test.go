@@ -93,12 +93,12 @@ func TestRefusals(t *testing.T) {
 		client func(*Config)
 		says   []string
 	}{
-		"wrong password, PLAIN": {client: authenticatesBy("PLAIN", testUser, "s3cret-wrong"), says: []string{"refused the credentials (PLAIN)", "invalid credentials"}},
-		"wrong password, SCRAM": {client: authenticatesBy("SCRAM-SHA-256", testUser, "s3cret-wrong"), says: []string{"refused the credentials (SCRAM-SHA-256)"}},
-		"unknown user":          {client: authenticatesBy("SCRAM-SHA-512", "mallory", "s3cret-wrong"), says: []string{"refused the credentials (SCRAM-SHA-512)"}},
-		"wrong token":           {client: authenticatesBy("OAUTHBEARER", "", "s3cret-wrong"), says: []string{"refused the token", "invalid_token"}},
+		"wrong password, PLAIN": {client: authenticatesBy("PLAIN", testUser, "s3cret-wrong"), says: []string{"rejected the credentials (PLAIN)", "invalid credentials"}},
+		"wrong password, SCRAM": {client: authenticatesBy("SCRAM-SHA-256", testUser, "s3cret-wrong"), says: []string{"rejected the credentials (SCRAM-SHA-256)"}},
+		"unknown user":          {client: authenticatesBy("SCRAM-SHA-512", "mallory", "s3cret-wrong"), says: []string{"rejected the credentials (SCRAM-SHA-512)"}},
+		"wrong token":           {client: authenticatesBy("OAUTHBEARER", "", "s3cret-wrong"), says: []string{"rejected the token", "invalid_token"}},
 		"wrong password, before 1.0": {sasl: &kafkatest.SASL{Bare: true}, client: authenticatesBy("PLAIN", testUser, "s3cret-wrong"),
-			says: []string{"closed the connection", "refuses the credentials (PLAIN)"}},
+			says: []string{"closed the connection", "rejects credentials (PLAIN)"}},
 		"mechanism not offered": {sasl: &kafkatest.SASL{Mechanisms: []string{"GSSAPI", "PLAIN"}}, client: good("SCRAM-SHA-256"),
 			says: []string{"does not offer the mechanism SCRAM-SHA-256; set kafka.sasl.mechanism to one that it offers: GSSAPI, PLAIN"}},
 		"nothing to prove it with": {client: func(cfg *Config) {
@@ -110,7 +110,7 @@ func TestRefusals(t *testing.T) {
 		}, says: []string{": found no keys; set some"}},
 		"wrong signature": {client: func(cfg *Config) {
 			cfg.SASL = &SASL{Mechanism: MechanismAWSMSKIAM, Sign: func(context.Context, string) (string, error) { return "{}s3cret", nil }}
-		}, says: []string{"refused the credentials (AWS_MSK_IAM)", "Access denied", "kafka-cluster:Connect"}},
+		}, says: []string{"rejected the credentials (AWS_MSK_IAM)", "Access denied", "kafka-cluster:Connect"}},
 		"few iterations": {sasl: &kafkatest.SASL{Iterations: 4095}, client: good("SCRAM-SHA-256"),
 			says: []string{`asks for "4095" iterations; coordsvc accepts 4096 to 1000000`}},
 		"many iterations": {sasl: &kafkatest.SASL{Alter: first("i=4096", "i=1000001")}, client: good("SCRAM-SHA-256"),
@@ -245,7 +245,7 @@ func TestListenersWithoutSASL(t *testing.T) {
 		requireKind(t, err, SASLFailed, "does not use SASL", "unset kafka.sasl.mechanism")
 		stub.RemoveAPI(kafkawire.APIKeySaslHandshake)
 		_, err = newCluster(t, network, kafkatest.Addrs(stub), good("PLAIN")).Acquire(t.Context(), 0)
-		requireKind(t, err, SASLFailed, "offers no SaslHandshake", "offers no SaslHandshake")
+		requireKind(t, err, SASLFailed, "doesn't support SaslHandshake", "doesn't support SaslHandshake")
 	})
 }
 

@@ -65,7 +65,7 @@ func (l *Lease) refuse(x exchange) error {
 		key := r.APIKey()
 		if offered := l.conn.Versions().Offered(key); !offered.Contains(x.v) {
 			return &Error{Kind: Unsupported, Addr: l.Addr(), Op: key.String(), Have: offered,
-				Want: kafkawire.VersionRange{Min: x.v, Max: x.v}, Err: fmt.Errorf("the broker does not offer %s v%d; nothing was sent", key, x.v)}
+				Want: kafkawire.VersionRange{Min: x.v, Max: x.v}, Err: fmt.Errorf("the broker doesn't support %s v%d; nothing was sent", key, x.v)}
 		}
 	}
 	return nil

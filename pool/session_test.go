@@ -155,7 +155,7 @@ func TestRenewalThatIsRefused(t *testing.T) {
 		sasl.Change(func(s *kafkatest.SASL) { s.Users = nil })
 		time.Sleep(11 * time.Second)
 		_, err := use(t.Context(), c, "group")
-		requireKind(t, err, SASLFailed, "refused the token")
+		requireKind(t, err, SASLFailed, "rejected the token")
 	})
 }
 

@@ -58,7 +58,7 @@ func TestWaitForAQuotaSaysSo(t *testing.T) {
 		_, err := use(t.Context(), c, "group")
 		require.NoError(t, err)
 		_, err = use(t.Context(), c, "group")
-		requireKind(t, err, Exhausted, `a quota of the brokers throttles coordsvc (no connection became free within 2s); raise the quota of its user or of client id "coordsvc" only if the brokers have spare capacity`)
+		requireKind(t, err, Exhausted, `the brokers are throttling coordsvc because of a client quota (no connection became free within 2s); raise the quota for its user or for client id "coordsvc" only if the brokers have spare capacity`)
 	})
 }
 

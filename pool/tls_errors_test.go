@@ -69,7 +69,7 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 		"issuer not accepted, TLS 1.3": {demanding(tls.VersionTLS13), trusting(root, alone),
 			[]string{`coordsvc sent no client certificate, because the broker accepts none of its issuers ("CN=issuing"), only "CN=clients"`}, "refused"},
 		"client certificate refused": {demanding(tls.VersionTLS13), trusting(root, issuing.IssueUntil(past, "coordsvc").Pair(t)),
-			[]string{"the broker refused the client certificate in kafka.tls.cert-file"}, "sent no"},
+			[]string{"the broker rejected the client certificate in kafka.tls.cert-file"}, "sent no"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: test.broker})

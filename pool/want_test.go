@@ -183,10 +183,10 @@ func TestDoNegotiatesEachAPI(t *testing.T) {
 		require.EqualValues(t, 11, v, "the highest of Kafka 2.8")
 
 		_, err = lease.Version(unknown)
-		e := requireKind(t, err, Unsupported, "the broker offers 1-4, coordsvc speaks none")
+		e := requireKind(t, err, Unsupported, "the broker supports 1-4, and coordsvc supports none")
 		require.Equal(t, apis[unknown], e.Have)
 		_, err = lease.Version(998)
-		e = requireKind(t, err, Unsupported, "the broker does not offer API 998")
+		e = requireKind(t, err, Unsupported, "the broker doesn't support API 998")
 		require.Equal(t, kafkaconn.NoVersions, e.Have)
 
 		var found kafkawire.FindCoordinatorResponse

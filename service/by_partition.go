@@ -224,7 +224,7 @@ func (b *byPartition) paused(t kafkawire.KeyType) bool {
 
 // pause has every key sent for a while.
 func (b *byPartition) pause(t kafkawire.KeyType, why string, args ...any) {
-	b.f.cfg.Logger.Debug("sending every key of long calls: "+why, append(args, "key_type", t.String(), "for", pauseSampling)...)
+	b.f.cfg.Logger.Debug("looking up every key of large calls individually: "+why, append(args, "key_type", t.String(), "for", pauseSampling)...)
 	b.f.mu.Lock()
 	defer b.f.mu.Unlock()
 	b.topics[t].pausedUntil, b.topics[t].expires = time.Now().Add(pauseSampling), time.Time{}

@@ -193,7 +193,7 @@ func (p *pending) whyLate(found, keys int) string {
 	}
 	text := fmt.Sprintf("%d of the %d keys were answered by then", found, keys)
 	if p.single {
-		text += "; the broker accepts only one key per request, because it does not offer FindCoordinator v4"
+		text += "; the broker accepts only one key per request, because it doesn't support FindCoordinator v4"
 	}
 	return text
 }
@@ -243,7 +243,7 @@ func (f *Finder) describeBrokers() string {
 		case b.LastError != nil:
 			said = append(said, b.LastError.Message)
 		default:
-			said = append(said, addr+" is still being connected to")
+			said = append(said, addr+" has not accepted the connection yet")
 		}
 	}
 	if more := len(brokers) - len(said); more > 0 {

@@ -786,7 +786,7 @@ func TestDebugLogHasEveryBatchAndRetry(t *testing.T) {
 		r.found(r.find(time.Second, "payroll"))
 	})
 	require.Equal(t, 2, strings.Count(log.String(), `msg=batch key_type=GROUP broker=broker-1:9092 find_coordinator=6 keys=1 requests=1 answered=1 took=`))
-	require.Equal(t, 1, strings.Count(log.String(), `msg="keys are asked again" key_type=GROUP keys=1`))
+	require.Equal(t, 1, strings.Count(log.String(), `msg="retrying keys" key_type=GROUP keys=1`))
 	require.NotContains(t, log.String(), "payroll")
 }
 

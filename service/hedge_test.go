@@ -315,7 +315,7 @@ func TestCallTooLongForItsTime(t *testing.T) {
 			last = result.Err
 		}
 		require.Greater(t, found, 3000, "of 4,000 that four connections bring, at 200 a second each")
-		require.Equal(t, fmt.Sprintf("%d of the 10000 keys were answered by then; the broker accepts only one key per request, because it does not offer FindCoordinator v4", found), last.Detail)
+		require.Equal(t, fmt.Sprintf("%d of the 10000 keys were answered by then; the broker accepts only one key per request, because it doesn't support FindCoordinator v4", found), last.Detail)
 	})
 }
 

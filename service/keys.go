@@ -13,7 +13,7 @@ const shareKeyHint = ", for example orders:nT3i4OXyR0mr0my1RZx9pQ:0; to look up 
 // can be encoded in every FindCoordinator version that carries the type.
 func CheckKey(t kafkawire.KeyType, key string) error {
 	if len(key) > kafkawire.MaxKeyLength {
-		return fmt.Errorf("key %s is too long; Kafka takes at most %d bytes", quoteKey(key), kafkawire.MaxKeyLength)
+		return fmt.Errorf("key %s is too long; Kafka accepts at most %d bytes", quoteKey(key), kafkawire.MaxKeyLength)
 	}
 	if !utf8.ValidString(key) {
 		return fmt.Errorf("key %s is not valid UTF-8", quoteKey(key))

@@ -63,7 +63,7 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		{"silent", both(kafkatest.Silent), service.ReasonDeadlineExceeded,
 			"broker-0:9092: the server accepts connections but does not respond; likely causes: ", "; check the port in kafka.brokers", waitAdvice},
 		{"wrong password", func(s *kafkatest.Stub, cfg *pool.Config) { s.RequireSASL(sasl); cfg.SASL = password("wrong") }, service.ReasonSASLFailed,
-			"broker-0:9092: the broker refused the credentials", "; check the user and the password in kafka.sasl.*", "SASL authentication with the broker failed"},
+			"broker-0:9092: the broker rejected the credentials", "; check the user and the password in kafka.sasl.*", "SASL authentication with the broker failed"},
 		{"web server", on(kafkawire.APIKeyAPIVersions, kafkatest.Raw([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"))), service.ReasonNotAKafkaBroker,
 			"broker-0:9092: this is an HTTP server", "; check the port in kafka.brokers", "set kafka.tls.enabled for"},
 		{"TLS listener", on(kafkawire.APIKeyAPIVersions, kafkatest.Raw([]byte{0x15, 3, 3, 0, 2, 2, 40})), service.ReasonNotAKafkaBroker,
@@ -85,19 +85,19 @@ func TestMessagesStateTheCauseFirst(t *testing.T) {
 		{"old broker", func(s *kafkatest.Stub, _ *pool.Config) {
 			s.SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{})
 		}, service.ReasonUnsupportedKeyType,
-			"the brokers' FindCoordinator versions do not support this key type", "; use brokers that offer FindCoordinator v1 for TRANSACTION", networkAdvice},
+			"the brokers' FindCoordinator versions do not support this key type", "; use brokers that support FindCoordinator v1 for TRANSACTION", networkAdvice},
 		{"quota", func(s *kafkatest.Stub, cfg *pool.Config) {
 			cfg.MaxConnectionsPerBroker = 1
 			s.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 				r.Reply(&kafkawire.FindCoordinatorResponse{ThrottleMillis: 60_000, Coordinators: []kafkawire.Coordinator{{Key: "orders", ErrorCode: kafkawire.ErrCoordinatorNotAvailable}}})
 			})
 		}, service.ReasonOverloaded,
-			"a quota of the brokers throttles coordsvc", "; raise the quota of its user or of client id", "add instances"},
+			"the brokers are throttling coordsvc because of a client quota", "; raise the quota for its user or for client id", "add instances"},
 		{"response to another request", on(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 			r.ReplyAs(r.CorrelationID+7, r.Version, r.DefaultAnswer())
 		}), service.ReasonInvalidAnswer, "the broker sent an invalid response", "check the broker and any proxy", networkAdvice},
 		{"controller", func(s *kafkatest.Stub, _ *pool.Config) { s.RemoveAPI(kafkawire.APIKeyFindCoordinator) }, "UNSUPPORTED_VERSION",
-			"broker-0:9092: the server offers no FindCoordinator", "; set kafka.brokers to the port of a broker", "does not support this lookup"},
+			"broker-0:9092: the server doesn't support FindCoordinator", "; set kafka.brokers to the port of a broker", "does not support this lookup"},
 		{"no address", answers(kafkawire.Coordinator{NodeID: 1}), service.ReasonInvalidAnswer, "the broker sent an invalid response", "no usable address", networkAdvice},
 		{"other keys", on(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
 			r.Reply(&kafkawire.FindCoordinatorResponse{Coordinators: []kafkawire.Coordinator{{Key: "another"}}})

@@ -136,7 +136,7 @@ func (b *batch) observe(requests int, v kafkawire.Version) (exchanged func(answe
 
 func (f *Finder) retried(t kafkawire.KeyType, keys int) {
 	if f.verbose {
-		f.cfg.Logger.Debug("keys are asked again", "key_type", t.String(), "keys", keys)
+		f.cfg.Logger.Debug("retrying keys", "key_type", t.String(), "keys", keys)
 	}
 	if f.cfg.Observer != nil {
 		f.cfg.Observer.Retried(t, keys)

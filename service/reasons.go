@@ -55,7 +55,7 @@ type Contract struct {
 var own = []Contract{
 	{Reason: ReasonUnsupportedKeyType, GRPC: codes.Unimplemented, HTTP: http.StatusNotImplemented,
 		Happened: "the brokers' FindCoordinator versions do not support this key type",
-		Do:       "use brokers that offer FindCoordinator v1 for TRANSACTION (as Kafka 0.11 does), or v6 for SHARE (as Kafka 4.1 does); look up a share group with key type GROUP"},
+		Do:       "use brokers that support FindCoordinator v1 for TRANSACTION (as Kafka 0.11 does), or v6 for SHARE (as Kafka 4.1 does); look up a share group with key type GROUP"},
 	{Reason: ReasonTopicMissing, GRPC: codes.NotFound, HTTP: http.StatusNotFound,
 		Happened: "a read-only lookup does not create %[1]s, which does not exist yet or is hidden from coordsvc",
 		Do:       "let a Kafka client use a key of this type first, or repeat the lookup without read-only; if the topic exists, grant coordsvc's principal DESCRIBE on %[1]s"},

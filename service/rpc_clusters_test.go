@@ -102,7 +102,7 @@ func TestAStuckClusterTakesHalfOfTheCalls(t *testing.T) {
 	}
 	_, err := clusters.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "c", Cluster: "stuck"})
 	require.Equal(t, codes.ResourceExhausted, status.Code(err))
-	require.ErrorContains(t, err, "cluster stuck: 2 calls to this cluster are in flight, and the rest of the 4 of this instance (setting limits.max-calls-in-flight) is for other clusters")
+	require.ErrorContains(t, err, "cluster stuck: 2 calls to this cluster are in flight, and the rest of this instance's limit of 4 (setting limits.max-calls-in-flight) is reserved for other clusters")
 	_, err = clusters.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "c", Cluster: "healthy"})
 	require.NoError(t, err)
 	leave()

@@ -111,7 +111,7 @@ func (x *explanations) toProto(key string, e *inspect.Explanation) *coordsvcv1.E
 		warnOfPartition(m, t, e)
 	}
 	if e.CommitsNotSeen != nil {
-		m.Message += " coordsvc could not check whether it can store " + stored(t) + ", because it cannot see the replicas of its partition, or how many it needs."
+		m.Message += " coordsvc could not check whether " + writesOf(t) + " work, because it can't read the partition's ISR or min.insync.replicas."
 	}
 	if e.SettingsNotSeen != nil {
 		m.Message += " " + english.Capitalized(e.SettingsNotSeen.Cause.Text) + "."

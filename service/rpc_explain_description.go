@@ -28,7 +28,7 @@ func describe(m *coordsvcv1.Explanation, t kafkawire.KeyType, key string, e *ins
 	case e.Finding == inspect.Serving:
 		first := problems[0]
 		m.Description.Problem = first.text
-		m.Message = fmt.Sprintf("%s Broker %d coordinates it and is answering its requests.", problemsText(name, problems), e.Found.NodeID)
+		m.Message = fmt.Sprintf("%s Broker %d is its coordinator and is responding.", problemsText(name, problems), e.Found.NodeID)
 		m.Advice, m.Command = first.advice, first.command
 	default:
 		m.Description.Problem = problems[0].text

@@ -45,13 +45,13 @@ func TestExplainDescribesGroups(t *testing.T) {
 		{ID: "jobs", Type: "share", State: "Stable"},
 	}})
 	for key, want := range map[string][2]string{
-		"orders":  {`^Broker \d coordinates group "orders" and is answering its requests\.$`, "Stable, 2 members, consumer group"},
+		"orders":  {`^Broker \d is the coordinator for group "orders" and is responding\.$`, "Stable, 2 members, consumer group"},
 		"ordres":  {`^Group "ordres" does not exist\. Did you mean "orders"\? If a client starts using this id, broker \d will be its coordinator\.$`, "does not exist"},
 		"unheard": {`^Group "unheard" does not exist\. If a client starts using this id, broker \d will be its coordinator\.$`, "does not exist"},
 		"billing": {`^Group "billing" is rebalancing and waiting for its members`, "PreparingRebalance, 2 members, classic consumer group"},
-		"connect": {`is answering its requests`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
-		"offsets": {`is answering its requests`, "Empty, 0 members, classic group that only stores offsets"},
-		"jobs":    {`^Broker \d coordinates group "jobs" and is answering its requests\.$`, "Stable, 2 members, share group"},
+		"connect": {`is responding`, "Stable, 2 members, Kafka Connect group (classic protocol)"},
+		"offsets": {`is responding`, "Empty, 0 members, classic group that only stores offsets"},
+		"jobs":    {`^Broker \d is the coordinator for group "jobs" and is responding\.$`, "Stable, 2 members, share group"},
 	} {
 		resp, err := s.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: key, Explain: true})
 		require.NoError(t, err)
@@ -102,7 +102,7 @@ func TestVendorWithoutAnInternalTopic(t *testing.T) {
 	s := serviceOfLayout(t, democluster.Scene("vendor"))
 	e := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0]
 	require.Equal(t, "SERVING", e.GetFinding())
-	require.Contains(t, e.GetMessage(), "coordsvc could not check whether it can store offsets")
+	require.Contains(t, e.GetMessage(), "coordsvc could not check whether offset commits work")
 	require.Nil(t, e.GetGaps()[0].GetMissingAcl())
 
 	_, err := serviceOfLayout(t, democluster.Scene("vendor")).GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders", ReadOnly: true})

@@ -34,7 +34,7 @@ func (x *explanations) addUncleanElection(m *coordsvcv1.LastResort, p *partition
 	loss := "committed offsets, so consumers may read records again or skip them"
 	switch x.keyType { //nolint:exhaustive // the first text is for groups
 	case kafkawire.KeyTypeTransaction:
-		loss = "the state of transactions, so they may hang or end wrongly"
+		loss = "transaction state, so transactions may hang or end with the wrong outcome"
 	case kafkawire.KeyTypeShare:
 		loss = "acknowledgments, so consumers may get records again"
 	}

@@ -42,15 +42,15 @@ func transactionProblems(d *inspect.Description) []keyProblem {
 	switch {
 	case d.Blocked:
 		return []keyProblem{{
-			text: fmt.Sprintf("is stuck in %s, so consumers with read_committed wait in %s", d.State, topics),
+			text: fmt.Sprintf("is stuck in %s, which blocks read_committed consumers of %s", d.State, topics),
 			advice: "Bring back the leaders and in-sync replicas of these topics. coordsvc is-whole shows which are missing. " +
 				"Kafka then completes the transaction. Restarting the producer will not help.",
 		}}
 	case d.State == "Ongoing" && d.Timeout > 0 && !d.OpenSince.IsZero() && time.Since(d.OpenSince) > d.Timeout:
 		return []keyProblem{{
-			text: fmt.Sprintf("has a transaction that is past its timeout of %v, so consumers with read_committed wait in %s", d.Timeout, topics),
-			advice: "Restart its producer, which aborts the transaction. Kafka should do that within 10 seconds " +
-				"(transaction.abort.timed.out.transaction.cleanup.interval.ms). If it does not, check the log and the clock of the coordinator.",
+			text: fmt.Sprintf("has a transaction that is past its timeout of %v, which blocks read_committed consumers of %s", d.Timeout, topics),
+			advice: "Restart its producer, which aborts the transaction. Kafka should have aborted it by itself within 10 seconds " +
+				"(transaction.abort.timed.out.transaction.cleanup.interval.ms). If this persists, check the coordinator's log and its clock.",
 		}}
 	default:
 		return nil
@@ -72,7 +72,7 @@ func stateProblem(d *inspect.Description) keyProblem {
 	case "CompletingRebalance", "AwaitingSync": // the second name is that of Kafka up to 1.0
 		return keyProblem{
 			text:   "is rebalancing and waiting for its leader to assign the " + workOf(d) + "s",
-			advice: "If this persists, check the logs of the members for a failed assignment. Kafka doesn't report which member is the group leader.",
+			advice: "If this persists, check the members' logs for a failed assignment. Kafka doesn't report which member is the group leader.",
 		}
 	case "Assigning", "Reconciling":
 		return reconcilingProblem(d)
@@ -84,7 +84,7 @@ func stateProblem(d *inspect.Description) keyProblem {
 		return keyProblem{
 			text: "is not ready, so its members have no tasks",
 			advice: "Check that its source topics exist." + sources + " If they exist, check that joined topics have the same number of partitions." +
-				" The logs of the members name the cause.",
+				" The members' logs show the cause.",
 		}
 	default:
 		return keyProblem{}
@@ -123,7 +123,7 @@ func reconcilingProblem(d *inspect.Description) keyProblem {
 		return keyProblem{}
 	default:
 		return keyProblem{
-			text:   "is rebalancing, so some " + workOf(d) + "s may have no member",
+			text:   "is rebalancing, so some " + workOf(d) + "s may be unassigned",
 			advice: "Try again in a few seconds, after the next heartbeats. If this persists, check that the members are running.",
 		}
 	}
@@ -132,7 +132,7 @@ func reconcilingProblem(d *inspect.Description) keyProblem {
 func leftProblem(d *inspect.Description) keyProblem {
 	n := d.Left.Count
 	return keyProblem{
-		text: fmt.Sprintf("keeps the %ss of %s, which %s left", workOf(d), membersText(d.Left, "static member"), english.Form(n, "has", "have")),
+		text: fmt.Sprintf("is holding the %ss of %s, which %s left the group", workOf(d), membersText(d.Left, "static member"), english.Form(n, "has", "have")),
 		advice: english.Form(n, "Start that client again, with the same group.instance.id.", "Start those clients again, each with its group.instance.id.") +
 			" Otherwise the other members take over after the session timeout.",
 	}
@@ -148,16 +148,16 @@ func unassignedProblem(d *inspect.Description) keyProblem {
 	} else if d.HasPattern {
 		subscribed = append(subscribed, "a pattern")
 	}
-	text := "has no member with a " + workOf(d)
+	text := "has no assigned " + workOf(d) + "s"
 	if subscribed == nil {
 		return keyProblem{
-			text:   text + ", because its members subscribe to no topic",
-			advice: "Check the subscription of the members. A pattern may match no topic that they may describe.",
+			text:   text + ", because its members aren't subscribed to any topic",
+			advice: "Check the members' subscriptions. A pattern matches only topics that they are authorized to describe.",
 		}
 	}
 	return keyProblem{
 		text:   text + ", although its members subscribe to " + strings.Join(subscribed, ", and to "),
-		advice: "Check that such topics exist, and that the members may read them. A new group or topic can take a few seconds.",
+		advice: "Check that the topics exist, and that the members are authorized to read them. A new group or topic can take a few seconds to be assigned.",
 	}
 }
 

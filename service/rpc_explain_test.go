@@ -25,28 +25,28 @@ func TestExplanationTexts(t *testing.T) {
 		message, advice, command string
 	}{
 		"serving": {inspect.Explanation{Finding: inspect.Serving, Found: at(2, 0)},
-			`Broker 2 coordinates group "billing's" and is answering its requests.`, "", ""},
+			`Broker 2 is the coordinator for group "billing's" and is responding.`, "", ""},
 		"no leader": {inspect.Explanation{Finding: inspect.NoLeader, Topic: group, Partition: dead, Found: at(-1, kafkawire.ErrCoordinatorNotAvailable)},
 			`Group "billing's" has no coordinator, because its __consumer_offsets partition has no leader. Broker 2 has the only in-sync replica and is down.`, "Start broker 2.", ""},
 		"group not allowed": {inspect.Explanation{Finding: inspect.NotAllowed, MissingACL: inspect.KeyACL(kafkawire.KeyTypeGroup, "billing's")},
 			`coordsvc is not authorized to describe group "billing's".`, `Grant DESCRIBE on GROUP "billing's" to coordsvc's principal.`,
 			`kafka-acls.sh --bootstrap-server kafka-1.example:9092 --add --allow-principal User:coordsvc --operation Describe --group 'billing'\''s'`},
 		"topic cannot be created": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 1},
-			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 1.",
-			"Start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 1 on every broker and restart them, " +
-				"because the topic keeps its number of replicas.", ""},
+			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has only 1.",
+			"Start more brokers. If the cluster is meant to stay this small, set offsets.topic.replication.factor to 1 on every broker and restart them instead. " +
+				"The topic keeps that replication factor even if you add brokers later.", ""},
 		"stopped brokers may count": {inspect.Explanation{Finding: inspect.TopicCannotBeCreated, Factor: 3, Brokers: 2, StoppedNotSeen: true},
-			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has 2, " +
-				"unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
-			"If enough brokers are only stopped, start a client with this id. " +
-				"Otherwise start more brokers. Only if the cluster is meant to be this small, set offsets.topic.replication.factor to 2 on every broker and restart them, " +
-				"because the topic keeps its number of replicas.", ""},
+			"Kafka cannot create __consumer_offsets, because the topic needs 3 brokers (offsets.topic.replication.factor), and the cluster has only 2 running. " +
+				"Stopped brokers count too, but this Kafka version doesn't report them (DescribeCluster v2).",
+			"If the stopped brokers make up the difference, start a client with this id. " +
+				"Otherwise start more brokers. If the cluster is meant to stay this small, set offsets.topic.replication.factor to 2 on every broker and restart them instead. " +
+				"The topic keeps that replication factor even if you add brokers later.", ""},
 		"own trouble": {inspect.Explanation{Finding: inspect.Unreachable, Topic: group, Found: at(2, 0),
 			Coordinator: partitions.Broker{State: partitions.BrokerNotChecked, Cause: "unknown broker", Advice: "Turn discovery on."}},
-			`Broker 2 coordinates group "billing's", but coordsvc could not check any further: unknown broker.`, "Turn discovery on.", ""},
+			`Broker 2 is the coordinator for group "billing's", but coordsvc could not check any further: unknown broker.`, "Turn discovery on.", ""},
 		"commits fail": {inspect.Explanation{Finding: inspect.CommitsFail, Topic: group, Found: at(1, 0),
 			Partition: &partitions.Partition{Leader: 1, Replicas: []int32{1, 3}, InSync: []int32{1}}},
-			`Broker 1 coordinates group "billing's", but offset commits are failing. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
+			`Broker 1 is the coordinator for group "billing's", but offset commits are failing. The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2. Broker 2 is down.`,
 			"Wait until broker 3 is back in sync.", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -128,7 +128,7 @@ func TestReleasesBefore011(t *testing.T) {
 	unused := of(2, democluster.Layout{Brokers: 2, Unused: true})
 	e := explainAll(t, unused, coordsvcv1.KeyType_GROUP, "orders")[0]
 	require.Equal(t, "TOPIC_MISSING", e.GetFinding())
-	require.Contains(t, e.GetMessage(), "__consumer_offsets does not exist, or a permission hides it.")
+	require.Contains(t, e.GetMessage(), "__consumer_offsets either doesn't exist or is hidden by an ACL.")
 	require.Nil(t, e.GetGaps()[0].GetMissingAcl(), "the brokers have denied nothing")
 
 	verdict, err := unused.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
@@ -137,11 +137,11 @@ func TestReleasesBefore011(t *testing.T) {
 
 	verdict, err = of(2, democluster.Layout{Brokers: 3}).OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
 	require.NoError(t, err)
-	require.Contains(t, verdict.GetNotSeen(), "which replicas would become leaders: a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess")
+	require.Contains(t, verdict.GetNotSeen(), "which replicas would become leaders: brokers without Metadata v3 may not report the order of replicas, so the next leaders are a guess")
 
 	for metadata, lacksGroups := range map[kafkawire.Version]bool{1: true, 2: false} {
 		keys, err := of(metadata, democluster.Layout{Brokers: 1, Groups: []string{"orders"}}).ListKeys(t.Context(), new(coordsvcv1.ListKeysRequest))
 		require.NoError(t, err)
-		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: a broker that does not offer Metadata v2 may not list them"), keys)
+		require.Equal(t, lacksGroups, slices.Contains(keys.GetNotSeen(), "groups without members: brokers without Metadata v2 may not list them"), keys)
 	}
 }

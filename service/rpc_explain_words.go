@@ -19,26 +19,26 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 	}
 	switch e.Finding {
 	case inspect.BrokerStarting:
-		return "the brokers have just started and do not know the cluster yet.",
+		return "the brokers have just started and have no cluster metadata yet.",
 			"Try again in a few seconds. If this persists, check that the cluster has a controller."
 	case inspect.NotAllowed:
 		return fmt.Sprintf("coordsvc is not authorized to describe %s.", name), ""
 	case inspect.TopicCannotBeCreated:
 		setting := inspect.FactorSetting(t)
-		cause := fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has %d", topic, e.Factor, setting, e.Brokers)
-		remedy := fmt.Sprintf("more brokers. Only if the cluster is meant to be this small, set %s to %d on every broker and restart them, "+
-			"because the topic keeps its number of replicas.", setting, e.Brokers)
+		cause := fmt.Sprintf("Kafka cannot create %s, because the topic needs %d brokers (%s), and the cluster has only %d", topic, e.Factor, setting, e.Brokers)
+		remedy := fmt.Sprintf("more brokers. If the cluster is meant to stay this small, set %s to %d on every broker and restart them instead. "+
+			"The topic keeps that replication factor even if you add brokers later.", setting, e.Brokers)
 		if e.StoppedNotSeen {
-			return cause + ", unless others are stopped. Stopped brokers count too, but the broker does not list them (DescribeCluster v2).",
-				"If enough brokers are only stopped, start a client with this id. Otherwise start " + remedy
+			return cause + " running. Stopped brokers count too, but this Kafka version doesn't report them (DescribeCluster v2).",
+				"If the stopped brokers make up the difference, start a client with this id. Otherwise start " + remedy
 		}
 		return cause + ".", "Start " + remedy
 	case inspect.TopicMissing:
 		if e.TopicNotSeen != nil {
-			return topic + " does not exist, or a permission hides it. The broker does not show which is true.",
-				"Start a client with this id. If one is already running, let coordsvc describe the topic."
+			return topic + " either doesn't exist or is hidden by an ACL. The broker's response is the same in both cases.",
+				"Start a client with this id. If one is already running, grant coordsvc DESCRIBE on the topic."
 		}
-		return fmt.Sprintf("Kafka has not created %s yet. The topic is created when a client first uses it.", topic),
+		return fmt.Sprintf("Kafka has not created %s yet. It does so the first time a client looks up a coordinator.", topic),
 			"Start " + firstClient(t) + ". If the topic is still missing after 20 seconds, search the brokers' logs for its name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
@@ -48,7 +48,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		return fmt.Sprintf("%s has no coordinator, because its %s partition has no leader. %s", name, topic, problem), advice
 	case inspect.ListenerMissing:
 		_, advice := healthWords(e.Topic, e.Partition, partitions.ListenerMissing)
-		return fmt.Sprintf("the coordinator of %s lacks the listener that coordsvc uses.", name), advice
+		return fmt.Sprintf("the coordinator of %s doesn't advertise the listener that coordsvc uses.", name), advice
 	case inspect.PartitionsChanged:
 		return partitionsChangedWords(t, name, e)
 	case inspect.Unreachable:
@@ -59,20 +59,20 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 		}
 		return fmt.Sprintf("the call ran out of time before coordsvc could check %s.", name), "Try again with a longer --timeout, or with fewer keys."
 	case inspect.Loading:
-		return fmt.Sprintf("%s coordinates %s, but is still loading its partition.", broker, name), "Wait until the partition is loaded. This can take minutes."
+		return fmt.Sprintf("%s is the coordinator for %s, but is still loading its state.", broker, name), "Wait until the partition is loaded. This can take minutes."
 	case inspect.NotServing:
 		if e.Found.ErrorCode != kafkawire.ErrNone {
 			return fmt.Sprintf("Kafka returns %s for %s: %s.", e.Found.ErrorCode.Name(), name, e.Found.ErrorCode.Meaning()), codeAdvice(t, e.Found.ErrorCode)
 		}
-		return fmt.Sprintf("%s is the coordinator of %s, but is rejecting its requests.", broker, name), refusedAdvice(e)
+		return fmt.Sprintf("%s is the coordinator for %s, but is rejecting requests for it.", broker, name), refusedAdvice(e)
 	case inspect.CommitsFail:
 		problem, advice := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
-		return fmt.Sprintf("%s coordinates %s, but %s are failing. %s", broker, name, writesOf(t), problem), advice
+		return fmt.Sprintf("%s is the coordinator for %s, but %s are failing. %s", broker, name, writesOf(t), problem), advice
 	case inspect.Serving:
 		if e.OnlyPinged {
-			return fmt.Sprintf("%s coordinates %s and responds. This Kafka version doesn't report whether it has finished loading.", broker, name), ""
+			return fmt.Sprintf("%s is the coordinator for %s and is reachable. This Kafka version doesn't report whether it has finished loading.", broker, name), ""
 		}
-		return fmt.Sprintf("%s coordinates %s and is answering its requests.", broker, name), ""
+		return fmt.Sprintf("%s is the coordinator for %s and is responding.", broker, name), ""
 	}
 	return fmt.Sprintf("%s has the finding %s.", name, e.Finding), ""
 }
@@ -80,13 +80,13 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 // unreachableWords blames the coordinator only if its state is a fact about Kafka.
 func unreachableWords(name string, e *inspect.Explanation) (message, advice string) {
 	b, evidence := e.Coordinator, e.Topic.Evidence
-	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " coordinates " + name
+	coordinates := english.Brokers([]int32{e.Found.NodeID}) + " is the coordinator for " + name
 	if !b.Fails() {
 		return coordinates + ", but coordsvc could not check any further: " + b.Cause + ".", b.Advice
 	}
 	message = coordinates + ", but " + failureOf(b) + "."
 	if evidence.Frozen {
-		message += " " + english.Capitalized(evidence.FrozenClause()) + ", so Kafka cannot choose another coordinator."
+		message += " " + english.Capitalized(evidence.FrozenClause()) + ", so Kafka can't elect another coordinator."
 	}
 	return message, silentAdvice(e.Found.NodeID, evidence)
 }
@@ -118,7 +118,7 @@ func refusedAdvice(e *inspect.Explanation) string {
 		partition = e.Topic.Names([]int32{e.Partition.Index})
 	}
 	return "Try again in a few seconds, because the coordinator may be moving. If this persists, the broker has probably failed to load " + partition + ". " +
-		partitions.NotServedAdvice([]int32{e.Found.NodeID})
+		partitions.NotServedAdvice([]int32{e.Found.NodeID}, 1)
 }
 
 func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
@@ -126,13 +126,13 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	case e.Found.Err != nil:
 		message = fmt.Sprintf("Kafka returns no coordinator for %s, although", name)
 	case e.AtCoordinator == inspect.Serving && !e.OnlyPinged:
-		message = fmt.Sprintf("broker %d is acting as the coordinator of %s, but", node, name)
+		message = fmt.Sprintf("broker %d is acting as the coordinator for %s, but", node, name)
 	case e.AtCoordinator == inspect.NotServing:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, which rejects its requests, although", name, node)
 	default:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" its id hashes to a partition that broker %d leads. This usually means that partitions were added to %s after the brokers started. If so, %s.",
+	message += fmt.Sprintf(" that name hashes to a partition led by broker %d. This usually means that partitions were added to %s after the brokers started. If so, %s.",
 		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
 	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }
@@ -143,7 +143,7 @@ func cause(t kafkawire.KeyType, e *inspect.Explanation) string {
 	case inspect.Serving:
 		return ""
 	case inspect.NotAllowed:
-		return "coordsvc's principal lacks a permission in Kafka."
+		return "coordsvc's principal is missing an ACL in Kafka."
 	case inspect.NoLeader:
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.NoLeader)
 		return problem

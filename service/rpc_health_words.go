@@ -36,7 +36,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 	leader := english.Brokers([]int32{p.Leader})
 	switch health {
 	case partitions.ListenerMissing:
-		return "The leader lacks the listener that coordsvc uses.",
+		return "The leader doesn't advertise the listener that coordsvc uses.",
 			fmt.Sprintf("Add this listener to %s, or point coordsvc at a listener that every broker has.", anyOf(p.ToStart()))
 	case partitions.NoLeader:
 		start := slices.Sorted(slices.Values(without(p.ToStart(), p.OnFailedDisk)))
@@ -50,7 +50,7 @@ func stateWords(t *inspect.Topic, p *partitions.Partition, health partitions.Hea
 		return english.Capitalized(leader) + " is still loading the partition.", "Wait until the partition is loaded. This can take minutes."
 	case partitions.NotServed:
 		leaders := []int32{p.Leader}
-		return english.Capitalized(partitions.NotServedProblem(leaders, "a partition")) + ".", partitions.NotServedAdvice(leaders)
+		return english.Capitalized(partitions.NotServedProblem(leaders, "a partition")) + ".", partitions.NotServedAdvice(leaders, 1)
 	case partitions.CannotCommit:
 		return commitsFailWords(t, p)
 	case partitions.NotChecked:
@@ -73,7 +73,7 @@ func silentAdvice(leader int32, e *partitions.Evidence) string {
 	if e.Frozen {
 		return outageAction(e)
 	}
-	const wait = " Kafka should choose another leader within 20 seconds."
+	const wait = " Kafka should elect another leader within 20 seconds."
 	if e.Broker(leader).State == partitions.BrokerDown {
 		return outageAction(e) + wait
 	}
@@ -121,7 +121,7 @@ func doubtWords(p *partitions.Partition, e *partitions.Evidence) (problem, advic
 	case e.Frozen:
 		return english.Capitalized(e.FrozenClause()) + ", so Kafka can't shrink the ISR. If any in-sync replica goes down, commits will time out.", outageAction(e)
 	case silent != nil:
-		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc, so commits may stall until Kafka drops it.",
+		return "The in-sync replica on " + english.Brokers(silent) + " does not respond to coordsvc, so commits may stall until Kafka removes it from the ISR.",
 			cmp.Or(bringBack(silent, e), partitions.SilentAdvice(silent))
 	default:
 		return "", ""
@@ -146,7 +146,7 @@ func tooFewAdvice(t *inspect.Topic, p *partitions.Partition) string {
 func noLeaderAdvice(start, inSync []int32, e *partitions.Evidence) string {
 	advice := cmp.Or(bringBack(start, e), "Wait until Kafka has elected a leader. If there is still none after a minute, check "+english.Brokers(start)+" and the controllers.")
 	if len(start) > 1 && len(inSync) == 0 {
-		advice += " Kafka waits for a replica that has all records, so one broker may not be enough."
+		advice += " Kafka elects only a replica that has all records, so starting one broker may not be enough."
 	}
 	return advice
 }

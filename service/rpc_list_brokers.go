@@ -139,7 +139,7 @@ func brokerErrorToProto(e *pool.BrokerError) *coordsvcv1.BrokerError {
 func generalAdvice(kind pool.ErrorKind) string {
 	switch kind {
 	case pool.Timeout, pool.Unreachable:
-		return "check the load of the broker, firewalls and network policies"
+		return "check the broker's load, and any firewalls and network policies"
 	case pool.Unsupported:
 		return noVersion().Do
 	default:

@@ -70,7 +70,7 @@ func (s *CoordinatorService) readListing(ctx context.Context, q *keyQuery) (*ins
 		bad.add("partitions", wrongPartition.Problem)
 	case errors.Is(err, inspect.ErrNoTopic):
 		return nil, errorStatus(failure(ReasonTopicMissing, ""),
-			fmt.Sprintf("%s does not exist yet, so the cluster has no %s; Kafka creates it when a client uses the first one", internalTopic(q.keyType), inspect.Plural(q.keyType)), nil)
+			fmt.Sprintf("%s does not exist yet, so the cluster has no %s; Kafka creates the topic when a client first needs it", internalTopic(q.keyType), inspect.Plural(q.keyType)), nil)
 	case err != nil:
 		return nil, inspectionFailure(err)
 	}
@@ -136,7 +136,7 @@ func (p *pager) addGaps(resp *coordsvcv1.ListKeysResponse, token *pageToken, a *
 	}
 	if token.Incomplete && !resp.GetIncomplete() {
 		resp.Incomplete = true
-		add(string(inspect.GapKeys), inspect.Plural(p.query.keyType)+" of earlier pages", "the list was incomplete then; start again")
+		add(string(inspect.GapKeys), inspect.Plural(p.query.keyType)+" of earlier pages", "the list was incomplete when you started; start again from the first page")
 	}
 	if token.Hidden > 0 {
 		add("POLICY", english.Count(int(token.Hidden), "key"), "coordsvc's policy does not allow this caller to look them up")

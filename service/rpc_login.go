@@ -77,10 +77,10 @@ func (a *adviser) grant(acl inspect.ACL) (advice, command string) {
 		advice += " Be aware that this ACL applies to every unauthenticated client, not just coordsvc."
 	}
 	if a.server == "" {
-		return advice + " The brokers offer no API for ACLs, so use the tool that manages their permissions.", ""
+		return advice + " The brokers don't support Kafka's ACL API, so use the tool that manages their permissions.", ""
 	}
 	if acl.ResourceName == "*" || !toolReads(acl) {
-		return advice + " kafka-acls.sh would read this name as another one, so grant a prefix of it, or rename the key.", ""
+		return advice + " kafka-acls.sh would misread this name, so grant the ACL for a prefix of it, or rename the key.", ""
 	}
 	if command != "" && a.Secured {
 		advice += " In the command, " + adminFile + " is a client config with admin permissions."

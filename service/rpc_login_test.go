@@ -18,7 +18,7 @@ func TestGrant(t *testing.T) {
 	for _, name := range []string{"*", "orders ", "\torders", "", "a\x00b"} {
 		advice, command = team.grant(inspect.KeyACL(kafkawire.KeyTypeGroup, name))
 		require.Empty(t, command, "%q", name)
-		require.Contains(t, advice, "would read this name as another one")
+		require.Contains(t, advice, "would misread this name")
 	}
 }
 

@@ -43,7 +43,7 @@ func (s *CoordinatorService) warnOfLostCoordinators(results []*coordsvcv1.Coordi
 				continue
 			}
 			if warning == nil {
-				warning = new(fmt.Sprintf("Kafka names broker %d as the coordinator, but coordsvc can no longer reach it: %s.", c.GetNodeId(), lost.Cause))
+				warning = new(fmt.Sprintf("Kafka reports broker %d as the coordinator, but coordsvc can no longer reach it: %s.", c.GetNodeId(), lost.Cause))
 			}
 			r.Warning = warning
 		}

@@ -46,7 +46,7 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 					before := l.requestCount()
 					result := lookUpKey(t, s).GetResult()
 					require.EqualValues(t, 2, result.GetCoordinator().GetNodeId())
-					require.Contains(t, result.GetWarning(), "Kafka names broker 2 as the coordinator, but coordsvc can no longer reach it: "+c.cause)
+					require.Contains(t, result.GetWarning(), "Kafka reports broker 2 as the coordinator, but coordsvc can no longer reach it: "+c.cause)
 					require.LessOrEqual(t, l.requestCount()-before, 2, "the lookup, and perhaps a ping")
 					time.Sleep(time.Second)
 				}

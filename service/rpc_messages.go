@@ -33,7 +33,7 @@ func (x *explainer) message(r *Result) string {
 	kind := briefly{r.Err.Reason, r.AnsweredBy}
 	text, ok := x.brief[kind]
 	if !ok {
-		text = "see the longer message of an earlier key of this answer with the same reason"
+		text = "for details, see the earlier key in this response that has the same reason"
 		if kind.answeredBy != "" {
 			text = "from " + kind.answeredBy + "; " + text
 		}

@@ -46,8 +46,8 @@ func TestLargestFailureFitsADefaultClient(t *testing.T) {
 	require.Equal(t, whole(0), at(0))
 	require.Equal(t, whole(1), at(1))
 	require.Equal(t, whole(keys-3), at(keys-3), "the first of its reason")
-	require.Equal(t, "from kafka-1.example:9092; see the longer message of an earlier key of this answer with the same reason", at(keys-2))
-	require.True(t, strings.HasPrefix(at(keys-5), "see the longer message of an earlier key"), at(keys-5))
+	require.Equal(t, "from kafka-1.example:9092; for details, see the earlier key in this response that has the same reason", at(keys-2))
+	require.True(t, strings.HasPrefix(at(keys-5), "for details, see the earlier key"), at(keys-5))
 	require.True(t, resp.GetResults()[keys-2].GetError().GetRetriable())
 	require.EqualValues(t, 15, resp.GetResults()[keys-2].GetError().GetKafkaCode())
 }

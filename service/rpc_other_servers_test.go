@@ -101,7 +101,7 @@ func TestGapsNameTheMissingAPI(t *testing.T) {
 		}})
 		verdict, err := s.OkToStop(t.Context(), &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}})
 		require.NoError(t, err)
-		require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), ": the broker does not offer "+api.String())
+		require.Contains(t, strings.Join(verdict.GetNotSeen(), "\n"), ": the broker doesn't support "+api.String())
 		require.NotRegexp(t, `(?i)release|before \d`, verdict.String())
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-const namesQuota = `a quota of the broker at broker-\d:9092 throttles coordsvc`
+const namesQuota = `the broker at broker-\d:9092 is throttling coordsvc because of a client quota`
 
 // withQuota runs a test on three brokers. Once throttle is true, each response to an API has a throttle time of 20
 // seconds. If silent is true, the brokers respond to no lookup.
@@ -61,7 +61,7 @@ func TestLookupNamesTheQuota(t *testing.T) {
 		silent.Store(true)
 		err := lookUp()
 		require.Equal(t, codes.DeadlineExceeded, status.Code(err))
-		require.Regexp(t, namesQuota+`; allow a longer timeout, or raise the quota of coordsvc's user or of client id "coordsvc"`, err)
+		require.Regexp(t, namesQuota+`; allow a longer timeout, or raise the quota for coordsvc's user or for client id "coordsvc"`, err)
 
 		time.Sleep(30 * time.Second)
 		err = lookUp()

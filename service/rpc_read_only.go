@@ -71,7 +71,7 @@ func (s *CoordinatorService) topicAbsent(hidden bool) *LookupError {
 	if !hidden {
 		e.Happened = "a read-only lookup does not create %[1]s, which does not exist yet"
 	}
-	e.Do = "use the first key of this type with a Kafka client, or look it up without read-only"
+	e.Do = "let a Kafka client use a key of this type first, or repeat the lookup without read-only"
 	if hidden {
 		e.Do += "; if the topic exists, grant coordsvc " + inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC", ResourceName: "%[1]s"}.Permission(s.login.IAM)
 	}

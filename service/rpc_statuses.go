@@ -107,7 +107,7 @@ func wholeMessage(e *LookupError) string {
 // tooManyWaiting is the status of a call that met FinderConfig.MaxWaitingKeys.
 func tooManyWaiting(most int) error {
 	const setting = "limits.max-waiting-keys"
-	e := failure(ReasonOverloaded, fmt.Sprintf("more than %d keys would wait (setting %s)", most, setting))
+	e := failure(ReasonOverloaded, fmt.Sprintf("the lookup queue is limited to %d keys (setting %s)", most, setting))
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
@@ -156,13 +156,13 @@ func inspectionFailure(err error) error {
 		return cancelled(err)
 	case errors.As(err, new(*pool.OverdueError)):
 		overdue := failure(ReasonDeadlineExceeded, "")
-		overdue.Happened, overdue.Do = err.Error(), "check the load and the logs of the brokers"
+		overdue.Happened, overdue.Do = err.Error(), "check the brokers' load and their logs"
 		return errorStatus(overdue, wholeMessage(overdue), map[string]string{"cause": "REQUEST_OVERDUE"})
 	case errors.Is(err, context.DeadlineExceeded), pool.KindOf(err) == pool.Timeout:
 		late := timeoutFailure(err, err.Error())
 		if !errors.As(err, new(*pool.QuotaError)) {
 			late.Happened = "the call ran out of time"
-			late.Do = "try again with a longer timeout (--timeout); if that doesn't help, check the network and the load of the brokers"
+			late.Do = "try again with a longer timeout (--timeout); if that doesn't help, check the network and the brokers' load"
 		}
 		return statusOf(late)
 	case errors.As(err, &e):

@@ -34,7 +34,7 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	if len(cluster.Brokers()) > 1 {
 		code, text = o.run("ok-to-stop", "2")
 		require.Equal(t, 0, code, text)
-		require.Regexp(t, "(?is)It is safe to stop broker 2.*(the cluster has no consumer groups or transactions yet|coordsvc could not check topics that (ACLs|the brokers) may hide)", text)
+		require.Regexp(t, "(?is)It is safe to stop broker 2.*(there are no groups or transactions to move yet|coordsvc could not check topics that (ACLs|the brokers) may hide)", text)
 	}
 	console := serve(t, cluster.Bootstrap())
 	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")
@@ -210,7 +210,7 @@ func TestKafkaTopicCreatedByHand(t *testing.T) {
 	e := o.explain("g1")
 	require.Equal(t, "TOPIC_CANNOT_BE_CREATED", e.GetFinding())
 	require.Contains(t, e.GetMessage(), "needs 3 brokers")
-	require.Contains(t, e.GetMessage(), "the cluster has 1")
+	require.Contains(t, e.GetMessage(), "the cluster has only 1")
 
 	o.createTopic("__consumer_offsets", 10)
 	o.awaitFinding("g-50", "SERVING")

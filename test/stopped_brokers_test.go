@@ -47,7 +47,7 @@ func brokerCrashes(t *testing.T, cluster *kafkatest.Cluster) {
 
 	code, text := o.run("ok-to-stop", "3")
 	require.Equal(t, 2, code, text)
-	require.Contains(t, text, "broker 3 is already down. Start it before you stop any other broker. If the process is still running but hangs, restart it. The running brokers are 1 and 2")
+	require.Contains(t, text, "broker 3 is already down. Start it, or restart it if it is hung, before you stop any other broker. The running brokers are 1 and 2")
 }
 
 // Broker 3 starts again and does not get what it has missed: it requests more bytes than

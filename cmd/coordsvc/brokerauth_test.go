@@ -75,7 +75,7 @@ func TestLookupWithTLSAndSASL(t *testing.T) {
 		require.Contains(t, got.out, "127.0.0.1")
 		got = lookup(mechanism, "mallory")
 		require.Equal(t, exitUnreachable, got.code)
-		require.Contains(t, got.err, "refused the credentials ("+mechanism+")")
+		require.Contains(t, got.err, "rejected the credentials ("+mechanism+")")
 		require.NotContains(t, got.err+got.out, "hunter2")
 	}
 }
@@ -96,6 +96,6 @@ func TestLookupAtAmazonMSK(t *testing.T) {
 	require.Contains(t, got.out, "127.0.0.1")
 	got = lookup("us-east-1")
 	require.Equal(t, exitUnreachable, got.code)
-	require.Contains(t, got.err, "refused the credentials (AWS_MSK_IAM)")
+	require.Contains(t, got.err, "rejected the credentials (AWS_MSK_IAM)")
 	require.NotContains(t, got.err+got.out, kafkatest.AWSSecretAccessKey)
 }

@@ -222,7 +222,7 @@ func TestProgressOfFewKeys(t *testing.T) {
 		stop := newProgress(&w, true, 1).waiting(0, 0)
 		time.Sleep(1_100 * time.Millisecond)
 		stop()
-		require.Equal(t, strings.Repeat("\r\x1b[Kwaiting for an answer, 0s", 2)+"\r\x1b[Kwaiting for an answer, 1s\r\x1b[K", w.String())
+		require.Equal(t, strings.Repeat("\r\x1b[Kwaiting for a response, 0s", 2)+"\r\x1b[Kwaiting for a response, 1s\r\x1b[K", w.String())
 	})
 }
 

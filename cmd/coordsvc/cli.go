@@ -43,13 +43,13 @@ type cli struct {
 	Watch       watchCmd       `cmd:"" help:"Watch the coordinators of keys, and print every change."`
 	Brokers     brokersCmd     `cmd:"" help:"List the brokers of a cluster with their state, versions and last error."`
 	Clusters    clustersCmd    `cmd:"" help:"List the Kafka clusters, and whether they can be reached."`
-	Partitions  partitionsCmd  `cmd:"" help:"List the coordinator partitions, their leaders, and who would take over."`
+	Partitions  partitionsCmd  `cmd:"" help:"List the coordinator partitions, their leaders, and which broker would take over."`
 	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators. Alias: groups."`
 	OkToStop    okToStopCmd    `cmd:"" help:"Check whether it is safe to stop brokers, and show what would be affected."`
 	IsWhole     isWholeCmd     `cmd:"" help:"Check that all brokers are up and all replicas are in sync."`
 	Healthcheck healthcheckCmd `cmd:"" help:"Check whether a running service is live or ready."`
-	Config      configCmd      `cmd:"" help:"Check the settings, and print each one with its origin."`
-	Version     versionCmd     `cmd:"" help:"Print the version and the supported versions of the Kafka protocol."`
+	Config      configCmd      `cmd:"" help:"Check the settings, and print each one with its source."`
+	Version     versionCmd     `cmd:"" help:"Print the version of coordsvc and the Kafka API versions that it supports."`
 	Completion  completionCmd  `cmd:"" help:"Print a script that completes commands and flags in your shell."`
 	Man         manCmd         `cmd:"" help:"Print the manual page."`
 }
@@ -90,7 +90,7 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 	)
 	if err != nil {
-		panic("coordsvc: the command line is not well-formed: " + err.Error())
+		panic("coordsvc: the command line is malformed: " + err.Error())
 	}
 	inv.app = app.Model
 	for i, arg := range args {

@@ -27,7 +27,7 @@ func (clustersCmd) Help() string {
     coordsvc clusters
     coordsvc clusters --server https://coordsvc.example -o name
 
-Clusters have names if the settings have the section clusters. Other commands take such a name from --cluster or COORDSVC_CLUSTER.
+To name your clusters, add a "clusters" section to the settings. Other commands then choose a cluster with --cluster or COORDSVC_CLUSTER.
 
 Exit codes: 0 every cluster can be reached; 1 some cannot, or an address is wrong; 2 wrong usage; 3 none can be reached.`
 }
@@ -94,7 +94,7 @@ func (c *clustersCmd) ofService(inv *invocation, t target) (*coordsvcv1.ListClus
 	if c.named() {
 		list.Clusters = slices.DeleteFunc(list.GetClusters(), func(other *coordsvcv1.Cluster) bool { return !strings.EqualFold(other.GetName(), *c.Cluster) })
 		if len(list.GetClusters()) == 0 {
-			return nil, 0, failf(exitUsage, "--cluster: the service has no cluster %q; without the flag, the command lists all", *c.Cluster)
+			return nil, 0, failf(exitUsage, "--cluster: the service has no cluster %q; omit the flag to list all clusters", *c.Cluster)
 		}
 	}
 	return list, len(list.GetClusters()), nil

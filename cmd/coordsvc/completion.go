@@ -17,7 +17,7 @@ type completionCmd struct {
 
 // Help returns the text that kong shows under the usage.
 func (completionCmd) Help() string {
-	return `The packages install these scripts. Otherwise, save the script for new shells, after you create its folder. The last example is for the current bash.
+	return `The deb and rpm packages install these scripts. Otherwise, create your shell's completion directory and save the script there. The last example affects only the current bash session.
 
 Examples:
 

@@ -19,8 +19,8 @@ type configCmd struct {
 	settingsFlags
 	targetFlags
 
-	Terminal bool   `help:"Show the settings of lookup and the other commands instead of those of serve: the personal settings file, the service and the current cluster."`
-	Output   string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. The YAML is a settings file. Default: table."`
+	Terminal bool   `help:"Show the settings that lookup and the other commands use instead of those of serve, including your personal settings file, the service URL and the current cluster."`
+	Output   string `short:"o" enum:"table,json,yaml" default:"table" placeholder:"FORMAT" help:"Output format: table, json or yaml. You can save the YAML as a settings file. Default: table."`
 }
 
 // Help returns the text that kong shows under the usage.
@@ -49,7 +49,7 @@ func (c *configCmd) Run(inv *invocation) error {
 	}
 	if mistakes != nil {
 		if terminal, _ := loaded.Terminal(nil); terminal.Server.Value != "" {
-			fmt.Fprintln(inv.err, "hint: these are the settings of serve; coordsvc config --terminal shows those of the other commands")
+			fmt.Fprintln(inv.err, "hint: these settings apply to serve; for the other commands, run coordsvc config --terminal")
 		}
 		return mistakes
 	}

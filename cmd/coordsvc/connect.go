@@ -17,14 +17,14 @@ import (
 // targetFlags say whom a question goes to. The tag shared moves a flag from the help of each question
 // to coordsvc help settings.
 type targetFlags struct {
-	Server    *string `shared:"" placeholder:"URL" help:"Ask the service at this URL of its REST port, instead of Kafka. Also COORDSVC_SERVER."`
+	Server    *string `shared:"" placeholder:"URL" help:"Query the coordsvc service at this REST URL instead of Kafka. Also COORDSVC_SERVER."`
 	TokenFile *string `shared:"" placeholder:"FILE" help:"File with the bearer token for the service. Also COORDSVC_TOKEN_FILE, or the token itself in COORDSVC_TOKEN."`
-	CAFile    *string `shared:"" name:"ca-file" placeholder:"FILE" help:"CA of the certificate of the service. Also COORDSVC_CA_FILE. Default: the CAs of this machine."`
+	CAFile    *string `shared:"" name:"ca-file" placeholder:"FILE" help:"CA certificate to verify the service with. Also COORDSVC_CA_FILE. Default: the system's CAs."`
 	CertFile  *string `shared:"" placeholder:"FILE" help:"Client certificate for the service. Also COORDSVC_CERT_FILE."`
-	KeyFile   *string `shared:"" placeholder:"FILE" help:"Private key of the client certificate. Also COORDSVC_KEY_FILE. Default: the file of the certificate."`
-	Cluster   *string `shared:"" placeholder:"NAME" help:"Name of the Kafka cluster, in the service or in the settings file. Also COORDSVC_CLUSTER. Default: the cluster without a name, or the only one."`
+	KeyFile   *string `shared:"" placeholder:"FILE" help:"Private key of the client certificate. Also COORDSVC_KEY_FILE. Default: the certificate file."`
+	Cluster   *string `shared:"" placeholder:"NAME" help:"Name of the Kafka cluster, in the service or in the settings file. Also COORDSVC_CLUSTER. Default: the unnamed cluster, or the only cluster."`
 
-	AllowPlainToken *bool `shared:"" help:"Do not warn if a token travels over http://. Also COORDSVC_ALLOW_PLAIN_TOKEN."`
+	AllowPlainToken *bool `shared:"" help:"Don't warn if a token is sent over http://. Also COORDSVC_ALLOW_PLAIN_TOKEN."`
 }
 
 // given returns the flags on the command line by their names.
@@ -48,7 +48,7 @@ type lookupSettings struct {
 	settingsFlags
 	targetFlags
 
-	Timeout *time.Duration `placeholder:"TIME" help:"Time limit of each call. Long lists, --wait and watch make several calls. Default: lookup.default-timeout, 5s."`
+	Timeout *time.Duration `placeholder:"TIME" help:"Timeout of each call. Long lists, --wait and watch make several calls. Default: lookup.default-timeout, 5s."`
 }
 
 func newLookupSettings() lookupSettings {
@@ -89,7 +89,7 @@ func (t target) requireSomebody() error {
 		return nil
 	}
 	return failf(exitUsage, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
-		"for example kafka-1.example:9092,kafka-2.example:9092; to ask a service instead, give --server or COORDSVC_SERVER")
+		"for example kafka-1.example:9092,kafka-2.example:9092; to query a coordsvc service instead, give --server or COORDSVC_SERVER")
 }
 
 // choose returns the settings for the current cluster. A service chooses among its clusters itself.
@@ -160,7 +160,7 @@ func (t target) connect(inv *invocation) (client, error) {
 func (t target) warnIfExposed(inv *invocation, url string) {
 	exposure := envproxy.Exposure(url)
 	if exposure != "" && t.terminal.AllowPlainToken.Value != "true" {
-		printWarning(inv.err, "the token travels unencrypted to "+exposure+"; use https://, or add --allow-plain-token to hide this warning")
+		printWarning(inv.err, "the token is sent unencrypted to "+exposure+"; use https://, or add --allow-plain-token to hide this warning")
 	}
 }
 

@@ -22,14 +22,14 @@ import (
 )
 
 type demoCmd struct {
-	Outages bool `help:"Crash and restart broker 2 about once a minute, to see watch, explain and ok-to-stop in an outage."`
+	Outages bool `help:"Crash and restart broker 2 about once a minute, so that you can try watch, explain and ok-to-stop during an outage."`
 
 	settingsFlags
 }
 
 // Help returns the text that kong shows under the usage.
 func (demoCmd) Help() string {
-	return `The cluster is part of this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
+	return `The Kafka cluster is simulated inside this process. Only this machine can reach the service, unless you set --http-address, --grpc-address or --admin-address. If a default port is in use, the demo uses a free port and prints it. The log level defaults to warn.
 
 The demo also takes --config and the flags of "coordsvc serve --help", except those for Kafka, TLS, authentication and tracing.
 
@@ -55,7 +55,7 @@ func (c *demoCmd) Run(inv *invocation) error {
 		Topics: []democluster.Topic{democluster.Orders},
 	})
 	if err != nil {
-		return failf(exitFailed, "the built-in cluster does not start: %s", err)
+		return failf(exitFailed, "the built-in cluster failed to start: %s", err)
 	}
 	defer cluster.Close()
 	loaded.Kafka.Brokers = cluster.Addrs()

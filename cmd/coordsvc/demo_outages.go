@@ -40,7 +40,7 @@ func playOutages(ctx context.Context, out io.Writer, cluster *democluster.Cluste
 		}
 		step := outageSteps[i%len(outageSteps)]
 		if err := cluster.Change(step.state); err != nil {
-			return failf(exitFailed, "a broker of the built-in cluster cannot return: %s", err)
+			return failf(exitFailed, "a broker of the built-in cluster failed to restart: %s", err)
 		}
 		fmt.Fprintf(out, "%s  %s\n", time.Now().Format(time.TimeOnly), step.says)
 		pause = step.lasts

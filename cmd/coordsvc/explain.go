@@ -20,7 +20,7 @@ type explainCmd struct {
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 	Strict bool    `help:"Also exit with 1 if a key does not exist or has a problem, or if Kafka doesn't report its state."`
 
-	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
+	Keys []string `arg:"" name:"key" help:"The keys. Pass - to read them from standard input, one per line."`
 
 	lookupSettings
 }
@@ -34,7 +34,7 @@ func (explainCmd) Help() string {
     coordsvc explain --strict orders && echo healthy
     coordsvc keys -b 2 -o name | coordsvc explain -
 
-The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It says why a client is stuck, as far as Kafka reports it. It never creates an internal topic.
+The command checks the key's partition, asks the coordinator whether it serves the key, and describes the key. It also says why a client is stuck, if Kafka reports the cause. It never creates an internal topic.
 
 Exit codes: 0 a coordinator serves every key; 1 a key is not served or cannot commit, or, with --strict, it does not exist or has a problem; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }

@@ -19,8 +19,8 @@ type gateFlags struct {
 	Strict       bool           `help:"Fail if coordsvc can't check all topics or the controller quorum. By default, it checks what its permissions allow, and says what it left out."`
 	Wait         time.Duration  `placeholder:"TIME" help:"Keep checking for up to this long, until the check has passed for --stable-for."`
 	StableFor    *time.Duration `placeholder:"TIME" help:"How long the check must keep passing before --wait succeeds. Default: 30s."`
-	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Accept that these topics fail. * stands for any text. For an internal topic, begin with __."`
-	IgnoreBroker []int32        `placeholder:"ID" help:"Do not wait for the replicas of a broker that will not return."`
+	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Exclude these topics from the check. * matches any text. A pattern matches internal topics only if it begins with __."`
+	IgnoreBroker []int32        `placeholder:"ID" help:"Don't wait for the replicas of a broker that won't come back."`
 	IgnoreQuorum bool           `help:"Don't check the controller quorum."`
 
 	IgnorePartitionCount bool `help:"Accept that a restart loses offsets if partitions were added to an internal topic. Save the offsets first."`
@@ -119,7 +119,7 @@ func (g *gate) pass(ctx context.Context, ask func() (gateAnswer, error)) (gateAn
 			if next = goodSince.Add(g.stableFor); !asked.Before(next) {
 				return answer, nil
 			}
-			state += fmt.Sprintf(" Checking that this holds for %s.", g.stableFor)
+			state += fmt.Sprintf(" Checking that it stays this way for %s.", g.stableFor)
 		}
 		if state != last {
 			printf(g.progress, "%s %s\n", time.Now().Format(time.TimeOnly), state)

@@ -53,7 +53,7 @@ func TestListsAndFilters(t *testing.T) {
 	names := s.run(t, "keys", "-b", "2", "-o", "name").out
 	got := call{args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
 	require.Equal(t, exitOK, got.code, got.err)
-	require.Equal(t, 9, strings.Count(got.out, "Broker 2 coordinates"))
+	require.Equal(t, 9, strings.Count(got.out, "Broker 2 is the coordinator for"))
 	require.True(t, json.Valid([]byte(coordsvc(t, "version", "-o", "json").out)))
 }
 

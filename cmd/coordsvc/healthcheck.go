@@ -15,13 +15,13 @@ type healthcheckCmd struct {
 	settingsFlags
 
 	Ready   bool          `help:"Check readiness (/readyz) instead of liveness (/livez)."`
-	Cluster string        `placeholder:"NAME" help:"With --ready: check this Kafka cluster. Default: one of them is enough."`
+	Cluster string        `placeholder:"NAME" help:"With --ready, check this Kafka cluster. By default, one reachable cluster is enough."`
 	Timeout time.Duration `default:"3s" placeholder:"TIME" help:"Timeout of the check. Default: 3s."`
 }
 
 // Help returns the text that kong shows under the usage.
 func (healthcheckCmd) Help() string {
-	return `Use it in containers without a shell. It reads admin.address from the settings of the service, and calls this port on this machine. Exit codes: 0 live (or ready); 1 not live (or not ready); 2 wrong usage.
+	return `Use it in containers without a shell. It reads admin.address from the service's settings, and calls that port on this machine. Exit codes: 0 live (or ready); 1 not live (or not ready); 2 wrong usage.
 
 Examples:
 

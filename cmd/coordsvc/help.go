@@ -15,13 +15,13 @@ import (
 const helpWidth = 80
 
 const waysToConnect = `Connect in one of four ways (more in "coordsvc help settings"):
-  --server=URL             Ask a coordsvc service, with COORDSVC_TOKEN.
-  --kafka-brokers=LIST     Ask Kafka directly, at host:port,host:port.
-  --command-config=FILE    The same, with the settings file of a Kafka client.
-  --cluster=NAME           Ask a cluster of your settings file or the service.
+  --server=URL             Query a coordsvc service, using COORDSVC_TOKEN.
+  --kafka-brokers=LIST     Connect to Kafka at host:port,host:port.
+  --command-config=FILE    Connect to Kafka with a client properties file.
+  --cluster=NAME           Use a named cluster from your settings or the service.
 `
 
-const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the settings in force.`
+const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
 
 // printHelp is kong's help printer.
 func printHelp(options kong.HelpOptions, ctx *kong.Context) error {

@@ -56,7 +56,7 @@ func collectKeys(ctx context.Context, args []string, stdin io.Reader) ([]askedKe
 			continue
 		}
 		if read {
-			return nil, failf(exitUsage, `"-" is given twice; standard input can be read once`)
+			return nil, failf(exitUsage, `"-" is given twice; standard input can be read only once`)
 		}
 		read = true
 		lines, err := readKeys(ctx, stdin)
@@ -104,7 +104,7 @@ func scanKeys(r io.Reader) ([]askedKey, error) {
 			continue
 		}
 		if len(keys) == maxInputKeys {
-			return nil, failf(exitUsage, "standard input has more than %s keys; give them in parts", english.Number(maxInputKeys))
+			return nil, failf(exitUsage, "standard input has more than %s keys; split them into smaller lists", english.Number(maxInputKeys))
 		}
 		keys = append(keys, askedKey{text, line})
 	}

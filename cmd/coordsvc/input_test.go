@@ -62,7 +62,7 @@ func TestCheckKeys(t *testing.T) {
 
 	err := checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"fine", 1}, {long + "k", 2}})
 	require.ErrorContains(t, err, "line 2 of standard input: key \"kkkk")
-	require.ErrorContains(t, err, "(32768 bytes) is too long; Kafka takes at most 32767 bytes")
+	require.ErrorContains(t, err, "(32768 bytes) is too long; Kafka accepts at most 32767 bytes")
 	require.Less(t, len(err.Error()), 300, "a long key is not printed whole")
 	err = checkKeys(kafkawire.KeyTypeGroup, []askedKey{{"\xff", 0}, {"\xfe", 0}})
 	require.EqualError(t, err, "2 keys are wrong:\n  key \"\\xff\" is not valid UTF-8\n  key \"\\xfe\" is not valid UTF-8")

@@ -22,22 +22,22 @@ func TestKeyWarning(t *testing.T) {
 	const table = "; coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
 	for in, want := range map[string]string{
 		"orders\npayments\n":      "",
-		"my group\n  \n":          `line 2 of standard input: "  " has a blank at its start or end; coordsvc looks up the keys as they are; remove the blank if the key does not have it`,
+		"my group\n  \n":          `line 2 of standard input: "  " has leading or trailing whitespace; coordsvc looks up the keys as they are; remove the whitespace unless it is part of the key`,
 		"a\nb \nc\nd\t\n":         `line 4 of standard input: "d\t" looks like a list` + table,
-		"a \n b\nc\n":             `line 1 of standard input: "a " has a blank at its start or end (and 1 more); coordsvc looks up the keys as they are; remove the blank if the key does not have it`,
+		"a \n b\nc\n":             `line 1 of standard input: "a " has leading or trailing whitespace (and 1 more); coordsvc looks up the keys as they are; remove the whitespace unless it is part of the key`,
 		"GROUP\norders\n":         `line 1 of standard input: "GROUP" looks like a header` + table,
 		"Group ID\norders\n":      `line 1 of standard input: "Group ID" looks like a header` + table,
 		"GROUP TOPIC\norders t\n": `line 1 of standard input: "GROUP TOPIC" looks like a header` + table,
-		"orders\ufe0f\n":          `line 1 of standard input: "orders\ufe0f" has an invisible character; coordsvc looks up the keys as they are; remove the character if the key does not have it`,
+		"orders\ufe0f\n":          `line 1 of standard input: "orders\ufe0f" has an invisible character; coordsvc looks up the keys as they are; remove the character unless it is part of the key`,
 		"a\n# EU, old\n#b\nc#\n":  `line 2 of standard input: "# EU, old" looks like a comment (and 1 more)` + table,
 		"group of Ann\norders\n":  "",
 		"group\n":                 "",
 		"orders\ngroup\n":         "",
 		"group_id,lag\norders,4":  `line 1 of standard input: "group_id,lag" looks like a list (and 1 more)` + table,
-		"\"orders\"\n\"billing\"": `line 1 of standard input: "\"orders\"" has quotes (and 1 more); coordsvc looks up the keys as they are; remove the quotes if the key does not have them`,
+		"\"orders\"\n\"billing\"": `line 1 of standard input: "\"orders\"" has quotes (and 1 more); coordsvc looks up the keys as they are; remove the quotes unless they are part of the key`,
 		described:                 `line 2 of standard input: "GROUP           TOPIC           PARTITION  CURRENT-OFFSET  L…" looks like a list (and 2 more)` + table,
 		"a\rb\rc":                 `line 1 of standard input: "a\rb\rc" has a carriage return; coordsvc looks up the keys as they are; end the lines with a line feed`,
-		"a\x00b\x00\n":            `line 1 of standard input: "a\x00b\x00" has a zero byte, as in UTF-16; coordsvc looks up the keys as they are; save the list as UTF-8`,
+		"a\x00b\x00\n":            `line 1 of standard input: "a\x00b\x00" contains a NUL byte, as UTF-16 text does; coordsvc looks up the keys as they are; save the list as UTF-8`,
 	} {
 		keys, err := scanKeys(strings.NewReader(in))
 		require.NoError(t, err)

@@ -14,9 +14,9 @@ type lookupCmd struct {
 	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
-	ReadOnly bool `help:"Never create an internal topic of Kafka. If it does not exist yet, every key fails with INTERNAL_TOPIC_MISSING."`
+	ReadOnly bool `help:"Never make Kafka create an internal topic. If the topic does not exist yet, every key fails with INTERNAL_TOPIC_MISSING."`
 
-	Keys []string `arg:"" optional:"" name:"key" help:"Keys to look up. - reads keys from standard input, one per line."`
+	Keys []string `arg:"" optional:"" name:"key" help:"Keys to look up. Pass - to read them from standard input, one per line."`
 
 	lookupSettings
 }
@@ -31,9 +31,9 @@ func (lookupCmd) Help() string {
     coordsvc lookup -o json - < groups.txt
     coordsvc lookup -- -odd-group
 
-Consumer, share and streams groups have the type group. A key of the type share is a share partition: groupId:topicId:partition. On standard input, each line that is not empty is one key, including its spaces.
+Consumer, share and streams groups have the type group. A key of type share is a share partition: groupId:topicId:partition. On standard input, each line that is not empty is one key, including its spaces.
 
-The command retries temporary errors until --timeout. Without that flag, a call with 100 keys or more continues while brokers answer some of them.
+The command retries temporary errors until --timeout. Without that flag, a call with 100 keys or more keeps going as long as the brokers are making progress.
 
 Exit codes: 0 every key was found; 1 a key failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }

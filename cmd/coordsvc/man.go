@@ -14,7 +14,7 @@ type manCmd struct{}
 
 // Help returns the text that kong shows under the usage.
 func (manCmd) Help() string {
-	return `The packages install the page. It describes every command and every setting.
+	return `The deb and rpm packages install the man page. It describes every command and every setting.
 
 Examples:
 
@@ -63,7 +63,7 @@ func manPage(app *kong.Application) string {
 	m.item("COORDSVC_SERVER, COORDSVC_TOKEN, COORDSVC_CLUSTER")
 	m.text("The service that commands connect to, its token, and the current cluster.")
 	m.item("GOMEMLIMIT")
-	m.text("Limit of the heap. In a container, the default is nine tenths of the container's memory, but leaves at least 32 MiB.")
+	m.text("Heap limit. In a container, the default is 90% of the container's memory, but leaves at least 32 MiB.")
 	m.macro("SH", "FILES")
 	m.item("~/.config/coordsvc/config.yaml")
 	m.text("Your personal settings for the commands.")

@@ -16,10 +16,10 @@ import (
 )
 
 type okToStopCmd struct {
-	Rack   []string `placeholder:"NAME" help:"Ask about all brokers of a rack."`
+	Rack   []string `placeholder:"NAME" help:"Check all brokers in this rack."`
 	Output string   `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
-	Nodes []string `arg:"" optional:"" name:"broker" help:"Brokers or controllers that stop at the same time: node ids such as 1,2, or hosts."`
+	Nodes []string `arg:"" optional:"" name:"broker" help:"Brokers or controllers to stop at the same time, given as node ids such as 1,2, or as hosts."`
 
 	gateFlags
 	lookupSettings
@@ -35,7 +35,7 @@ func (okToStopCmd) Help() string {
 
 The check covers all partitions and the controller quorum. Your restart command must not return before the broker has stopped.
 
-Exit codes: 0 safe; 1 not safe, or not before the end of --wait; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
+Exit codes: 0 safe; 1 not safe, or still not safe when --wait ended; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }
 
 // Run asks once, or until the brokers may stop.

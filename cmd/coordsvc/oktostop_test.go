@@ -68,7 +68,7 @@ func TestGate(t *testing.T) {
 					code = exitFailed
 				}
 				require.Equal(t, c.code, code, err)
-				require.Equal(t, strings.Contains(c.script, "S") && c.stableFor > 0, strings.Contains(progress.String(), "Checking that this holds"), progress.String())
+				require.Equal(t, strings.Contains(c.script, "S") && c.stableFor > 0, strings.Contains(progress.String(), "Checking that it stays this way"), progress.String())
 			})
 		})
 	}

@@ -95,7 +95,7 @@ var outages = []outage{
 	{"a broker lacks the listener", "no-listener", []outageAnswer{
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed},
 	}},
-	{"the next leader lacks the listener", "no-listener", []outageAnswer{
+	{"the next leader is missing the listener", "no-listener", []outageAnswer{
 		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed},
 	}},
 	{"a rack may have a second voter", "racks", []outageAnswer{
@@ -287,9 +287,9 @@ var consoleWords = map[string]string{
 	"NOT_SAFE":           "NOT SAFE to stop",
 	"WAIT":               "WAIT before you stop",
 	"UNKNOWN":            "UNKNOWN whether",
-	"SERVING":            " coordinates ",
+	"SERVING":            " is the coordinator for ",
 	"NOT_SERVING":        " is not served",
-	"PARTITIONS_CHANGED": "Kafka names an unexpected coordinator",
+	"PARTITIONS_CHANGED": "Kafka returns an unexpected coordinator",
 	"NO_LEADER":          " no coordinator",
 	"COMMITS_FAIL":       " cannot commit",
 	"NOT_SERVED":         " are not served",

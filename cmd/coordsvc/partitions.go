@@ -32,7 +32,7 @@ func (partitionsCmd) Help() string {
     coordsvc partitions --problems
     coordsvc partitions -t group -b 2 -o json
 
-Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the column KEYS, - means unknown, and 15+ means at least 15. The command never creates an internal topic.
+Kafka stores every key in one partition of an internal topic, and the leader of this partition coordinates the key. In the KEYS column, - means unknown, and 15+ means at least 15. The command never creates an internal topic.
 
 Exit codes: 0 every listed partition has a leader; 1 some have none, a leader does not serve one, or a broker did not return all of its keys; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -90,7 +90,7 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
 		if len(resp.GetGaps()) == 0 {
-			empty += " Kafka creates each of them when the first client needs it."
+			empty += " Kafka creates each internal topic when a client first needs it."
 		}
 	}
 	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })

@@ -17,7 +17,7 @@ func TestWhenAPlainTokenGetsAWarning(t *testing.T) {
 	kafkatest.SetProxy(t, "HTTP_PROXY", "")
 	const server = "--server=http://coordsvc.example:8080"
 	const token = "COORDSVC_TOKEN=hunter2"
-	const warning = "warning: the token travels unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
+	const warning = "warning: the token is sent unencrypted to coordsvc.example:8080; use https://, or add --allow-plain-token to hide this warning\n"
 	allowed := "--config=" + consoletest.File(t, "server: http://coordsvc.example:8080\nallow-plain-token: true")
 	for _, c := range []struct{ flags, env, want string }{
 		{server, token, warning},

@@ -70,7 +70,7 @@ func (p *progress) show(done, failed int, stopped <-chan struct{}) {
 
 func progressLine(done, total, failed int, elapsed time.Duration) string {
 	if total < countedKeys {
-		return fmt.Sprintf("waiting for an answer, %ds", int(elapsed.Seconds()))
+		return fmt.Sprintf("waiting for a response, %ds", int(elapsed.Seconds()))
 	}
 	line := fmt.Sprintf("%s of %s keys looked up", english.Number(done), english.Number(total))
 	if failed > 0 {

@@ -50,13 +50,13 @@ func TestScenesOfExplain(t *testing.T) {
 				OddGroups: []kafkawire.ListedGroup{{ID: "stuck", Type: "consumer", State: "Reconciling"}},
 			},
 			[]sceneRow{
-				{"explain --strict billing-daily", "SERVING", exitOK, "192.0.2.1  6", "Broker 2 coordinates billing-daily"},
+				{"explain --strict billing-daily", "SERVING", exitOK, "192.0.2.1  6", "Broker 2 is the coordinator for billing-daily"},
 				{"explain stuck", "SERVING", exitOK, "12 (awaited)", awaited},
 				{"explain --strict stuck", "SERVING", exitFailed, awaited, awaited},
 				{"explain nobody", "SERVING", exitOK, "may also have expired", "may also have expired"},
 				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
 				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "exists, but with a different key type"},
-				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and is answering its requests", "coordinates"},
+				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and is responding", "is the coordinator for"},
 			},
 		},
 		"one replica": {
@@ -97,7 +97,7 @@ func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
 func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	t.Parallel()
 	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, OneReplica: true})
-	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"coordinates orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
+	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"is the coordinator for orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
 	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 	outage := serveLayout(t, democluster.Scene("outage"))

@@ -36,7 +36,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not regular expressions"},
 		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain after stopping brokers 1, 2 and 3. Keep at least one broker running", "NOT SAFE to stop brokers 1, 2 and 3"},
 		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
-		{"explain billing-daily", "SERVING", exitOK, "Broker 2 coordinates", "Broker 2 coordinates billing-daily"},
+		{"explain billing-daily", "SERVING", exitOK, "Broker 2 is the coordinator for", "Broker 2 is the coordinator for billing-daily"},
 		{"explain orders,payments", "SERVING", exitOK, "looks like a list", "looks like a list"},
 		{"lookup orders,payments", "found", exitOK, "looks like a list", "looks like a list"},
 		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but its id hashes to a partition that broker 2 leads", "A proxy that adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but that name hashes to a partition led by broker 2", "A proxy that adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -111,7 +111,7 @@ Start broker 1.
 	"one-replica": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so some clients lose their coordinator whenever a broker stops. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
 		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
-		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics have too few replicas configured", "NOT SAFE to stop broker 2"},
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics need a higher replication factor", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, try to recover its data", "its only replica on broker 2"},
@@ -128,10 +128,10 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "It was still sending heartbeats moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller was still getting its heartbeats moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
-		{"ok-to-stop 2", "SAFE", exitOK, "the cluster has no consumer groups or transactions yet", "SAFE to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "there are no groups or transactions to move yet", "SAFE to stop broker 2"},
 		{"explain orders", "TOPIC_MISSING", exitFailed, "Kafka has not created __consumer_offsets yet", "orders has no coordinator yet"},
 	},
 	"hidden": {
@@ -155,8 +155,8 @@ Start broker 1.
 		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "higher than min.insync.replicas", "is not healthy"},
 	},
 	"no-address": {
-		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka sends an invalid response for orders"},
-		{"explain orders", "INVALID_ANSWER", exitFailed, "invalid coordinator address", "Kafka sends an invalid response for orders"},
+		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka returns an invalid response for orders"},
+		{"explain orders", "INVALID_ANSWER", exitFailed, "invalid coordinator address", "Kafka returns an invalid response for orders"},
 	},
 	"poisoned": {
 		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, "poison  INVALID_REQUEST", "1 of 2 groups"},
@@ -166,7 +166,7 @@ Start broker 1.
 		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the server log of broker 2", "billing-daily"},
 		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
 		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 is rejecting requests for a partition that it leads", "The keys in 3 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "hash to __consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "__consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
 		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "fix the cause and restart the broker", "WAIT before you stop broker 3"},
 	},
 	"failed-disk": {

@@ -61,7 +61,7 @@ func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
 		return output
 	}
 	for variable, valid := range files {
-		require.Regexp(t, "knows no KDC|does not exist", try(variable, valid), "the login has read the valid file")
+		require.Regexp(t, "can't find a KDC|does not exist", try(variable, valid), "the login has read the valid file")
 		for other := range files {
 			try(other, valid)
 		}

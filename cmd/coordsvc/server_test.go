@@ -107,7 +107,7 @@ func TestBadInputForAService(t *testing.T) {
 		{"keys -p 70 --server=http://" + plain, "", 2, "coordsvc: --partition: "},
 		{"keys --server=" + plain, "", 2, "is not a URL"},
 		{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},
-		{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give one of them"},
+		{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give only one of them"},
 		{"keys --server=http://" + kafkatest.ReserveAddr(t), "", 3, "cannot reach the service"},
 		{"keys --server=" + responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
 		{"keys --server=" + responding(t, 502, "<html>"), "", 3, "check that the service is running"},

@@ -22,7 +22,7 @@ type watchCmd struct {
 
 	lookupSettings
 
-	Keys []string `arg:"" name:"key" help:"The keys. - reads them from standard input, one per line."`
+	Keys []string `arg:"" name:"key" help:"The keys. Pass - to read them from standard input, one per line."`
 }
 
 // Help is shown by kong under the usage.
@@ -35,7 +35,7 @@ func (watchCmd) Help() string {
 
 The command continues while Kafka or the service is down. It never creates an internal topic.
 
-Exit codes: 0 stable, or without --until-stable every key has a coordinator at the end; 1 --wait ended without that; 2 wrong usage; 3 the cluster or the service cannot be reached at the end; 130 Ctrl-C.`
+Exit codes: 0 the coordinators are stable or, without --until-stable, every key has a coordinator at the end; 1 --wait ended before that; 2 wrong usage; 3 the cluster or the service cannot be reached at the end; 130 Ctrl-C.`
 }
 
 // Run watches until the keys are stable, until the end of --wait, or until Ctrl-C.

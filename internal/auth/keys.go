@@ -162,7 +162,7 @@ func (s *keySet) store(keys publicKeys, err error, logger *slog.Logger) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil && (s.err == nil || s.err.Error() != err.Error()) {
-		logger.Error("cannot fetch the keys of the OIDC issuer; the last keys stay in use", "setting", "auth.oidc.issuer",
+		logger.Error("cannot fetch the OIDC issuer's keys; the previous keys stay in use", "setting", "auth.oidc.issuer",
 			"issuer", s.issuer, "have_keys", s.current.Load() != nil, "error", err)
 	} else if err == nil && (s.err != nil || s.ended.IsZero()) {
 		logger.Info("fetched the keys of the OIDC issuer", "issuer", s.issuer, "keys", len(keys))
@@ -212,7 +212,7 @@ func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
 		return nil, err
 	}
 	if discovery.Issuer != s.issuer {
-		return nil, fmt.Errorf("the issuer calls itself %s, not %s; set auth.oidc.issuer to exactly the issuer's spelling", clip(discovery.Issuer), clip(s.issuer))
+		return nil, fmt.Errorf("the issuer identifies itself as %s, not %s; set auth.oidc.issuer to exactly the issuer's spelling", clip(discovery.Issuer), clip(s.issuer))
 	}
 	u, err := url.Parse(discovery.JWKSURI)
 	if err != nil || u.Host == "" {

@@ -84,7 +84,7 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 	}
 	var claims jwt.Claims
 	if err := parsed.UnsafeClaimsWithoutVerification(&claims); err != nil {
-		return "", refuse(Unauthenticated, CauseMalformed, "the claims of the token cannot be read")
+		return "", refuse(Unauthenticated, CauseMalformed, "the token's claims cannot be read")
 	}
 	if refusal := v.check(claims); refusal != nil {
 		return "", refusal
@@ -96,7 +96,7 @@ func (v *verifier) subject(ctx context.Context, token string) (string, *RefusalE
 	}
 	claims = jwt.Claims{}
 	if err := parsed.Claims(key.Key, &claims); err != nil {
-		return "", refuse(Unauthenticated, CauseUnknownToken, "the signature of the token does not match the issuer's key")
+		return "", refuse(Unauthenticated, CauseUnknownToken, "the token's signature does not match the issuer's key")
 	}
 	if refusal := v.check(claims); refusal != nil { // now with verified claims
 		return "", refusal

@@ -254,7 +254,7 @@ func TestIssuersThatAreNotBelieved(t *testing.T) {
 	}{
 		"another name": {func(i *issuer) {
 			i.discovery = map[string]string{"issuer": "https://evil.example", "jwks_uri": i.URL + "/keys"}
-		}, "calls itself"},
+		}, "identifies itself as"},
 		"keys over http": {func(i *issuer) {
 			i.discovery = map[string]string{"issuer": i.URL, "jwks_uri": "http://evil.example/keys"}
 		}, "must begin with https"},

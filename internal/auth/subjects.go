@@ -91,7 +91,7 @@ func spiffeIDs(leaf *x509.Certificate) []string {
 func (s subjects) names(state *tls.ConnectionState) ([]string, *RefusalError) {
 	if state == nil || len(state.VerifiedChains) == 0 || len(state.PeerCertificates) == 0 {
 		// The handshake has refused such connections already. This is a second check.
-		return nil, refuse(Unauthenticated, CauseNoCredentials, "the call came without a client certificate")
+		return nil, refuse(Unauthenticated, CauseNoCredentials, "the call has no client certificate")
 	}
 	leaf := state.PeerCertificates[0]
 	if ids := spiffeIDs(leaf); len(ids) > 1 {

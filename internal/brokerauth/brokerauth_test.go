@@ -118,7 +118,7 @@ func TestWarnings(t *testing.T) {
 			log.Reset()
 			_, err := SASL(config.Kafka{SASL: config.KafkaSASL{Mechanism: mechanism, Username: "a", Password: "hunter2"}, TLS: config.KafkaTLS{Enabled: encrypted}}, logger)
 			require.NoError(t, err)
-			require.Equal(t, warned && !encrypted, strings.Contains(log.String(), "is sent unencrypted"), "%s %v", mechanism, encrypted)
+			require.Equal(t, warned && !encrypted, strings.Contains(log.String(), "are sent unencrypted"), "%s %v", mechanism, encrypted)
 			require.LessOrEqual(t, strings.Count(log.String(), "\n"), 1)
 			require.NotContains(t, log.String(), "hunter2")
 		}

@@ -37,7 +37,7 @@ func SASL(kafka config.Kafka, logger *slog.Logger) (*pool.SASL, error) {
 		return nil, err
 	}
 	if sendsSecret := settings.Mechanism == pool.MechanismPlain || settings.Mechanism == pool.MechanismOAuthBearer; sendsSecret && !kafka.TLS.Enabled {
-		logger.Warn("the secret of kafka.sasl.* is sent unencrypted; use a TLS port of the brokers, with kafka.tls.enabled or SASL_SSL:// in kafka.brokers",
+		logger.Warn("the SASL credentials are sent unencrypted; use one of the brokers' TLS listeners, with kafka.tls.enabled or SASL_SSL:// in kafka.brokers",
 			"mechanism", settings.Mechanism)
 	}
 	return &pool.SASL{

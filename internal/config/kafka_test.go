@@ -29,12 +29,12 @@ func TestKafkaSecurityMistakes(t *testing.T) {
 		"--kafka-sasl-mechanism=SCRAM-SHA-512 --kafka-sasl-username=a --kafka-sasl-password-file=f":                       "",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f":                                                    "",
 		"--kafka-sasl-mechanism=OAUTHBEARER":                                                                              "kafka.sasl.mechanism (flag --kafka-sasl-mechanism): OAUTHBEARER needs kafka.sasl.token-file or kafka.sasl.oauth.token-endpoint-url",
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-username=a":                            "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism OAUTHBEARER, which uses a token instead of a user and a password",
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-username=a":                            "kafka.sasl.username (flag --kafka-sasl-username): it doesn't apply to OAUTHBEARER, which uses a token instead of a user and a password",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-client-id=a":                     "kafka.sasl.oauth.client-id (flag --kafka-sasl-oauth-client-id): it has no effect without kafka.sasl.oauth.token-endpoint-url",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-audience=a":                      "kafka.sasl.oauth.audience (flag --kafka-sasl-oauth-audience): it has no effect without kafka.sasl.oauth.token-endpoint-url",
 		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-oauth-ca-file=a":                       "kafka.sasl.oauth.ca-file (flag --kafka-sasl-oauth-ca-file): it has no effect without kafka.sasl.oauth.token-endpoint-url",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-password-file=f": "kafka.sasl.password-file (flag --kafka-sasl-password-file): kafka.sasl.password is also set (flag --kafka-sasl-password); set only one of them",
-		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-token-file=f":    "kafka.sasl.token-file (flag --kafka-sasl-token-file): it is for the mechanism OAUTHBEARER, but kafka.sasl.mechanism is PLAIN",
+		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-token-file=f":    "kafka.sasl.token-file (flag --kafka-sasl-token-file): it applies only to OAUTHBEARER, but kafka.sasl.mechanism is PLAIN",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2\n":                            "",
 		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2\nhunter3":                     "kafka.sasl.password (flag --kafka-sasl-password): it has more than one line; it must contain only the secret",
 
@@ -50,12 +50,12 @@ func TestKafkaSecurityMistakes(t *testing.T) {
 
 		"--kafka-sasl-mechanism=aws-msk-iam": "",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-region=a --kafka-sasl-aws-profile=b --kafka-sasl-aws-role-arn=c --kafka-sasl-aws-role-session-name=d --kafka-sasl-aws-role-external-id=e": "",
-		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-username=a":                                                    "kafka.sasl.username (flag --kafka-sasl-username): it is not for the mechanism AWS_MSK_IAM, which uses AWS credentials instead of a user and a password",
-		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-token-file=a":                                                  "kafka.sasl.token-file (flag --kafka-sasl-token-file): it is for the mechanism OAUTHBEARER, but kafka.sasl.mechanism is AWS_MSK_IAM",
+		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-username=a":                                                    "kafka.sasl.username (flag --kafka-sasl-username): it doesn't apply to AWS_MSK_IAM, which uses AWS credentials instead of a user and a password",
+		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-token-file=a":                                                  "kafka.sasl.token-file (flag --kafka-sasl-token-file): it applies only to OAUTHBEARER, but kafka.sasl.mechanism is AWS_MSK_IAM",
 		"--kafka-sasl-mechanism=AWS_MSK_IAM --kafka-sasl-aws-role-external-id=a":                                        "kafka.sasl.aws.role-external-id (flag --kafka-sasl-aws-role-external-id): it has no effect without kafka.sasl.aws.role-arn",
 		"--kafka-sasl-aws-region=a":                                                                                     "kafka.sasl.aws.region (flag --kafka-sasl-aws-region): it has no effect without kafka.sasl.mechanism",
-		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-aws-region=a":                        "kafka.sasl.aws.region (flag --kafka-sasl-aws-region): it is for the mechanism AWS_MSK_IAM, but kafka.sasl.mechanism is OAUTHBEARER",
-		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-aws-profile=a": "kafka.sasl.aws.profile (flag --kafka-sasl-aws-profile): it is for the mechanism AWS_MSK_IAM, but kafka.sasl.mechanism is PLAIN",
+		"--kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-token-file=f --kafka-sasl-aws-region=a":                        "kafka.sasl.aws.region (flag --kafka-sasl-aws-region): it applies only to AWS_MSK_IAM, but kafka.sasl.mechanism is OAUTHBEARER",
+		"--kafka-sasl-mechanism=PLAIN --kafka-sasl-username=a --kafka-sasl-password=hunter2 --kafka-sasl-aws-profile=a": "kafka.sasl.aws.profile (flag --kafka-sasl-aws-profile): it applies only to AWS_MSK_IAM, but kafka.sasl.mechanism is PLAIN",
 	} {
 		t.Run(args, func(t *testing.T) {
 			var given []string

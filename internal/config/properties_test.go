@@ -78,7 +78,7 @@ func TestWrongPropertiesFile(t *testing.T) {
 	require.EqualError(t, err, "sasl.mechanism (file "+path+":5): NTLM is not supported; use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM or GSSAPI")
 	empty := writeFile(t, "# nothing\n")
 	_, err = Load(Sources{Flags: parseFlags(t, table, "--command-config="+empty), Require: []string{"kafka.brokers"}})
-	require.EqualError(t, err, "file "+empty+": has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol")
+	require.EqualError(t, err, "file "+empty+": has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol")
 	_, err = Load(Sources{Flags: parseFlags(t, table, "--command-config=/nowhere"), Require: []string{"kafka.brokers"}})
 	require.EqualError(t, err, "kafka.properties-file (flag --kafka-properties-file): cannot read the file: open /nowhere: no such file or directory")
 }

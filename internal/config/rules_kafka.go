@@ -96,21 +96,21 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 		return
 	}
 	if mechanism != "OAUTHBEARER" {
-		unused(tokenSettings, "it is for the mechanism OAUTHBEARER, but kafka.sasl.mechanism is "+mechanism)
+		unused(tokenSettings, "it applies only to OAUTHBEARER, but kafka.sasl.mechanism is "+mechanism)
 	}
 	if mechanism != "AWS_MSK_IAM" {
-		unused(awsSettings, "it is for the mechanism AWS_MSK_IAM, but kafka.sasl.mechanism is "+mechanism)
+		unused(awsSettings, "it applies only to AWS_MSK_IAM, but kafka.sasl.mechanism is "+mechanism)
 	}
 	if mechanism != "GSSAPI" {
-		unused(kerberosSettings, "it is for the mechanism GSSAPI, but kafka.sasl.mechanism is "+mechanism)
+		unused(kerberosSettings, "it applies only to GSSAPI, but kafka.sasl.mechanism is "+mechanism)
 	}
 	switch mechanism {
 	case "OAUTHBEARER":
-		unused(passwordSettings, "it is not for the mechanism OAUTHBEARER, which uses a token instead of a user and a password")
+		unused(passwordSettings, "it doesn't apply to OAUTHBEARER, which uses a token instead of a user and a password")
 		l.oneOf(broken, path, mechanism, "kafka.sasl.token-file", "kafka.sasl.oauth.token-endpoint-url")
 		l.checkTokenEndpoint(broken, unused)
 	case "AWS_MSK_IAM":
-		unused(passwordSettings, "it is not for the mechanism AWS_MSK_IAM, which uses AWS credentials instead of a user and a password")
+		unused(passwordSettings, "it doesn't apply to AWS_MSK_IAM, which uses AWS credentials instead of a user and a password")
 		if !l.given("kafka.sasl.aws.role-arn") {
 			unused(roleSettings, "it has no effect without kafka.sasl.aws.role-arn")
 			return
@@ -119,7 +119,7 @@ func (l *Loaded) checkKafkaSASL(broken brokenRule) {
 		l.needs(broken, awsSecretKey, awsKeyID)
 		l.needs(broken, awsSessionToken, awsKeyID)
 	case "GSSAPI":
-		unused(passwordSettings, "it is not for the mechanism GSSAPI, which uses a keytab or a ticket cache instead of a user and a password")
+		unused(passwordSettings, "it doesn't apply to GSSAPI, which uses a keytab or a ticket cache instead of a user and a password")
 	default:
 		if !l.given("kafka.sasl.username") {
 			broken(path, "%s needs kafka.sasl.username", mechanism)

@@ -134,11 +134,11 @@ func (l *Loaded) weighBrokers(t *Terminal) error {
 	}
 	switch server := t.Server.Origin; {
 	case server.Source == SourceFlag && brokers.Source == SourceFlag:
-		return &Error{Origin: server, Reason: "asks a service, but " + brokers.Name + " asks Kafka directly; give one of them"}
+		return &Error{Origin: server, Reason: "queries a service, but " + brokers.Name + " connects to Kafka directly; give only one of them"}
 	case server.Source == SourceFlag && t.Server.Value == "":
 		return &Error{Origin: server, Reason: "names no URL; is a shell variable unset?"}
 	case server.Source == SourceEnv && brokers.Source == SourceEnv:
-		t.Warnings = append(t.Warnings, fmt.Sprintf("coordsvc asks the service of %s, and ignores %s; unset one of them", server.Name, brokers.Name))
+		t.Warnings = append(t.Warnings, fmt.Sprintf("coordsvc queries the service in %s, and ignores %s; unset one of them", server.Name, brokers.Name))
 	case brokers.Source > server.Source:
 		t.Server = Choice{}
 	}
@@ -152,7 +152,7 @@ func (l *Loaded) weighBrokers(t *Terminal) error {
 	var mistakes []error
 	for _, choice := range []*Choice{&t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile} {
 		if choice.Origin.Source == SourceFlag {
-			mistakes = append(mistakes, &Error{Origin: choice.Origin, Reason: "is for a service; add --server, or see coordsvc help settings for the flags for Kafka"})
+			mistakes = append(mistakes, &Error{Origin: choice.Origin, Reason: "applies only to a service; add --server, or see coordsvc help settings for the Kafka flags"})
 		}
 		*choice = Choice{}
 	}
@@ -162,7 +162,7 @@ func (l *Loaded) weighBrokers(t *Terminal) error {
 func (l *Loaded) warnAboutKafkaFlags(t *Terminal) {
 	for _, s := range kafkaSettings(l.table) {
 		if origin := l.Origin(s.Path); origin.Source == SourceFlag {
-			t.Warnings = append(t.Warnings, fmt.Sprintf("%s has no effect, because coordsvc asks a service (%s)", origin.Name, t.Server.Origin))
+			t.Warnings = append(t.Warnings, fmt.Sprintf("%s has no effect, because coordsvc is querying a service (%s)", origin.Name, t.Server.Origin))
 		}
 	}
 }

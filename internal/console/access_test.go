@@ -122,7 +122,7 @@ func TestSlowPageHoldsOnePermit(t *testing.T) {
 	page, err := io.ReadAll(slow.Body)
 	require.NoError(t, err)
 	require.Contains(t, string(page), "Waiting for staging, up to 20 seconds")
-	reply{html: string(page)}.says(t, http.StatusOK, "Broker 2 coordinates billing-daily")
+	reply{html: string(page)}.says(t, http.StatusOK, "Broker 2 is the coordinator for billing-daily")
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }
 

@@ -228,7 +228,7 @@ func shortVerdict(b *coordsvcv1.RunningBroker) mark {
 	switch b.GetVerdict() {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		if len(b.GetNotChecked()) > 0 {
-			return mark{warn, "Safe, but partly checked"}
+			return mark{warn, "Safe, but not fully checked"}
 		}
 		return mark{fine, "Safe"}
 	case coordsvcv1.OkToStopResponse_WAIT:

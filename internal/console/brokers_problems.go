@@ -133,7 +133,7 @@ func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
 	}
 	n := notice{
 		Tone: bad, Lead: english.Form(len(down), rows[0].stateSince(), brokersAre(down, "down")),
-		More: checkProcess + " If the broker is running, it has lost contact with the controller, or it lacks the listener that coordsvc uses.",
+		More: checkProcess + " If the broker is running, it has lost contact with the controller, or it doesn't advertise the listener that coordsvc uses.",
 	}
 	if nodes := t.neededWithout(down, all); nodes != nil {
 		n.Text = english.Form(len(down), "Until it is back", "Until they are back") + ", don't stop broker " + english.Or(nodes) + "."

@@ -84,7 +84,7 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 func keyHeadline(r *result) headline {
 	f := findingOf(r)
 	if f.works() {
-		return sayWith(fmt.Sprintf("Broker %d coordinates ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
+		return sayWith(fmt.Sprintf("Broker %d is the coordinator for ", r.GetCoordinator().GetNodeId()), r.GetKey(), "")
 	}
 	return sayWith(f.before, r.GetKey(), f.one)
 }
@@ -161,7 +161,7 @@ func replicaState(p *page, e *coordsvcv1.Explanation, node int32) mark {
 	case slices.Contains(part.GetOnFailedDisk(), node):
 		return mark{bad, "Disk failed"}
 	case slices.Contains(part.GetOffline(), node) && e.GetFinding() == "LISTENER_MISSING":
-		return mark{bad, "Offline, or lacks the listener"}
+		return mark{bad, "Offline, or missing the listener"}
 	case slices.Contains(part.GetOffline(), node):
 		return mark{bad, "Offline"}
 	case leads && e.GetFinding() == unreachable, withNode(p.brokers.GetBrokers(), node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:

@@ -150,7 +150,7 @@ func (s *keysScreen) turnTo(p *page, a *answer, resp *coordsvcv1.ListKeysRespons
 	}
 	switch {
 	case token != "", next != "" && len(resp.GetGaps()) > 0: // the total counts keys that the policy hides
-		a.Cause = "The list has several pages, sorted by name."
+		a.Cause = "The list is sorted by name and has several pages."
 	case next != "":
 		a.Cause = fmt.Sprintf("Page %d of %d, sorted by name.", current, pagesFor(int(resp.GetTotalSize())))
 	case len(keys) > maxRows:

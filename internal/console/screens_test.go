@@ -28,7 +28,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "Only 2 of the 3 quorum voters are available.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
-		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 works", "Not checked: 17 partitions"},
+		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 is healthy", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
 		"lookup?cluster=empty":                             {"is healthy", "Broker 3"},
 		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not healthy", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
@@ -55,7 +55,7 @@ func TestScreens(t *testing.T) {
 			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Offline Was in sync before it failed", "Online Out of sync, so it can't lead"},
 		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Unreachable Still listed in the ISR", "Online In sync"},
 		"explain?cluster=staging&key=billing-daily": {
-			"Broker 2 coordinates billing-daily If this broker stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3 (commits need 2)"},
+			"Broker 2 is the coordinator for billing-daily If this broker stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3 (commits need 2)"},
 		"explain?cluster=staging&key=":                                         {"(empty key)", "Result SERVING"},
 		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Result SERVING"},
 		"explain?cluster=hidden&key=orders":                                    {"orders does not exist", "Could not check: the partitions of __consumer_offsets"},
@@ -84,7 +84,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (offline)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 works", "is refusing connections"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 is healthy", "is refusing connections"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",
 			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 

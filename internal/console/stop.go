@@ -171,8 +171,8 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	case coordsvcv1.OkToStopResponse_SAFE:
 		a.Tone, a.Verdict = good, "SAFE"
 		a.Fix = &fix{
-			Title:   "If you go ahead, check again right before the stop",
-			Text:    "The cluster can change at any time. In a script, use this command, which waits up to 10 minutes and exits with 0 once the stop is safe:",
+			Title:   "If you go ahead, check again right before you stop",
+			Text:    "The cluster can change at any time. In a script, use this command, which waits up to 10 minutes and exits with 0 once it is safe to stop:",
 			Command: wait,
 		}
 		if len(resp.GetNotChecked()) > 0 {

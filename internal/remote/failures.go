@@ -134,7 +134,7 @@ func (c *Client) foreignResponse(response *http.Response, body []byte) error {
 	case err == nil && code/100 == 3:
 		return c.mismatch("%s redirects to %s://%s, but coordsvc does not follow redirects; give the URL of the API itself", c.base, target.Scheme, target.Host)
 	case mayPass:
-		return outage("a proxy at %s returns %s instead of a response of coordsvc; check that the service is running", c.base, what)
+		return outage("a proxy at %s returns %s instead of a response from coordsvc; check that the service is running", c.base, what)
 	default:
 		return c.notTheService("returns " + what)
 	}
@@ -161,7 +161,7 @@ func detail[T proto.Message](s *status.Status) (found T) {
 	return found
 }
 
-const tooOld = "the service at %s is too old for this %s; upgrade it, or ask Kafka directly"
+const tooOld = "the service at %s is too old for this %s; upgrade it, or connect to Kafka directly"
 
 // refusal rewords the errors that the service writes for programmers. It returns the others unchanged.
 func (c *Client) refusal(ctx context.Context, path string, req proto.Message, s *status.Status) error {

@@ -49,7 +49,7 @@ func (l *handshakeLog) failed(protocol, peer, text string) {
 	if cause != "" && l.isDue(cause) {
 		level = slog.LevelInfo
 	}
-	l.logger.Log(context.Background(), level, "the TLS handshake of a client failed", "protocol", protocol, "peer", peer, "cause", cause, "error", text)
+	l.logger.Log(context.Background(), level, "a client's TLS handshake failed", "protocol", protocol, "peer", peer, "cause", cause, "error", text)
 }
 
 func (l *handshakeLog) explain(text string) string {

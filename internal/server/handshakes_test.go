@@ -54,7 +54,7 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 					client.Close()
 				}
 				require.Error(t, err)
-				line := regexp.MustCompile(`"the TLS handshake of a client failed","protocol":"` + protocol + `","peer":"127\.0\.0\.1:\d+","cause":"` + regexp.QuoteMeta(c.cause))
+				line := regexp.MustCompile(`"a client's TLS handshake failed","protocol":"` + protocol + `","peer":"127\.0\.0\.1:\d+","cause":"` + regexp.QuoteMeta(c.cause))
 				eventually(t, func() bool { return line.MatchString(r.log.String()) })
 			}
 		})

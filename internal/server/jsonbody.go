@@ -124,7 +124,7 @@ func (b *jsonBody) value(field protoreflect.FieldDescriptor, inList bool) error 
 			break
 		}
 		if strings.ContainsRune(value, utf8.RuneError) && protojson.Unmarshal(b.text[at:b.decoder.InputOffset()], &wrapperspb.StringValue{}) != nil {
-			return b.invalidValue(field, at, `a string has half of a surrogate pair (\ud800 to \udfff), which is not a character`)
+			return b.invalidValue(field, at, `a string has an unpaired surrogate (\ud800 to \udfff), which is not a character`)
 		}
 		if field.Enum() != nil && enumNamed(field, value) == nil {
 			return refuseEnum(field, value)

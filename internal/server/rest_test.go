@@ -167,7 +167,7 @@ func TestREST(t *testing.T) {
 		{name: "timeout in another unit", method: "POST", target: find, contentType: asJSON, body: `{"keys":["orders"],"timeout":"1 min"}`, status: 200, want: listFound},
 		{name: "timeout without a unit", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a"],"timeout":"500"}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "body is not UTF-8", method: "POST", target: find, contentType: asJSON, body: "{\"keys\":[\"\xff\"]}", status: 400, reason: "INVALID_ARGUMENT", says: []string{"UTF-8"}},
-		{name: "half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\ud800"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"half of a surrogate pair"}},
+		{name: "half a surrogate pair", method: "POST", target: find, contentType: asJSON, body: `{"keys":["\ud800"]}`, status: 400, reason: "INVALID_ARGUMENT", says: []string{"an unpaired surrogate"}},
 		{name: "nested beyond measure", method: "POST", target: find, contentType: asJSON, body: `{"keys":` + strings.Repeat("[", 100_000) + `}`, status: 400, reason: "INVALID_ARGUMENT"},
 		{name: "form", method: "POST", target: find, contentType: form, body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE", says: []string{form, "application/json"}},
 		{name: "plain text", method: "POST", target: find, contentType: "text/plain", body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},

@@ -37,7 +37,7 @@ func TestTooManyWaitingKeysAreCounted(t *testing.T) {
 	_, err = r.grpc.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{Keys: []string{"a", "b", "c"}})
 	overGRPC := status.Convert(err)
 	require.Equal(t, codes.ResourceExhausted, overGRPC.Code())
-	require.Contains(t, overGRPC.Message(), "more than 2 keys would wait (setting limits.max-waiting-keys)")
+	require.Contains(t, overGRPC.Message(), "the lookup queue is limited to 2 keys (setting limits.max-waiting-keys)")
 	require.Equal(t, map[string]string{"cause": "WAITING_KEYS", "retriable": "true", "setting": "limits.max-waiting-keys", "limit": "2"},
 		overGRPC.Details()[0].(*errdetails.ErrorInfo).GetMetadata())
 

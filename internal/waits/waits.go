@@ -15,7 +15,7 @@ type Cause string
 // The causes. They complete the words "waited for".
 const (
 	Turn       Cause = "its turn"
-	SharedRead Cause = "a read that calls share"
+	SharedRead Cause = "a read shared with other calls"
 	Memory     Cause = "memory"
 	Connection Cause = "a connection"
 	Ping       Cause = "a ping"

@@ -100,7 +100,7 @@ func TestSlowAnswer(t *testing.T) {
 	call(b, page.Navigate, page.NavigateParams{URL: b.root + "/console/explain?cluster=staging&key=billing-daily"})
 	b.await(`document.querySelector(".waiting")?.checkVisibility()`)
 	answer()
-	b.await(`document.title === "Broker 2 coordinates billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
+	b.await(`document.title === "Broker 2 is the coordinator for billing-daily · staging" && !document.querySelector(".waiting").checkVisibility()`)
 }
 
 func TestStartPageStaysStillOnAPhone(t *testing.T) {

@@ -41,7 +41,7 @@ func cachePath(name string, c *conf) (string, error) {
 	case given == "" && existing(usual) != nil: // Java ignores default_ccache_name
 		return usual, nil
 	default:
-		return "", fmt.Errorf("the ticket cache is of the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
+		return "", fmt.Errorf("the ticket cache has the type %s, and coordsvc reads only files; run kinit -c FILE, and put that path into KRB5CCNAME or %s", found[1], cacheSetting)
 	}
 }
 
@@ -64,9 +64,9 @@ func readCache(path string, wanted principal) (*ticket, error) {
 	case !wanted.accepts(owner):
 		return nil, fail(fmt.Sprintf("belongs to %s, and not to the principal in %s", owner, principalSetting))
 	case tgt == nil:
-		return nil, fail("has no ticket-granting ticket of " + owner.String())
+		return nil, fail("has no ticket-granting ticket for " + owner.String())
 	case time.Now().After(tgt.ends):
-		return nil, fail(fmt.Sprintf("has a ticket of %s that expired at %s UTC", owner, tgt.ends.UTC().Format(time.DateTime)))
+		return nil, fail(fmt.Sprintf("has a ticket for %s that expired at %s UTC", owner, tgt.ends.UTC().Format(time.DateTime)))
 	}
 	return tgt, nil
 }

@@ -85,7 +85,7 @@ func TestWhatAKDCRefuses(t *testing.T) {
 		"sick":                    {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE}, false, "the KDC of A.TEST says that it is unavailable"},
 		"the first one is silent": {[]int32{0, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
 		"the first one is sick":   {[]int32{errorcode.KDC_ERR_SVC_UNAVAILABLE, errorcode.KDC_ERR_CLIENT_REVOKED}, false, "is locked or has expired; ask "},
-		"no KDC":                  {nil, false, "coordsvc knows no KDC of the realm A.TEST; name one "},
+		"no KDC":                  {nil, false, "coordsvc can't find a KDC for the realm A.TEST; name one "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-var errPanic = errors.New("coordsvc cannot read a ticket or a response of the KDC; get a new keytab or ticket")
+var errPanic = errors.New("coordsvc cannot read a ticket or the KDC's response; get a new keytab or ticket")
 
 // withoutPanic calls the library, which panics on some damaged input.
 func withoutPanic(call func() error) (err error) {
@@ -48,13 +48,13 @@ func (e *kdcError) Error() string {
 	kdc := "the KDC of " + e.realm
 	switch e.code {
 	case noKDC:
-		return fmt.Sprintf("coordsvc knows no KDC of the realm %s; name one by its host, not by the URL of a proxy, in the section [realms] of krb5.conf (%s or KRB5_CONFIG), "+
+		return fmt.Sprintf("coordsvc can't find a KDC for the realm %s; name one by its host, not by the URL of a proxy, in the [realms] section of krb5.conf (%s or KRB5_CONFIG), "+
 			"and check the letter case of the realm", e.realm, confSetting)
 	case notKDC:
-		return fmt.Sprintf("the server at %s is not a KDC; correct the host and the port (usually 88) for %s in the section [realms] of krb5.conf", e.addrs[0], e.realm)
+		return fmt.Sprintf("the server at %s is not a KDC; correct the host and the port (usually 88) for %s in the [realms] section of krb5.conf", e.addrs[0], e.realm)
 	case noResponse:
 		if e.addrs == nil {
-			return fmt.Sprintf("DNS or %s does not respond, and the section [realms] of krb5.conf names no KDC of this realm", kdc)
+			return fmt.Sprintf("DNS or %s does not respond, and the [realms] section of krb5.conf lists no KDC for this realm", kdc)
 		}
 		const maxNamed = 3
 		return fmt.Sprintf("%s does not respond at %s", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))
@@ -67,11 +67,11 @@ func (e *kdcError) Error() string {
 	case errorcode.KDC_ERR_ETYPE_NOSUPP:
 		return kdc + " has no AES key for coordsvc or for the broker, and coordsvc does not support RC4; give both principals AES keys"
 	case errorcode.KDC_ERR_CLIENT_REVOKED, errorcode.KDC_ERR_NAME_EXP, errorcode.KDC_ERR_KEY_EXPIRED:
-		return kdc + " says that the principal of coordsvc is locked or has expired; ask its administrator to enable it"
+		return kdc + " says that coordsvc's principal is locked or has expired; ask its administrator to enable it"
 	case errorcode.KDC_ERR_WRONG_REALM:
 		return kdc + " does not serve this realm; check its spelling in the principal and in krb5.conf"
 	case unreadable, wrongKey:
-		return "coordsvc cannot read the response of " + kdc + "; check that krb5.conf names a KDC, and get a new keytab or ticket"
+		return "coordsvc cannot read the response from " + kdc + "; check that krb5.conf names a KDC, and get a new keytab or ticket"
 	default:
 		return fmt.Sprintf("%s returned the Kerberos error %s; search its log for the cause", kdc, errorcode.Lookup(e.code))
 	}
@@ -90,9 +90,9 @@ func refusesKey(err error) bool {
 func explainLogin(err error, k *keys) error {
 	switch {
 	case hasCode(err, errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN):
-		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab of a principal that exists", k.owner, principalSetting)
+		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab for a principal that exists", k.owner, principalSetting)
 	case refusesKey(err):
-		return fmt.Errorf("the keytab has an old or wrong key of %s (key version %d); export a new keytab, and replace %s. "+
+		return fmt.Errorf("the keytab has an old or wrong key for %s (key version %d); export a new keytab, and replace %s. "+
 			"Failed logins can lock the account, so a running coordsvc tries again when the key changes, and otherwise only every %g hours",
 			k.owner, k.version, keytabSetting, refusalPause.Hours())
 	default:
@@ -110,9 +110,9 @@ func unknownServer(server principal) error {
 	return fmt.Errorf("%w %s; check kafka.sasl.kerberos.service-name, "+
 		"and name the broker by the host in its principal, not by an alias or an IP address without that name in DNS. "+
 		"If all brokers share one principal, put its host into kafka.sasl.kerberos.domain-name. "+
-		"If the brokers are in another realm, map their domain to it in the section [domain_realm] of krb5.conf", errUnknownServer, server)
+		"If the brokers are in another realm, map their domain to it in the [domain_realm] section of krb5.conf", errUnknownServer, server)
 }
 
 func noTrust(from, to string) error {
-	return fmt.Errorf("%w from the realm %s to %s; check the section [domain_realm] of krb5.conf, or use a principal of %s", errNoTrust, from, to, to)
+	return fmt.Errorf("%w from the realm %s to %s; check the [domain_realm] section of krb5.conf, or use a principal of %s", errNoTrust, from, to, to)
 }

@@ -133,7 +133,7 @@ func TestKeytab(t *testing.T) {
 		wanted, want string
 	}{
 		{content, "", "has several principals; set kafka.sasl.kerberos.principal to one of them: app/host@A.TEST and app@A.TEST"},
-		{content, "App", "has no key of App@A.TEST; set kafka.sasl.kerberos.principal to one that it has: app/host@A.TEST and app@A.TEST"},
+		{content, "App", "has no key for App@A.TEST; set kafka.sasl.kerberos.principal to one that it has: app/host@A.TEST and app@A.TEST"},
 		{content[:len(content)-1], "app", "is truncated or corrupt; copy it again as a binary file"},
 		{[]byte("BQIAAAA="), "app", "is not a keytab"},
 		{nil, "app", "is not a keytab"},
@@ -157,7 +157,7 @@ func TestCache(t *testing.T) {
 		"":                                 "is empty or is not a ticket cache; run kinit",
 		valid[:len(valid)-9]:               "is truncated or corrupt",
 		valid + strings.Repeat("x", 1<<20): "larger than 1 MiB",
-		string(kafkatest.TicketCache("alice@A.TEST", someKey, time.Unix(86400, 0))): "has a ticket of alice@A.TEST that expired at 1970-01-02 00:00:00 UTC; run kinit",
+		string(kafkatest.TicketCache("alice@A.TEST", someKey, time.Unix(86400, 0))): "has a ticket for alice@A.TEST that expired at 1970-01-02 00:00:00 UTC; run kinit",
 		string(kafkatest.TicketCache("bob@A.TEST", someKey, ends)):                  "belongs to bob@A.TEST",
 	} {
 		_, err := readCache(write(t, dir, "cache", content), principal{"alice", "A.TEST"})
@@ -178,7 +178,7 @@ func TestCachePath(t *testing.T) {
 	}
 	for _, kind := range []string{"KEYRING", "KCM", "API"} {
 		_, err := cachePath(kind+":1000", c)
-		require.ErrorContains(t, err, "is of the type "+kind+", and coordsvc reads only files; run kinit -c FILE")
+		require.ErrorContains(t, err, "has the type "+kind+", and coordsvc reads only files; run kinit -c FILE")
 	}
 }
 

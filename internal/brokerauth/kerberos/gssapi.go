@@ -16,7 +16,7 @@ import (
 // beforeRequest is the OID of Kerberos 5, and the id of a token with an AP-REQ (4.1).
 var beforeRequest = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01, 0x00}
 
-var errUnusableTicket = errors.New("coordsvc cannot use the key of its ticket; get a new ticket with an AES key")
+var errUnusableTicket = errors.New("coordsvc cannot use its ticket's session key; get a new ticket with an AES key")
 
 // firstToken returns a new token each time, because a broker refuses one that it has seen.
 func (t *ticket) firstToken() (token []byte, err error) {

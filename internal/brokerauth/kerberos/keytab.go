@@ -116,7 +116,7 @@ func chooseOwner(owners []principal, wanted principal) (principal, error) {
 	case 1:
 		return last, nil
 	case 0:
-		return principal{}, fmt.Errorf("has no key of %s; set %s to one that it has: %s", strings.TrimSuffix(wanted.String(), "@"), principalSetting, names)
+		return principal{}, fmt.Errorf("has no key for %s; set %s to one that it has: %s", strings.TrimSuffix(wanted.String(), "@"), principalSetting, names)
 	default:
 		return principal{}, fmt.Errorf("has several principals; set %s to one of them: %s", principalSetting, names)
 	}

@@ -56,7 +56,7 @@ func (c *conf) followReferrals(server principal, tgt *ticket) (*ticket, error) {
 		server.realm = next
 		tgt = t
 	}
-	return nil, fmt.Errorf("the KDCs keep referring to each other for %s; name the realm of the brokers in the section [domain_realm] of krb5.conf", server.name)
+	return nil, fmt.Errorf("the KDCs keep referring to each other for %s; name the realm of the brokers in the [domain_realm] section of krb5.conf", server.name)
 }
 
 // ticketFor asks for a ticket for a server (RFC 4120, section 3.3). tgt must be valid in the realm of the KDCs.

@@ -166,7 +166,7 @@ func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider)
 }
 
 // ErrOutage is in the errors that say that AWS is unreachable or overloaded.
-var ErrOutage = errors.New("cannot issue credentials now")
+var ErrOutage = errors.New("cannot issue credentials right now")
 
 // isOutage reports whether AWS may issue the credentials later.
 func isOutage(err error) bool {

@@ -244,7 +244,7 @@ func TestOutagesOfAWS(t *testing.T) {
 		require.Error(t, err)
 		require.Equal(t, isOutage, errors.Is(err, ErrOutage), "%v", err)
 		if isOutage {
-			require.ErrorContains(t, err, "the AWS endpoint "+strings.TrimPrefix(endpoint, "http://")+" cannot issue credentials now")
+			require.ErrorContains(t, err, "the AWS endpoint "+strings.TrimPrefix(endpoint, "http://")+" cannot issue credentials right now")
 		}
 	}
 }

@@ -51,7 +51,7 @@ func (s *Signer) Message(ctx context.Context, host string) (string, error) {
 		return "", err
 	}
 	if region = cmp.Or(region, cfg.Region); region == "" {
-		return "", errors.New("the host name of the broker has no AWS region; set kafka.sasl.aws.region or AWS_REGION")
+		return "", errors.New("the broker's host name contains no AWS region; set kafka.sasl.aws.region or AWS_REGION")
 	}
 	credentials, err := s.credentials.retrieve(ctx, cfg.Credentials)
 	if err != nil {

@@ -91,8 +91,8 @@ func TestRegionOfTheSignature(t *testing.T) {
 		{mskHost, "", "us-east-1", "eu-west-1", ""},
 		{mskHost, "eu-north-1", "us-east-1", "eu-north-1", ""},
 		{"kafka.example", "", "us-east-1", "us-east-1", ""},
-		{"kafka.example", "", "", "", "the host name of the broker has no AWS region; set kafka.sasl.aws.region or AWS_REGION"},
-		{mskHost, "us-east-1", "", "eu-west-1", "refused the credentials (AWS_MSK_IAM): it says \"[7fee7b65] Access denied\"; check that the AWS credentials"},
+		{"kafka.example", "", "", "", "the broker's host name contains no AWS region; set kafka.sasl.aws.region or AWS_REGION"},
+		{mskHost, "us-east-1", "", "eu-west-1", "rejected the credentials (AWS_MSK_IAM): it says \"[7fee7b65] Access denied\"; check that the AWS credentials"},
 	} {
 		t.Setenv("AWS_REGION", test.environment)
 		synctest.Test(t, func(t *testing.T) {

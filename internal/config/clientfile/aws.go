@@ -24,6 +24,6 @@ func (t *translator) aws(module string) {
 		t.find(option("awsAddDefaultProviders")) // coordsvc then never falls back to other credentials
 	}
 	if profile && role {
-		t.warn(t.entries[option("awsProfileName")], "coordsvc logs in as the role of awsRoleArn, but Java's client tries the profile first; remove one of them to be sure")
+		t.warn(t.entries[option("awsProfileName")], "coordsvc logs in as the role of awsRoleArn, but Java's client tries the profile first; remove one of them so that both use the same identity")
 	}
 }

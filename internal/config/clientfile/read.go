@@ -76,7 +76,7 @@ func Read(path string, content []byte, variables ...Variable) (*File, []*Error) 
 	}
 	t := &translator{path: path, entries: entries, variables: variables, used: make(map[string]bool), file: File{texts: make(map[string]string)}}
 	if !t.known() {
-		return nil, []*Error{{Reason: "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol" + t.guess()}}
+		return nil, []*Error{{Reason: "has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol" + t.guess()}}
 	}
 	t.translate()
 	t.warnAboutUnused()

@@ -130,7 +130,7 @@ func TestMistakes(t *testing.T) {
 	const sasl = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
-		"":                                     "has no setting of a Kafka client that coordsvc knows, such as bootstrap.servers or security.protocol",
+		"":                                     "has no Kafka client config that coordsvc recognizes, such as bootstrap.servers or security.protocol",
 		"spring.kafka.bootstrap-servers=a:1\n": "it is a Spring file",
 		"kafka:\n  brokers: a:1\n":             "use --config",
 		"security.protocol=TLS\n":              `line 1: security.protocol: "TLS" is not one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL`,

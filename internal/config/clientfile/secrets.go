@@ -25,7 +25,7 @@ func runsIntoSecret(e entry) bool {
 	return (secretSetting.MatchString(e.value) || secretOption.MatchString(beforeQuery)) && !secretName.MatchString(e.key)
 }
 
-const runsOn = "the value runs on into a setting with a secret; check the line breaks, the quotes and the backslashes at the ends of lines"
+const runsOn = "the value runs into another setting that has a secret; check the line breaks, the quotes and the backslashes at the ends of lines"
 
 var word = regexp.MustCompile(`^[\w-]{1,20}$`)
 

@@ -116,7 +116,7 @@ func (t *translator) warnAboutSlips() {
 			_, near := typed.Slips(key)
 			return near
 		}) {
-			t.warn(t.entries[name], "it has no effect, because no client knows this name; did you mean %s?", spelling.Nearest(name, missing))
+			t.warn(t.entries[name], "it has no effect, because no Kafka client has such a config; did you mean %s?", spelling.Nearest(name, missing))
 		}
 	}
 }

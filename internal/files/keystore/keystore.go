@@ -92,7 +92,7 @@ func (s Store) KeyPairs() ([][]byte, error) {
 
 func (s Store) loadJKS() (*keystore.KeyStore, error) {
 	if bytes.HasPrefix(s.Content, []byte(magicJCEKS)) {
-		return nil, errors.New("stores of the type JCEKS are not supported; convert it: keytool -importkeystore -srckeystore FILE -destkeystore NEW -deststoretype PKCS12")
+		return nil, errors.New("JCEKS stores are not supported; convert this one: keytool -importkeystore -srckeystore FILE -destkeystore NEW -deststoretype PKCS12")
 	}
 	entries := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
 	err := entries.Load(bytes.NewReader(s.Content), latin1(s.Password))

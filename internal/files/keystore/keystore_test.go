@@ -93,7 +93,7 @@ func TestOtherFiles(t *testing.T) {
 		require.False(t, Is(content))
 	}
 	_, err = Store{Content: bytes.Repeat([]byte{0xce}, 100)}.Trusted()
-	require.ErrorContains(t, err, "JCEKS are not supported")
+	require.ErrorContains(t, err, "JCEKS stores are not supported")
 	damaged := store(t, "truststore.jks", "changeit")
 	damaged.Content = damaged.Content[:100]
 	_, err = damaged.Trusted()

@@ -30,12 +30,12 @@ type oddity struct {
 
 // oddities has the most specific ones first. A key counts only for its first one.
 var oddities = []oddity{
-	{containsAny("\x00"), "has a zero byte, as in UTF-16", asIs + "save the list as UTF-8"},
+	{containsAny("\x00"), "contains a NUL byte, as UTF-16 text does", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
 	{isRow, "looks like a list", onlyKeys},
-	{hasBlankEnd, "has a blank at its start or end", asIs + "remove the blank if the key does not have it"},
-	{HasInvisible, "has an invisible character", asIs + "remove the character if the key does not have it"},
-	{isQuoted, "has quotes", asIs + "remove the quotes if the key does not have them"},
+	{hasBlankEnd, "has leading or trailing whitespace", asIs + "remove the whitespace unless it is part of the key"},
+	{HasInvisible, "has an invisible character", asIs + "remove the character unless it is part of the key"},
+	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
 // listOddities are those of lines. A comment comes first, because it may have commas or quotes too.

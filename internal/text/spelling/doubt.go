@@ -21,7 +21,7 @@ func Doubt(value string) string {
 	case inQuotes.MatchString(value):
 		return "the value has quotes around it; remove them unless they are part of the value"
 	case IsPlaceholder(value):
-		return "the value looks like a placeholder for a variable, but coordsvc uses it as written; give the real value unless this is it"
+		return "the value looks like a placeholder for a variable, but coordsvc uses it as written; if that isn't intended, give the real value"
 	default:
 		return ""
 	}

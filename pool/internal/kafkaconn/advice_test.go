@@ -72,7 +72,7 @@ func TestAdviceAfterTheEndOfASession(t *testing.T) {
 	defer c.Close()
 	cfg.SASL = &SASL{Mechanism: MechanismPlain, Username: "ada", Credential: func(context.Context) (string, error) { return "secret", nil }}
 	c.session.Mechanism = MechanismPlain
-	require.ErrorContains(t, c.Authenticate(t.Context()), "look for pauses of coordsvc")
+	require.ErrorContains(t, c.Authenticate(t.Context()), "check whether the coordsvc process is being paused")
 }
 
 // A broker at a connection limit looks like a listener with another protocol.

@@ -163,7 +163,7 @@ func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 // source returns the setting that the address comes from, for advice.
 func (d *Dialer) source() string {
 	if d.Advertised {
-		return "advertised.listeners of the broker"
+		return "the broker's advertised.listeners"
 	}
 	return "kafka.brokers"
 }
@@ -184,8 +184,8 @@ func (d *Dialer) orCorrectAddress(advice string) string {
 // Kafka enforces its connection limits before it reads a byte, so also before TLS. It closes a connection that exceeds
 // a limit of the client's address. At a limit of the broker or the listener, it lets the connection wait.
 const (
-	limitThatCloses = "a connection limit of the broker (max.connections.per.ip, or the quota connection_creation_rate)"
-	limitThatDelays = "a connection limit of the broker (max.connections or max.connection.creation.rate)"
+	limitThatCloses = "a broker connection limit (max.connections.per.ip, or the quota connection_creation_rate)"
+	limitThatDelays = "a broker connection limit (max.connections or max.connection.creation.rate)"
 	// restartOrLimit explains why an address that has worked closes a new connection.
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )

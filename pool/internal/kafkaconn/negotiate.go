@@ -236,7 +236,7 @@ func (c *Conn) adopt(list *kafkawire.APIVersionsResponse, answered kafkawire.Ver
 	}
 	ours, theirs := kafkawire.Supported(kafkawire.APIKeyFindCoordinator), c.versions.Offered(kafkawire.APIKeyFindCoordinator)
 	e := &Error{Kind: Unsupported, Addr: c.addr, Op: "negotiate", Have: theirs, Want: ours,
-		Err: Advise(errors.New("the server offers no FindCoordinator, so it is probably a KRaft controller or a proxy"),
+		Err: Advise(errors.New("the server doesn't support FindCoordinator, so it is probably a KRaft controller or a proxy"),
 			"set "+source+" to the port of a broker")}
 	if theirs != NoVersions {
 		e.Op = "negotiate FindCoordinator"

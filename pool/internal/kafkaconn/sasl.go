@@ -112,7 +112,7 @@ func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
 	if v < 0 {
-		return c.refused(Advise(errors.New("the broker offers no SaslHandshake"), "use a listener that offers it, or remove kafka.sasl.*"))
+		return c.refused(Advise(errors.New("the broker doesn't support SaslHandshake"), "use a listener that supports it, or remove kafka.sasl.*"))
 	}
 	if c.versions.saslAuthenticate < 0 {
 		v = 0
@@ -131,7 +131,7 @@ func (s *saslExchange) handshake() error {
 	case kafkawire.ErrIllegalSaslState:
 		if c.session.Mechanism != "" {
 			return c.refused(Advise(errors.New("the SASL session expired before coordsvc could renew it"),
-				"if this repeats, look for pauses of coordsvc, and for sessions (connections.max.reauth.ms) or tokens that last only seconds"))
+				"if this repeats, check whether the coordsvc process is being paused, and look for sessions (connections.max.reauth.ms) or tokens that last only seconds"))
 		}
 		return c.refused(Advise(fmt.Errorf("the listener does not use SASL, or does not expect a SASL handshake at this point (%s)", resp.ErrorCode.Name()),
 			"use its SASL port, or "+c.cfg.switchSASL()))
@@ -208,7 +208,7 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 		s.lifetime = lifetime(resp.SessionLifetimeMillis)
 		return append([]byte{}, resp.AuthBytes...), nil // the frame is valid only until the next one
 	case kafkawire.ErrSaslAuthenticationFailed:
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker refused the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.advice))
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker rejected the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.advice))
 	default:
 		return nil, s.c.refused(fmt.Errorf("%w%s", &CodeError{resp.ErrorCode}, s.words(resp.ErrorMessage)))
 	}
@@ -219,7 +219,7 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker refuses the credentials (%s)", s.mechanism),
+		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker rejects credentials (%s)", s.mechanism),
 			s.advice))
 	}
 	return answer, err
@@ -239,7 +239,7 @@ func (s *saslExchange) withStatus(conv conversation, err error) error {
 	if !ok || bearer.status == "" || KindOf(err) != SASLFailed {
 		return err
 	}
-	return s.c.refused(Advise(fmt.Errorf("the broker refused the token%s", s.words(bearer.status)), s.advice))
+	return s.c.refused(Advise(fmt.Errorf("the broker rejected the token%s", s.words(bearer.status)), s.advice))
 }
 
 // refused breaks the connection after a failed authentication.

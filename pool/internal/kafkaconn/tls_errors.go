@@ -227,7 +227,7 @@ func (h *handshake) explainAlert(err error) error {
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
 	switch {
 	case aboutRequest && h.sent:
-		return diagnosis{cause: "the broker refused the client certificate in kafka.tls.cert-file"}.of(op.Err)
+		return diagnosis{cause: "the broker rejected the client certificate in kafka.tls.cert-file"}.of(op.Err)
 	case aboutRequest && h.configured:
 		return diagnosis{"coordsvc sent no client certificate, because " + h.unfit.cause, h.unfit.advice}.of(op.Err)
 	case aboutRequest:

@@ -82,9 +82,9 @@ func (c *Conn) Version(key kafkawire.APIKey) (kafkawire.Version, error) {
 		return v, nil
 	}
 	have, speaks := c.versions.Offered(key), kafkawire.Supported(key)
-	err := fmt.Errorf("the broker does not offer %s", key)
+	err := fmt.Errorf("the broker doesn't support %s", key)
 	if have != NoVersions {
-		err = fmt.Errorf("no common version of %s: the broker offers %v, coordsvc speaks %v", key, have, speaks)
+		err = fmt.Errorf("no common version of %s: the broker supports %v, and coordsvc supports %v", key, have, speaks)
 	}
 	return -1, &Error{Kind: Unsupported, Addr: c.addr, Op: key.String(), Have: have, Want: speaks, Err: Advise(err, "")}
 }

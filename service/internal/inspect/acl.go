@@ -56,7 +56,7 @@ func missing(acl ACL) Cause {
 	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
 }
 
-var noPermissionsShown = Cause{Text: "they do not offer DescribeAcls, and Metadata does not show that coordsvc may see all"}
+var noPermissionsShown = Cause{Text: "they don't support DescribeAcls, and Metadata doesn't say whether coordsvc can see every topic"}
 
 // refusal returns the cause to report when a broker refuses an action that needs DESCRIBE on CLUSTER. The cause tells
 // the user to grant that permission, unless the view shows that coordsvc already has it.

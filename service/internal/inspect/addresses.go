@@ -31,7 +31,7 @@ func (i *Inspector) confirm(ctx context.Context, view *View) {
 	i.confirmMissing(ctx, view)
 	i.cluster.CheckBootstrap(ctx)
 	if view.Mixed = i.Mixed(); view.Mixed != nil {
-		view.Gaps = append(view.Gaps, Gap{Kind: GapCluster, Fact: "which cluster is meant", Cause: Cause{Text: view.Mixed.Error()}})
+		view.Gaps = append(view.Gaps, Gap{Kind: GapCluster, Fact: "which cluster you mean", Cause: Cause{Text: view.Mixed.Error()}})
 	}
 }
 

@@ -100,7 +100,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 			gaps = append(gaps, Gap{
 				Kind: GapKeys, Topic: t, Brokers: []int32{of.Node},
 				Fact:  fmt.Sprintf("the partitions of %d %s of broker %d", elsewhere, Plural(t.KeyType), of.Node),
-				Cause: Cause{Text: "the broker does not lead the partitions that these names hash to; leaders are moving, or the number of partitions changed after the brokers started"},
+				Cause: Cause{Text: "the broker does not lead the partitions that these names hash to; leaders are moving, or the partition count changed after the brokers started"},
 			})
 		}
 	}
@@ -141,7 +141,7 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	case topic.State == Missing, view.SeesAllGroups && topic.KeyType == kafkawire.KeyTypeGroup:
 		return nil
 	case topic.KeyType == kafkawire.KeyTypeGroup && view.version < sinceKafka0101:
-		return []Gap{topic.keysGap("without members", Cause{Text: "a broker that does not offer Metadata v2 may not list them"}), i.hiddenGroups(topic)}
+		return []Gap{topic.keysGap("without members", Cause{Text: "brokers without Metadata v2 may not list them"}), i.hiddenGroups(topic)}
 	case topic.KeyType == kafkawire.KeyTypeGroup:
 		return []Gap{i.hiddenGroups(topic)}
 	}

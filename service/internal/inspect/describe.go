@@ -57,9 +57,9 @@ func descriptionGap(why Cause) *Gap {
 
 // These gaps are allocated once, because thousands of keys may point to each of them.
 var (
-	tooOldForGroups = descriptionGap(Cause{Text: "the broker offers no version of DescribeGroups that coordsvc speaks"})
+	tooOldForGroups = descriptionGap(Cause{Text: "the broker and coordsvc have no DescribeGroups version in common"})
 	tooOldForIDs    = descriptionGap(Cause{Text: "the broker doesn't support DescribeTransactions"})
-	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and a broker that does not offer Metadata v2 may not show whether it has offsets"})
+	onlyOffsets     = descriptionGap(Cause{Text: "the group has no members, and brokers without Metadata v2 may not show whether it has offsets"})
 	unknownType     = descriptionGap(Cause{Text: "the broker has a group type that this version of coordsvc doesn't know"})
 	notDescribed    = descriptionGap(Cause{Text: "the coordinator's response lacks the key", Failed: true})
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}

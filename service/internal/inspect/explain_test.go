@@ -233,7 +233,7 @@ func TestCoordinatorWithoutAnAddress(t *testing.T) {
 	all, err := New(cluster).Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 	require.NoError(t, err)
 	require.Equal(t, Unreachable, all[0].Finding)
-	require.Contains(t, all[0].Coordinator.Advice, "Turn kafka.discover-brokers on")
+	require.Contains(t, all[0].Coordinator.Advice, "turn on kafka.discover-brokers")
 }
 
 // Before Kafka 4.0 such a request may hold a thread, so it is not repeated. A proxy may have lost its response, too.

@@ -68,7 +68,7 @@ func (i *Inspector) beginSnapshot(ctx context.Context, first firstResponse, bega
 	_, _ = i.snapshot(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node)), began)
 }
 
-var errNoCurrentSnapshot = errors.New("only a broker that is not up to date has listed the topics")
+var errNoCurrentSnapshot = errors.New("only a broker with stale metadata has listed the topics")
 
 // currentSnapshot returns a snapshot that came from a source, or from any broker if there are no sources. A shared
 // snapshot, such as the one from beginSnapshot, may come from a broker that is not a source, and is then read again.

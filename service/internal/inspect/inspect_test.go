@@ -318,7 +318,7 @@ func TestEmptyListIsDoubted(t *testing.T) {
 
 		s.serves(s.stubs[1], kafkawire.ErrGroupAuthorizationFailed)
 		_, notSeen = s.count(t, i, view, 5*time.Second)
-		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc may not check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen[1:])
+		require.Equal(t, []string{"groups of broker 2: the list is empty, and coordsvc isn't authorized to check whether the broker is still starting; grant coordsvc DESCRIBE on GROUP *"}, notSeen[1:])
 	})
 }
 

@@ -142,7 +142,7 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 	case len(k.List) > 0: // we can't check the partitions, but the broker has started, so accept its list
 	case k.notAsked:
 		k.Incomplete = why
-		k.Incomplete.Text = "the list is empty, and coordsvc may not check whether the broker is still starting; " + why.Text
+		k.Incomplete.Text = "the list is empty, and coordsvc isn't authorized to check whether the broker is still starting; " + why.Text
 	default:
 		k.Incomplete = mayBeStarting
 	}

@@ -53,9 +53,9 @@ func (f *Facts) CheckNode(node int32) error {
 	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
-		return fmt.Errorf("%s, so Kafka already counts it as stopped. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
+		return fmt.Errorf("%s, so Kafka already treats it as down. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
 	case f.IsBroker(node):
-		return fmt.Errorf("broker %d is already down. Start it before you stop any other broker. If the process is still running but hangs, restart it. %s", node, valid)
+		return fmt.Errorf("broker %d is already down. Start it, or restart it if it is hung, before you stop any other broker. %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):
 		return nil
 	case hint != "":
@@ -151,7 +151,7 @@ func (view *View) BrokersOf(rack string) ([]int32, error) {
 	case len(similar) == 1:
 		return byRack[similar[0]], nil
 	case racks == nil:
-		return nil, fmt.Errorf("no running broker is in the rack %s, because none has the setting broker.rack", quoted(rack))
+		return nil, fmt.Errorf("no running broker is in the rack %s, because none has broker.rack set", quoted(rack))
 	default:
 		return nil, fmt.Errorf("no running broker is in the rack %s. Choose %s", quoted(rack), english.Or(racks))
 	}

@@ -78,7 +78,7 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 			symptom = name + " is unreachable (" + cause + ")"
 		}
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: symptom + ". It was still sending heartbeats moments ago. Either it has just crashed, or coordsvc can't reach it",
+			State: partitions.BrokerNotChecked, Cause: symptom + ". The controller was still getting its heartbeats moments ago. Either the broker has just crashed, or coordsvc can't reach it",
 			Advice: "Try again in a few seconds. If this persists, check the log of " + name + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
@@ -101,7 +101,7 @@ func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Brok
 	case misled:
 		b.Cause, b.Advice = problem.Message, problem.Advice
 	case errors.Is(err, pool.ErrUnknownBroker):
-		b.Advice = "Let coordsvc connect to this broker. Turn kafka.discover-brokers on, or add the advertised address of the broker to kafka.brokers."
+		b.Advice = "To let coordsvc connect to this broker, turn on kafka.discover-brokers, or add the broker's advertised address to kafka.brokers."
 	case contact.DialError != nil && pool.IsLoginOutage(contact.DialError.Err()):
 		b.Cause = "coordsvc cannot log in at the moment: " + contact.DialError.Cause
 		b.Advice = "Check the service that issues coordsvc's tokens or tickets, and try again."
@@ -184,7 +184,7 @@ func (i *Inspector) addMissing(view *View, hosts Hosts) {
 	for _, node := range hosts.All.Without(view.Brokers) {
 		switch {
 		case hosts.Working.Has(node) && !usesZooKeeper && !view.Evidence.Behind.Has(node): // with ZooKeeper, a dead broker stays in sync for a moment
-			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it lacks the listener that coordsvc uses"})
+			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it doesn't advertise the listener that coordsvc uses"})
 		case view.Evidence.Broker(node).State == partitions.BrokerUp:
 			view.Evidence.Set(node, i.stateAfter(view, node, pool.ErrUnknownBroker))
 		}

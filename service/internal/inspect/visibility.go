@@ -55,7 +55,7 @@ func (i *Inspector) visibility(ctx context.Context, f *Facts, brokers []int32) m
 func (v Visibility) guess(wildcard bool, err error) Visibility {
 	switch {
 	case errors.Is(err, kafkawire.ErrNotExpressible): // a request would create the topic
-		return Visibility{Unlisted: Cause{Text: "the broker does not offer Metadata v4, so a check could create a topic"}}
+		return Visibility{Unlisted: Cause{Text: "the broker doesn't support Metadata v4, so a check could create a topic"}}
 	case err != nil:
 		return Visibility{Unlisted: failed(err)}
 	case !wildcard:

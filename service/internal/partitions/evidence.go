@@ -138,5 +138,5 @@ func (e *Evidence) StartAdvice(down Nodes) string {
 
 // SilentAdvice returns the remedy for brokers that do not respond.
 func SilentAdvice(nodes []int32) string {
-	return "Check " + english.Brokers(nodes) + english.Form(len(nodes), ": start it if it has stopped, or restart it if it hangs.", ": start them if they have stopped, or restart them if they hang.")
+	return "Check " + english.Brokers(nodes) + english.Form(len(nodes), ": start it if it has stopped, or restart it if it is hung.", ": start them if they have stopped, or restart them if they are hung.")
 }

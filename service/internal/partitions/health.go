@@ -105,7 +105,8 @@ func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
-// NotServedAdvice returns the remedy for NotServedProblem.
-func NotServedAdvice(leaders []int32) string {
-	return "Search the server log of " + english.Brokers(leaders) + " for errors that mention an internal topic. If you find any, fix the cause and restart the broker."
+// NotServedAdvice returns the remedy for NotServedProblem. count is the number of partitions.
+func NotServedAdvice(leaders []int32, count int) string {
+	return "Search the server log of " + english.Brokers(leaders) + " for errors about " + english.Form(count, "this partition", "these partitions") +
+		". If you find any, fix the cause and restart the broker."
 }

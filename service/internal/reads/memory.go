@@ -53,7 +53,7 @@ func (e *MemoryError) Error() string {
 	if e.Need > e.Max {
 		return fmt.Sprintf("Kafka's responses to this call need at least %d MiB of memory, and the limit is %d MiB", (e.Need-1)>>20+1, e.Max>>20)
 	}
-	return fmt.Sprintf("Kafka's responses to other calls use their %d MiB of memory", e.Max>>20)
+	return fmt.Sprintf("Kafka's responses to other calls have used up the %d MiB of memory that they share", e.Max>>20)
 }
 
 // An eachTopicDecoder is a Metadata response that does not keep its topics.

@@ -51,7 +51,7 @@ func TestAnotherLargeResultWaitsForTheEndOfACall(t *testing.T) {
 				ends = append(ends, end)
 			}
 			end, _ := get(large)
-			require.ErrorContains(t, end(), "other calls use")
+			require.ErrorContains(t, end(), "other calls have used up")
 			require.Nil(t, ends[3]())
 			end, err := get(large)
 			require.NoError(t, err)
@@ -95,7 +95,7 @@ func TestOtherCallsDoNotWaitForTheResultsOfLists(t *testing.T) {
 			for range maxLargeResults {
 				require.NoError(t, get(ctx))
 			}
-			require.ErrorContains(t, get(ctx), "other calls use")
+			require.ErrorContains(t, get(ctx), "other calls have used up")
 		}
 		for _, end := range ends {
 			end()

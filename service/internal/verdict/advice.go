@@ -14,7 +14,7 @@ type choice struct{ cause, remedy, flags string }
 
 var (
 	stopFewerBrokers = choice{remedy: "Stop fewer brokers at the same time"}
-	stopFewerVoters  = choice{remedy: "Stop fewer voters at the same time"}
+	stopFewerVoters  = choice{remedy: "Stop fewer controllers at the same time"}
 )
 
 func (c choice) String() string {
@@ -94,17 +94,18 @@ func (t *tally) choice() choice {
 		return stopFewerBrokers
 	}
 	topics := t.lasting.String()
-	have := topics + " has"
+	have, need := topics+" has", topics+" needs"
 	if t.lasting.Count > 1 {
-		have = english.Count(t.lasting.Count, "topic") + " have"
+		count := english.Count(t.lasting.Count, "topic")
+		have, need = count+" have", count+" need"
 	}
 	c := map[obstacle]choice{
 		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
-		tooFewReplicas:     {cause: have + " too few replicas configured", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
+		tooFewReplicas:     {cause: need + " a higher replication factor", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
 	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle
-		c.cause = have + " too few replicas configured"
+		c.cause = need + " a higher replication factor"
 	}
 	patterns := "PATTERN"
 	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count

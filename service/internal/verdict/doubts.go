@@ -117,6 +117,9 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
 	r.cause = "it could not check all topics"
+	if observers := filter(s.Nodes, s.facts.OnlyObserves); observers != nil && !s.readsTopics() {
+		r.cause = "node " + english.Or(observers) + " may also be a broker"
+	}
 	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r
 }
@@ -150,11 +153,11 @@ func (s *Stop) gaps() []inspect.Gap {
 	}
 	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt), s.facts.Survey.Gaps)
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
-		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether a reassignment adds the lagging replicas", Cause: why})
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether the lagging replicas belong to a reassignment", Cause: why})
 	}
 	for _, node := range s.unusable {
 		gaps = append(gaps, inspect.Gap{
-			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d works", node), Cause: inspect.Cause{Text: s.broker(node).Cause}, Brokers: []int32{node},
+			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d is healthy", node), Cause: inspect.Cause{Text: s.broker(node).Cause}, Brokers: []int32{node},
 		})
 	}
 	if s.whole || s.Brokers == nil { // the answer has no numbers of keys
@@ -162,7 +165,7 @@ func (s *Stop) gaps() []inspect.Gap {
 	}
 	guessed := func(p Partition) bool { return p.OrderUnknown() && len(s.remaining(p.InSync)) > 1 }
 	if slices.ContainsFunc(s.Partitions.WithFate(partitions.Moves), guessed) {
-		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "which replicas would become leaders", Cause: inspect.Cause{Text: "a broker that does not offer Metadata v3 may not show the order of replicas, so they are a guess"}})
+		gaps = append(gaps, inspect.Gap{Kind: inspect.GapNextLeaders, Fact: "which replicas would become leaders", Cause: inspect.Cause{Text: "brokers without Metadata v3 may not report the order of replicas, so the next leaders are a guess"}})
 	}
 	for t := range s.facts.Topics {
 		topic := &s.facts.Topics[t]

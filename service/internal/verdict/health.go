@@ -19,7 +19,7 @@ func metadataOutdated(s *Stop) *Reason {
 		Message:      s.facts.Gaps[n].Cause.Text,
 		Advice:       "Try again in a few seconds. If this persists, check the network between the brokers and the controllers.",
 		WaitingHelps: true,
-		cause:        "no broker that responds is up to date",
+		cause:        "every reachable broker has stale metadata",
 	}
 }
 
@@ -56,13 +56,13 @@ func notServed(s *Stop) *Reason {
 	leaders := s.unserved.brokers(func(p Partition) []int32 { return []int32{p.Leader} })
 	some := english.Some(names, maxNamed, len(names))
 	r := &Reason{
-		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders), Brokers: leaders,
+		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders, len(names)), Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
-		effects: []string{"the groups, transactional ids and share partitions that hash to " + some + " have no working coordinator"},
-		action:  partitions.NotServedAdvice(leaders),
+		effects: []string{some + english.Form(len(names), " has", " have") + " no working coordinator"},
+		action:  partitions.NotServedAdvice(leaders, len(names)),
 	}
 	if !s.whole {
-		r.Advice += " If this is the only reason, the stop breaks nothing else."
+		r.Advice += " If this is the only reason listed, stopping the broker breaks nothing else."
 	}
 	return r
 }

@@ -47,9 +47,9 @@ func (s *Stop) commonCause(failing Partitions) (common string) {
 func (s *Stop) causeOf(p Partition) string {
 	switch {
 	case p.Hidden:
-		return "the leader lacks the listener"
+		return "the leader is missing the listener"
 	case p.lacksListener():
-		return "the next leader lacks the listener"
+		return "the next leader is missing the listener"
 	case p.leaderless():
 		return "no leader now"
 	case p.Fate == partitions.CommitsFail:

@@ -44,9 +44,9 @@ func noMajority(s *Stop) *Reason {
 	case len(usable) > majority:
 		return stopFewerVoters.reason(message)
 	case len(voters) == majority && len(left) < majority:
-		return choice{"the quorum needs all of its voters", "Give the quorum three voters", "--ignore-quorum"}.reason(message)
+		return choice{"the controller quorum can't lose any voter", "Run at least three controllers", "--ignore-quorum"}.reason(message)
 	default:
-		return choice{"the quorum needs an ignored voter", "Replace the ignored voters", "--ignore-quorum"}.reason(message)
+		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", "--ignore-quorum"}.reason(message)
 	}
 }
 
@@ -89,7 +89,7 @@ func votersLagging(s *Stop) *Reason {
 	available := voters - len(s.LaggingVoters())
 	r.effects = []string{fmt.Sprintf("only %d of the %d quorum voters %s available", available, voters, english.Form(available, "is", "are"))}
 	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
-		r.effects[0] += ", because " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " missing"
+		r.effects[0] += ", and " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " not among them"
 	}
 	return r
 }
@@ -106,7 +106,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := "the rack that you want to stop may also contain controller " + english.Or(unnamed) + ", and losing another voter would break the quorum"
+	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(unnamed) + " is in this rack, stopping the rack would break the quorum"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}
@@ -162,7 +162,7 @@ func (s *Stop) quorumDoubts() []doubt {
 	case q.NotSeen != inspect.Cause{}:
 		return []doubt{{gap, q.NotSeen.Failed || s.Strict}}
 	case q.ByOffsets && unproven != nil:
-		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " runs", " run")
+		gap.Fact = "whether " + english.Nodes(unproven, unproven) + english.Form(len(unproven), " is running", " are running")
 		gap.Cause.Text, gap.Brokers = "this Kafka version doesn't report when a voter last caught up", unproven
 		return []doubt{{gap, false}}
 	default:

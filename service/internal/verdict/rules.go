@@ -95,7 +95,7 @@ func topicsOffline(s *Stop) *Reason {
 	t := &s.Topics.tallies[Offline]
 	r := s.topicFailure(t, "would go offline")
 	if r != nil && t.obstacle == noListener {
-		r.effects = []string{"clients on the listener that coordsvc uses would lose access to " + t.String()}
+		r.effects = []string{t.String() + " would fail over to " + english.Brokers(distinct(t.noListener)) + ", which clients can't reach on coordsvc's listener"}
 	}
 	return r
 }

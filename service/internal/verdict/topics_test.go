@@ -105,7 +105,7 @@ func TestRulesForTopics(t *testing.T) {
 			NotSafe, "WRITES_FAIL", true, writesFail, "Start broker 4. Wait until replicas on broker 4 are back in sync."},
 		"a silent broker has only topics of users": {judge(two, noTopic, noQuorum, topic("a", "23", "23", 1), threeIsSilent), Unknown, "BROKER_SILENT", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
+			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 
 		"an ignored topic": {judge(two, topic("ab", "2", "2", 1), topic("b", "231", "231", 2), ignoreTopics("a?")), Safe, "", false, excepted + `topic "ab".`, ""},
 		"a star keeps the groups": {judge(two, inSync(1, 2, 3), ignoreTopics("*", "*offsets")), NotSafe, "COMMITS_FAIL", true,
@@ -165,18 +165,18 @@ func TestRulesForTheQuorum(t *testing.T) {
 		"no request, strict": {judge(two, quorumNotSeenBy(inspect.Cause{Text: "no API"}), strict), Unknown, "QUORUM_NOT_SEEN", false,
 			unknown + "it could not check the controller quorum.", "Check the controllers manually, and then rerun with --ignore-quorum."},
 		"two voters": {judge(two, voters("12", "")), NotSafe, "NO_MAJORITY", false,
-			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Give the quorum three voters" + accept},
+			notSafe + "only 1 of 2 voters would be left, and the controller quorum needs 2.", "Run at least three controllers" + accept},
 		"a controller needs no topics": {judge(nodes("9"), voters("189", ""), notSeen(inspect.GapPartitions)), Safe, "", false,
 			"It is safe to stop controller 9: the controller quorum will keep its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
-			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer voters at the same time."},
+			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer controllers at the same time."},
 		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
 			"Do not stop broker 2 yet, because the controller quorum is not responding, so Kafka may be unable to elect leaders.",
 			"Check that a majority of the controllers are running, and wait until they have elected a leader."},
 		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
 			unknown + "it could not check the controller quorum.", "Try again. If this persists, check the broker and any proxy in front of it."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,
-			asFarAs + "whether controller 9 runs (this Kafka version doesn't report when a voter last caught up).", ""},
+			asFarAs + "whether controller 9 is running (this Kafka version doesn't report when a voter last caught up).", ""},
 	})
 }
 
@@ -242,7 +242,7 @@ func TestWhole(t *testing.T) {
 			notWhole + "controller 9 is down or lagging behind the quorum leader.", "Wait until controller 9 is up and has caught up."},
 		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
 			"The cluster is not healthy, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
+			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 	})
 }
 

@@ -247,8 +247,8 @@ func (r *Report) safeCause() string {
 	case moving != nil:
 		return moving.String() + " will move to another coordinator"
 	case slices.ContainsFunc(r.facts.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }):
-		return "no coordinator changes"
+		return "no coordinator will change"
 	default:
-		return "the cluster has no consumer groups or transactions yet"
+		return "there are no groups or transactions to move yet"
 	}
 }

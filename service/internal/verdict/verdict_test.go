@@ -146,11 +146,11 @@ func TestRules(t *testing.T) {
 		"everything works": {judge([]int32{2, 2}), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"nothing moves": {judge(two, func(c *cluster) { c.parts[1].Leader = 1 }), Safe, "", false,
-			"It is safe to stop broker 2: no coordinator changes.", ""},
+			"It is safe to stop broker 2: no coordinator will change.", ""},
 		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
 			"It is safe to stop broker 2: at least 1,000 groups will move to another coordinator.", ""},
 		"no topic": {judge(two, noTopic), Safe, "", false,
-			"It is safe to stop broker 2: the cluster has no consumer groups or transactions yet.", ""},
+			"It is safe to stop broker 2: there are no groups or transactions to move yet.", ""},
 		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
 			"Do not stop broker 2 yet, because the cluster has no active controller, so Kafka can't elect leaders.", "Wait until the cluster has elected a controller."},
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
@@ -160,7 +160,7 @@ func TestRules(t *testing.T) {
 			"Wait until replicas on broker 3 are back in sync. Wait until broker 1 has finished loading."},
 		"UNKNOWN is worse than WAIT": {judge(two, threeIsSilent, oneLoads), Unknown, "BROKER_SILENT LOADING", true,
 			"Do not stop broker 2 yet, because there is no response from broker 3, which Kafka still lists.",
-			"Check broker 3: start it if it has stopped, or restart it if it hangs."},
+			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
 			"Wait until replicas on brokers 1 and 3 are back in sync."},
@@ -189,7 +189,7 @@ func TestRules(t *testing.T) {
 			"It is not safe to stop broker 2: the clients of 1 coordinator partition would still have no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
 		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
-		"the next leader lacks the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
+		"the next leader is missing the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator.",
 			"Configure broker 3 with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."},
 		"hidden topic": {judge(two, notSeen(inspect.GapPartitions)), Unknown, "PARTITIONS_NOT_SEEN", false,
@@ -228,6 +228,6 @@ func TestOutcomes(t *testing.T) {
 }
 
 func TestGaps(t *testing.T) {
-	require.Equal(t, "[whether broker 1 works: connection refused groups in 1 partition of __consumer_offsets without a leader: no broker lists them]",
+	require.Equal(t, "[whether broker 1 is healthy: connection refused groups in 1 partition of __consumer_offsets without a leader: no broker lists them]",
 		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
 }

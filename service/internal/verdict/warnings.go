@@ -20,7 +20,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is in the rack that you want to stop, add that controller's id to the command and run it again.")
 	}
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
-		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it lacks", " are running, they lack")+" the listener that coordsvc uses, and waiting will not help.")
+		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it doesn't advertise", " are running, they don't advertise")+" the listener that coordsvc uses, and waiting will not help.")
 	}
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
@@ -49,7 +49,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 		}
 		for _, f := range failures {
 			if indexes := failing[f.health]; indexes != nil {
-				list = append(list, "The clients that hash to "+topic.Names(indexes)+" already "+f.predicate+". This stop does not change that.")
+				list = append(list, "The clients that hash to "+topic.Names(indexes)+" already "+f.predicate+". Stopping the broker doesn't change that.")
 			}
 		}
 	}

@@ -276,7 +276,7 @@ config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafk
 {{- end }}
 {{- end }}
 {{- if has $mechanism (list "" "OAUTHBEARER" "AWS_MSK_IAM" "GSSAPI") }}
-{{- $why := ternary (print "has no effect with the mechanism " $mechanism) "has no effect without config.kafka.sasl.mechanism" (ne $mechanism "") }}
+{{- $why := ternary (print "has no effect with " $mechanism) "has no effect without config.kafka.sasl.mechanism" (ne $mechanism "") }}
 {{- if $username }}
 {{ include "coordsvc.whereSetting" (list . "kafka.sasl.username" "kafkaUsername") }}: {{ $why }}
 {{- end }}
