@@ -146,7 +146,7 @@ func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.
 func (x *explanations) partition(e *inspect.Explanation) *coordsvcv1.KeyPartition {
 	p := e.Partition
 	if p != nil && x.partitions[p] == nil {
-		next, fate := p.IfStopped([]int32{p.Leader}, e.Topic.MinInSync)
+		next, fate := e.Topic.IfLeaderStops(p)
 		x.partitions[p] = partitionToProto(e.Topic, p, next, fate)
 		x.partitions[p].KeysNotCounted = true
 	}

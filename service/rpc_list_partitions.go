@@ -64,7 +64,7 @@ func (a *adviser) listPartitions(view *inspect.View, survey *inspect.Survey) *co
 		gaps = slices.Concat(gaps, count.Gaps, topic.Leaderless(func(*partitions.Partition) bool { return true }))
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
-			next, fate := p.IfStopped([]int32{p.Leader}, topic.MinInSync)
+			next, fate := topic.IfLeaderStops(p)
 			row := partitionToProto(topic, p, next, fate)
 			row.Keys, row.KeysNotCounted = count.Keys[p.Index], !inspect.Listable(topic.KeyType) || !count.Covers(p)
 			resp.Partitions = append(resp.Partitions, row)

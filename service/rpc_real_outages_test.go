@@ -153,3 +153,24 @@ func TestQuorumErrorCountsAlthoughTheRetriesRunOutOfTime(t *testing.T) {
 		require.Contains(t, a.whole.GetSummary().GetHeadline(), "the controller quorum is not responding")
 	})
 }
+
+func TestNoBrokerTakesOverWithoutAQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newLink(t, democluster.Scene("no-quorum"), time.Millisecond).service(t)
+		a := askEverything(t, s, 0)
+		stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+
+		ledByTwo := slices.DeleteFunc(stop.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.GetLeader() != 2 })
+		require.NotEmpty(t, ledByTwo)
+		require.NotEmpty(t, a.partitions.GetPartitions())
+		for _, p := range slices.Concat(ledByTwo, a.partitions.GetPartitions(), []*coordsvcv1.KeyPartition{a.explanation().GetPartition()}) {
+			require.Equal(t, coordsvcv1.Fate_NO_COORDINATOR, p.GetFate(), p)
+			require.Nil(t, p.NextLeader)
+		}
+		worst := stop.GetOutcomes()[0]
+		require.Len(t, worst.GetPartitions(), len(ledByTwo))
+		require.Equal(t, "Kafka can't elect leaders", worst.GetCause())
+		require.True(t, stop.GetWaitingHelps(), "the stop is safe once the quorum is back")
+	})
+}

@@ -20,6 +20,14 @@ func (t *Topic) Health(p *partitions.Partition) partitions.Health {
 	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
+// IfLeaderStops returns the next leader and the fate of a partition. Without a quorum, Kafka elects no next leader.
+func (t *Topic) IfLeaderStops(p *partitions.Partition) (next int32, fate partitions.Fate) {
+	if t.Evidence != nil && t.Evidence.Frozen {
+		return kafkawire.NoNode, partitions.NoCoordinator
+	}
+	return p.IfStopped([]int32{p.Leader}, t.MinInSync)
+}
+
 // ledWith returns the indexes of the partitions that node leads and whose recorded response is r.
 func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {

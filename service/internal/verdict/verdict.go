@@ -124,13 +124,15 @@ func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterI
 
 // report applies the rules. The worst reason decides.
 func (s *Stop) report(rules []rule) *Report {
-	r := &Report{Stop: s, Verdict: Safe, Outcomes: s.outcomes(), Gaps: s.gaps(), NotChecked: s.notChecked()}
+	r := &Report{Stop: s, Verdict: Safe, Gaps: s.gaps(), NotChecked: s.notChecked()}
 	for _, rule := range rules {
 		if reason := rule.check(s); reason != nil {
 			reason.complete(rule)
 			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
+	s.cancelElections()
+	r.Outcomes = s.outcomes()
 	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
 	switch {
 	case r.Reasons != nil:
