@@ -67,7 +67,11 @@ func (r *Report) goodSummary() Summary {
 	if s.Cause != "" || r.limits() == "" {
 		return s
 	}
-	s = Summary{Headline: r.answer(r.clusterName()) + ", but coordsvc could not check everything."}
+	limit := "coordsvc could not check everything"
+	if r.NotChecked == nil {
+		limit = "the --ignore flags limited this check"
+	}
+	s = Summary{Headline: r.answer(r.clusterName()) + ", but " + limit + "."}
 	s.addNotChecked(r.NotChecked)
 	if ignored := r.ignoredClause(); ignored != "" {
 		s.addEffects([]string{ignored}, "")

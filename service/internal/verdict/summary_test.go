@@ -23,6 +23,10 @@ func checkSummary(t *testing.T, r *Report) {
 }
 
 func TestSummaries(t *testing.T) {
+	ignoreMuch := func(c *cluster) {
+		c.options.IgnoreQuorum = true
+		c.options.IgnorePartitionCount = true
+	}
 	withID := func(c *cluster) { c.view.ClusterID = "kVd6tyRoQ9qcP7mYHmLJwA" }
 	named := func(c *cluster) { c.options.Cluster = "payments-production-europe-west" }
 	silentQuorum := func(c *cluster) {
@@ -82,6 +86,10 @@ func TestSummaries(t *testing.T) {
 		"a good answer keeps the id and its limit": {judge(two, withID, quorumNotSeenBy(inspect.Cause{Text: "no API"})), Summary{
 			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but coordsvc could not check everything.",
 			Effects:  []string{"coordsvc could not check the controller quorum (no API)."},
+		}},
+		"what the caller ignores is no failed check": {judge(two, withID, ignoreMuch), Summary{
+			Headline: "It is safe to stop broker 2 in cluster kVd6tyRoQ9qcP7mYHmLJwA, but the --ignore flags limited this check.",
+			Effects:  []string{"This check ignored the controller quorum and the internal topics' partition count."},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, c.got.Summary()) })
