@@ -39,7 +39,7 @@ func (m *Memory) isTight() bool {
 	return m.used > m.max/3
 }
 
-// free needs the lock.
+// free returns memory, and wakes the calls that are waiting for it. The caller holds m.mu.
 func (m *Memory) free(bytes int64) {
 	m.used -= bytes
 	close(m.freed)
@@ -113,31 +113,42 @@ func (a *Account) admit(ctx context.Context, resp kafkawire.Response, bytes int)
 // reserve takes memory that a call allocates itself. Unless it is the only such call, it leaves an eighth of the memory
 // free. Otherwise a burst of calls could fill the memory, and then all of them would fail at their next response.
 func (a *Account) reserve(ctx context.Context, bytes int64) *MemoryError {
-	if err := a.take(ctx, bytes, 0); err != nil {
-		return err
-	}
 	m := a.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if a.reserves {
-		return nil
+	if err := m.awaitRoom(ctx, bytes); err != nil {
+		return err
 	}
-	nearlyFull := m.used-m.passing > m.max-m.max/8
-	if m.reservers > 0 && nearlyFull {
-		a.held -= bytes
-		m.free(bytes)
-		return &MemoryError{Need: bytes, Max: m.max}
+	if !a.reserves {
+		nearlyFull := m.used-m.passing+bytes > m.max-m.max/8
+		if m.reservers > 0 && nearlyFull {
+			return &MemoryError{Need: bytes, Max: m.max}
+		}
+		a.reserves = true
+		m.reservers++
 	}
-	a.reserves = true
-	m.reservers++
+	m.used += bytes
+	a.held += bytes
 	return nil
 }
 
-// take waits only for responses that are in progress. Two calls that waited for each other's results would never end.
+// take charges the account for a response. The passing part is needed only until the response is decoded.
 func (a *Account) take(ctx context.Context, kept, passing int64) *MemoryError {
-	m, need := a.memory, kept+passing
+	m := a.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if err := m.awaitRoom(ctx, kept+passing); err != nil {
+		return err
+	}
+	m.used += kept + passing
+	m.passing += passing
+	a.held += kept
+	return nil
+}
+
+// awaitRoom waits until need bytes are free. It waits only for responses that are in progress, because two calls that
+// waited for each other's results would never end. The caller holds m.mu, which is released during the wait.
+func (m *Memory) awaitRoom(ctx context.Context, need int64) *MemoryError {
 	for need > m.max-m.used {
 		if need > m.max-(m.used-m.passing) || ctx.Err() != nil {
 			return &MemoryError{Need: need, Max: m.max}
@@ -152,9 +163,6 @@ func (a *Account) take(ctx context.Context, kept, passing int64) *MemoryError {
 		end()
 		m.mu.Lock()
 	}
-	m.used += need
-	m.passing += passing
-	a.held += kept
 	return nil
 }
 
