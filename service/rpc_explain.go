@@ -139,7 +139,7 @@ func warnOfPartition(m *coordsvcv1.Explanation, t kafkawire.KeyType, e *inspect.
 	}
 	m.Advice = strings.TrimSpace(m.GetAdvice() + " " + advice)
 	if d := m.GetDescription(); d != nil && d.GetProblem() == "" && m.GetPartition().GetHealth() == string(partitions.NotChecked) {
-		d.Problem = "may be unable to store its " + stored(t)
+		d.Problem = "may be unable to write to " + internalTopic(t)
 	}
 }
 

@@ -177,18 +177,6 @@ func anyOf(nodes []int32) string {
 	return english.Brokers(nodes)
 }
 
-// stored names what the coordinator of a key writes to its partition.
-func stored(t kafkawire.KeyType) string {
-	switch t {
-	case kafkawire.KeyTypeTransaction:
-		return "transactions"
-	case kafkawire.KeyTypeShare:
-		return "state"
-	default:
-		return "offsets"
-	}
-}
-
 // writesOf names the writes that a coordinator makes for a key.
 func writesOf(t kafkawire.KeyType) string {
 	if t == kafkawire.KeyTypeGroup {

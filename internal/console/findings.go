@@ -41,7 +41,7 @@ var findings = []finding{
 	{"PARTITIONS_CHANGED", mark{bad, "Unexpected broker"}, "Kafka returns an unexpected coordinator for ", "", ""},
 	{"LOADING", mark{warn, "Loading"}, "The coordinator of ", " is still loading", " is still loading"},
 	{commitsFail, mark{warn, "Commits fail"}, "", " cannot commit", " cannot commit"},
-	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but isn't working normally", " have a coordinator, but aren't working normally"},
+	{hasProblem, mark{warn, "Has a problem"}, "", " has a coordinator, but needs attention", " have a coordinator, but need attention"},
 	{doesNotExist, mark{warn, "Does not exist"}, "", " does not exist", " do not exist"},
 	{notChecked, mark{warn, "Not checked"}, "coordsvc could not check ", "", ""},
 	{hasWarning, mark{warn, "At risk"}, "", " is served, but at risk", " are served, but at risk"},
