@@ -1,4 +1,5 @@
-// The API of coordsvc: which Kafka broker coordinates a key.
+// This is the API of coordsvc, which tells you which Kafka broker coordinates a key. A key is a
+// group id, a transactional id or a share partition.
 //
 // coordsvc has no cache. It asks Kafka after the call arrives, so a result is never
 // older than its call.
@@ -151,7 +152,7 @@ func (BrokerState) EnumDescriptor() ([]byte, []int) {
 	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{1}
 }
 
-// Effect says why a partition blocks a stop. A higher number is worse.
+// Effect says why a partition prevents you from stopping the brokers. A higher number is worse.
 type Effect int32
 
 const (
@@ -164,7 +165,7 @@ const (
 	Effect_EFFECT_ALREADY_FAILING Effect = 2
 	// Too few replicas would remain in sync, so writes with `acks=all` would fail.
 	Effect_EFFECT_WRITES_FAIL Effect = 3
-	// No in-sync replica would remain.
+	// The partition would go offline, because no in-sync replica would remain.
 	Effect_EFFECT_OFFLINE Effect = 4
 	// No in-sync replica would remain, and an unclean leader election would lose acknowledged
 	// records.
@@ -280,7 +281,7 @@ func (Fate) EnumDescriptor() ([]byte, []int) {
 	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{3}
 }
 
-// Verdict says whether the brokers may stop.
+// Verdict says whether it is safe to stop the brokers.
 type OkToStopResponse_Verdict int32
 
 const (
@@ -289,8 +290,8 @@ const (
 	// Every partition keeps a leader and accepts writes, the other replicas are in sync, no
 	// coordinator is loading, and the quorum keeps its majority.
 	OkToStopResponse_SAFE OkToStopResponse_Verdict = 1
-	// The stop would break nothing, but a replica is out of sync, a partition is already failing,
-	// or a coordinator is still loading.
+	// Stopping the brokers wouldn't break anything, but a replica is out of sync, a partition is
+	// already failing, or a coordinator is still loading.
 	OkToStopResponse_WAIT OkToStopResponse_Verdict = 2
 	// A partition would go offline, lose records or reject writes, the controller quorum would lose
 	// its majority, or a restart would lose offsets.
@@ -356,8 +357,8 @@ type FindCoordinatorsRequest struct {
 	Keys []string `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
 	// `lookup.max-timeout` (30s). If the call has an earlier deadline, coordsvc responds shortly
-	// before it, with a margin of a tenth of the remaining time, or 100ms at most. The timeout must
-	// be greater than zero. Over REST, write seconds with the suffix s. Example: `2.5s`.
+	// before that deadline. The margin is 10% of the remaining time, but at most 100ms. The timeout
+	// must be greater than zero. Over REST, write seconds with the suffix s. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Never create an internal topic. If the topic for this type of key does not exist
 	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
@@ -447,10 +448,12 @@ func (x *FindCoordinatorsRequest) GetCluster() string {
 }
 
 // FindCoordinatorsResponse has one result for each requested key. By default, gRPC clients
-// accept responses of up to 4 MiB. Raise this limit for 10,000 keys of 300 bytes or more.
+// accept responses of up to 4 MiB. Raise this limit if you look up 10,000 keys that are each 300
+// bytes or longer.
 type FindCoordinatorsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The results, in the order of the requested keys. A repeated key has a result each time.
+	// The results, in the order of the requested keys. A duplicate key gets one result per
+	// occurrence.
 	Results []*CoordinatorResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	// Number of results with an error. REST responses contain it even if it is 0.
 	Failed uint32 `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
@@ -803,8 +806,8 @@ func (*CoordinatorResult_Error) isCoordinatorResult_Outcome() {}
 // Explanation says whether the coordinator of a key serves it, and if not, why.
 type Explanation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What coordsvc found, as a stable name for programs. If several apply, it is the first in this
-	// list:
+	// What coordsvc found, as a stable name for programs. If several names apply, the first one in
+	// this list is returned:
 	//
 	//   - `BROKER_STARTING`: the brokers have just started and don't have the cluster's metadata yet.
 	//   - `NOT_ALLOWED`: Kafka does not allow coordsvc to see the key or the internal topic.
@@ -816,12 +819,13 @@ type Explanation struct {
 	//   - `NO_LEADER`: the key's partition has no leader.
 	//   - `LISTENER_MISSING`: the leader doesn't have the listener that coordsvc uses.
 	//   - `PARTITIONS_CHANGED`: the coordinator is not the leader of the key's partition. Either the
-	//     partition count has changed, in which case restarting the brokers loses offsets, or a proxy
-	//     rewrites the keys.
+	//     partition count has changed, in which case offsets are lost when the brokers restart, or a
+	//     proxy rewrites the keys.
 	//   - `UNREACHABLE`: the coordinator does not respond, or coordsvc cannot use its address.
 	//   - `NOT_CHECKED`: the call ran out of time before coordsvc could ask the coordinator.
 	//   - `LOADING`: the coordinator is still loading the key's partition.
-	//   - `NOT_SERVING`: the coordinator refuses the key, or the lookup has another error.
+	//   - `NOT_SERVING`: the coordinator rejects requests for the key, or the lookup failed with some
+	//     other error.
 	//   - `COMMITS_FAIL`: the coordinator serves the key, but can't write to its partition, so commits
 	//     fail.
 	//   - `SERVING`: the coordinator accepts requests for the key. `description` says whether the key
@@ -957,8 +961,8 @@ type KeyDescription struct {
 	// The type of a group: `classic`, `consumer`, `share` or `streams`.
 	Type string `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"`
 	// The protocol type of a group: `consumer`, `connect` for Kafka Connect, or `sr` for Schema
-	// Registry. It is the same as `type` unless that is `classic`. Empty for a group that only stores
-	// offsets.
+	// Registry. Unless `type` is `classic`, the protocol type is the same as `type`. Empty for a
+	// group that only stores offsets.
 	Protocol string `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	// How many members the group has.
 	MemberCount uint32 `protobuf:"varint,6,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
@@ -967,16 +971,16 @@ type KeyDescription struct {
 	Members []*Member `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
 	// When the open transaction started. Absent if no transaction is open.
 	OpenSince *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_since,json=openSince,proto3" json:"open_since,omitempty"`
-	// A one-line summary for people. Example: `Stable, 3 members, classic consumer group`.
+	// A human-readable summary in one line. Example: `Stable, 3 members, classic consumer group`.
 	Summary string `protobuf:"bytes,9,opt,name=summary,proto3" json:"summary,omitempty"`
 	// Why the key's clients can't make progress although the coordinator serves the key, such as a
 	// rebalance. The explanation's `message` includes this text and any further problems. Empty if
 	// coordsvc found no problem.
 	Problem string `protobuf:"bytes,10,opt,name=problem,proto3" json:"problem,omitempty"`
 	// The topics that the members subscribe to, or that the open transaction writes to. The list has
-	// the first 10 topics that the caller may see, or only one if the request has more than 20 keys.
-	// Kafka doesn't report topics while a classic group is rebalancing. For a transaction, Kafka
-	// omits the topics that coordsvc may not describe.
+	// the first 10 topics that the caller may see, or only one topic if the request has more than 20
+	// keys. Kafka doesn't report topics while a classic group is rebalancing. For a transaction,
+	// Kafka omits the topics that coordsvc isn't authorized to describe.
 	Topics []string `protobuf:"bytes,11,rep,name=topics,proto3" json:"topics,omitempty"`
 	// Whether the key has more topics than `topics` lists.
 	MoreTopics bool `protobuf:"varint,12,opt,name=more_topics,json=moreTopics,proto3" json:"more_topics,omitempty"`
@@ -1207,8 +1211,8 @@ func (x *Member) GetState() string {
 // coordsvc uses. Clients on another network may need another address.
 type Coordinator struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node id of the broker. Kafka client logs show the connection to a
-	// coordinator as 2147483647 minus this number. Example: `2`.
+	// The node id of the broker. In Kafka client logs, the connection to a coordinator has the node
+	// id 2147483647 minus this number. Example: `2`.
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// The advertised host name or address, verbatim. Example: `kafka-2.example`.
 	Host string `protobuf:"bytes,2,opt,name=host,proto3" json:"host,omitempty"`
@@ -1272,15 +1276,15 @@ func (x *Coordinator) GetPort() int32 {
 // LookupError says why one key has no coordinator.
 type LookupError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A stable name for programs: Kafka's name of the error (for example
-	// `COORDINATOR_NOT_AVAILABLE`), `KAFKA_<code>` if coordsvc does not know the code, or one
-	// of coordsvc's own reasons (for example `BROKER_UNREACHABLE`).
+	// A stable name for programs: Kafka's name for the error (for example
+	// `COORDINATOR_NOT_AVAILABLE`), `KAFKA_<code>` if coordsvc does not know the code, or one of
+	// coordsvc's own reasons (for example `BROKER_UNREACHABLE`).
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Kafka's error code, or 0 if no broker returned one.
 	KafkaCode int32 `protobuf:"varint,2,opt,name=kafka_code,json=kafkaCode,proto3" json:"kafka_code,omitempty"`
 	// A message for people that says what failed, for which key or broker, and how to fix it. If a
-	// response has thousands of errors, only the first errors and the first one for each reason have
-	// a full message.
+	// response has thousands of errors, only the errors at the start of the response and the first
+	// error for each reason have a full message.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	// Whether the same lookup may succeed if you retry it later.
 	Retriable     bool `protobuf:"varint,4,opt,name=retriable,proto3" json:"retriable,omitempty"`
@@ -1407,7 +1411,7 @@ type ListBrokersResponse struct {
 	Problems []*AddressProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
 	// What coordsvc could not check, such as whether more brokers are down.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// The first arguments of a `kafka-acls.sh` command that grants coordsvc a permission. Append
+	// The beginning of a `kafka-acls.sh` command that grants coordsvc a permission. Append
 	// `--operation` and the resources to complete it. Empty with IAM and before Kafka 0.11, where
 	// `kafka-acls.sh` cannot help.
 	GrantCommand  []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
@@ -1480,14 +1484,15 @@ func (x *ListBrokersResponse) GetGrantCommand() []string {
 	return nil
 }
 
-// AddressProblem is a problem with a broker, usually an address that does not lead to it.
+// AddressProblem is a problem with a broker, usually that the broker can't be reached at its
+// address.
 type AddressProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable name for programs. Later releases can add names.
 	//
 	//   - `MIXED_CLUSTERS`: the addresses in `kafka.brokers` belong to different clusters.
 	//   - `SHARED_ADDRESS`: several brokers advertise the same address.
-	//   - `WRONG_BROKER`: the address of a broker leads to another broker.
+	//   - `WRONG_BROKER`: a different broker responds at this broker's address.
 	//   - `ADVERTISED_UNREACHABLE`: a broker is running, but coordsvc cannot reach the address that it
 	//     advertises.
 	//   - `DISK_FAILED`: a broker is running, but one of its log directories has failed. Only in
@@ -1574,8 +1579,8 @@ type Broker struct {
 	Port int32 `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"`
 	// The broker's rack. Empty if it is not known. Example: `eu-west-1a`.
 	Rack string `protobuf:"bytes,4,opt,name=rack,proto3" json:"rack,omitempty"`
-	// Whether the broker has accepted coordsvc, and the last dial or request succeeded. False
-	// before the first connection.
+	// Whether the broker has accepted a connection from coordsvc, and the last connection attempt or
+	// request succeeded. False before the first connection.
 	Reachable bool `protobuf:"varint,5,opt,name=reachable,proto3" json:"reachable,omitempty"`
 	// The FindCoordinator version that coordsvc uses with this broker, 0 to 6. Absent before
 	// the first connection.
@@ -1590,8 +1595,8 @@ type Broker struct {
 	// The FindCoordinator versions that the broker supports, which depend on its Kafka version.
 	// Absent before the first connection.
 	FindCoordinatorRange *VersionRange `protobuf:"bytes,10,opt,name=find_coordinator_range,json=findCoordinatorRange,proto3" json:"find_coordinator_range,omitempty"`
-	// The ApiVersions versions that the broker supports. Absent before the first connection,
-	// and for brokers before Kafka 0.10, which have no ApiVersions.
+	// The versions of the ApiVersions API that the broker supports. Absent before the first
+	// connection, and for brokers before Kafka 0.10, which have no ApiVersions.
 	ApiVersionsRange *VersionRange `protobuf:"bytes,11,opt,name=api_versions_range,json=apiVersionsRange,proto3" json:"api_versions_range,omitempty"`
 	// The SASL mechanism of the newest connection. Empty without SASL. Example: `SCRAM-SHA-512`.
 	SaslMechanism string `protobuf:"bytes,12,opt,name=sasl_mechanism,json=saslMechanism,proto3" json:"sasl_mechanism,omitempty"`
@@ -1832,7 +1837,8 @@ func (x *ListClustersResponse) GetClusters() []*Cluster {
 // Cluster is what coordsvc knows about one Kafka cluster.
 type Cluster struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name in coordsvc's settings. Empty for the cluster in `kafka.brokers`. Example: `prod-eu`.
+	// The cluster's name in coordsvc's settings. Empty for the cluster in `kafka.brokers`.
+	// Example: `prod-eu`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The id that Kafka gave the cluster. Empty before the first connection, and before Kafka
 	// 0.10.1. Example: `kVd6tyRoQ9qcP7mYHmLJwA`.
@@ -1977,12 +1983,12 @@ func (x *VersionRange) GetMax() int32 {
 	return 0
 }
 
-// BrokerError is an error of a connection or request to a broker.
+// BrokerError describes a failed connection or request to a broker.
 type BrokerError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A reason, as in LookupError. Example: `BROKER_UNREACHABLE`.
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// A message for people that says what failed and how to fix it.
+	// A human-readable message that says what failed and how to fix it.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// When it happened. Example: `2026-11-30T09:26:15Z`.
 	Time *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
@@ -1990,8 +1996,8 @@ type BrokerError struct {
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// What to do or to check.
 	Advice string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
-	// Whether the error happened in the TLS handshake, the login or the version negotiation. The
-	// broker may then be up and work for other clients.
+	// Whether the error happened in the TLS handshake, the login or the version negotiation. If so,
+	// the broker may still be up and serving other clients.
 	HandshakeFailed bool `protobuf:"varint,6,opt,name=handshake_failed,json=handshakeFailed,proto3" json:"handshake_failed,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2252,8 +2258,8 @@ type ListPartitionsResponse struct {
 	// complete.
 	NotSeen []string `protobuf:"bytes,2,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
 	// The brokers that Kafka lists as running, sorted by node id. Empty if the request has a
-	// `key_type`, because coordsvc needs the partitions of all types to tell whether a broker may
-	// stop.
+	// `key_type`, because coordsvc needs the partitions of all types to tell whether it is safe to
+	// stop a broker.
 	Brokers []*RunningBroker `protobuf:"bytes,3,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`
@@ -2337,7 +2343,7 @@ func (x *ListPartitionsResponse) GetBrokerHealth() []*BrokerHealth {
 	return nil
 }
 
-// BrokerHealth says what one call found out about a broker that it could not confirm as up.
+// BrokerHealth describes a broker that coordsvc could not confirm to be up during this call.
 type BrokerHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node id of the broker. Example: `2`.
@@ -2417,27 +2423,29 @@ func (x *BrokerHealth) GetAdvice() string {
 	return ""
 }
 
-// RunningBroker says what happens if only this broker stops. OkToStop has the details.
+// RunningBroker says what happens if this broker is the only one that you stop. OkToStop has the
+// details.
 type RunningBroker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node id of the broker. Example: `2`.
 	NodeId int32 `protobuf:"varint,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// The verdict of OkToStop. NOT_SAFE for the last running broker.
 	Verdict OkToStopResponse_Verdict `protobuf:"varint,2,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
-	// The worst that happens to any coordinator partition that has a replica on the broker.
+	// The worst outcome for any coordinator partition that has a replica on the broker.
 	WorstFate Fate `protobuf:"varint,3,opt,name=worst_fate,json=worstFate,proto3,enum=coordsvc.v1.Fate" json:"worst_fate,omitempty"`
 	// How many groups would have no coordinator, or could not commit.
 	GroupsAtRisk uint32 `protobuf:"varint,4,opt,name=groups_at_risk,json=groupsAtRisk,proto3" json:"groups_at_risk,omitempty"`
 	// How many transactional ids would have no coordinator, or could not commit.
 	TransactionalIdsAtRisk uint32 `protobuf:"varint,5,opt,name=transactional_ids_at_risk,json=transactionalIdsAtRisk,proto3" json:"transactional_ids_at_risk,omitempty"`
-	// The key types that coordsvc could not count on this broker, so `keys` may be too low for the
-	// partitions that it leads. `not_seen` says why.
+	// The types of keys that coordsvc could not count on this broker. `keys` may therefore be too low
+	// for the partitions that the broker leads. `not_seen` says why.
 	NotCounted []KeyType `protobuf:"varint,6,rep,packed,name=not_counted,json=notCounted,proto3,enum=coordsvc.v1.KeyType" json:"not_counted,omitempty"`
 	// Why the broker did not respond during this call. Empty if it did.
 	NoResponse string `protobuf:"bytes,7,opt,name=no_response,json=noResponse,proto3" json:"no_response,omitempty"`
-	// The reasons against the stop, as in OkToStopResponse.
+	// The reasons not to stop the broker, as in OkToStopResponse.
 	Reasons []*StopReason `protobuf:"bytes,8,rep,name=reasons,proto3" json:"reasons,omitempty"`
-	// What coordsvc could not check although it could change the verdict, as in OkToStopResponse.
+	// The checks that coordsvc could not run and that could change the verdict, as in
+	// OkToStopResponse.
 	NotChecked []*Gap `protobuf:"bytes,9,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
 	// How many user topics would go offline, lose records or reject writes.
 	TopicsAtRisk  uint32 `protobuf:"varint,10,opt,name=topics_at_risk,json=topicsAtRisk,proto3" json:"topics_at_risk,omitempty"`
@@ -2769,7 +2777,7 @@ type CoordinatedKey struct {
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The node id of the coordinator. Example: `2`.
 	NodeId int32 `protobuf:"varint,2,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// The key's partition of the internal topic, or -1 if coordsvc may not see it.
+	// The key's partition of the internal topic, or -1 if coordsvc isn't allowed to see it.
 	// Example: `43`.
 	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The state as Kafka reports it, such as `Stable` or `Ongoing`. Empty for groups before Kafka
@@ -2855,12 +2863,13 @@ type OkToStopRequest struct {
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Return UNKNOWN if coordsvc cannot check the user topics or the controller quorum. By default,
-	// the verdict is then based on what coordsvc could check, and `not_checked` lists the rest.
+	// Return UNKNOWN if coordsvc cannot check the user topics or the controller quorum. Without
+	// `strict`, the verdict is based on what coordsvc could check, and `not_checked` lists the rest.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
-	// Patterns of topics that may become unavailable. `*` matches any text, and `?` matches one
-	// character. Only a pattern that begins with `__` can match an internal topic. If coordsvc has a
-	// policy, patterns other than `*` match only topics whose names the caller may see.
+	// Name patterns for topics that are allowed to become unavailable. `*` matches any text, and `?`
+	// matches one character. Only a pattern that begins with `__` can match an internal topic. If
+	// coordsvc has a policy, patterns other than `*` match only topics whose names the caller may
+	// see.
 	// Example: `["scratch-*"]`.
 	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
 	// The node ids of brokers that are permanently lost. The check does not wait for their replicas,
@@ -2871,7 +2880,7 @@ type OkToStopRequest struct {
 	// The advertised hosts of the nodes, as `host` or `host:port`. You can leave out the domain, but
 	// each entry must match exactly one node. Example: `["kafka-2.example"]`.
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
-	// Stop all running brokers in these racks. Example: `["eu-west-1a"]`.
+	// The racks whose running brokers will all be stopped. Example: `["eu-west-1a"]`.
 	Racks []string `protobuf:"bytes,9,rep,name=racks,proto3" json:"racks,omitempty"`
 	// Do not check whether the partition count of an internal topic has changed. If it has, a restart
 	// makes consumer groups lose their offsets, so save the offsets first.
@@ -2986,22 +2995,23 @@ func (x *OkToStopRequest) GetCluster() string {
 // OkToStopResponse says what happens if the brokers stop together.
 type OkToStopResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether the brokers may stop.
+	// Whether it is safe to stop the brokers.
 	Verdict OkToStopResponse_Verdict `protobuf:"varint,1,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
-	// The verdict in one sentence, with numbers.
+	// The verdict in one sentence, including the relevant counts.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to wait for, or what to fix. Empty if the verdict is SAFE.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
-	// The coordinator partitions that have a replica on the brokers. `next_leader` and `fate` say
-	// what happens if all of these brokers stop. `keys` is 0 if nothing changes for the partition.
+	// The coordinator partitions that have a replica on the stopping brokers. `next_leader` and
+	// `fate` say what happens if all of these brokers stop. `keys` is 0 if nothing changes for the
+	// partition.
 	Partitions []*KeyPartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// What coordsvc could not check, and which permission it would need. Keys that are hidden from
 	// coordsvc make the counts too low, but don't change the verdict.
 	NotSeen []string `protobuf:"bytes,5,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
 	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// The reasons against the stop, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst reasons determine
-	// `verdict`, `message` and `advice`. Empty if the verdict is SAFE.
+	// The reasons not to stop the brokers, worst first: NOT_SAFE, UNKNOWN, WAIT. The worst reasons
+	// determine `verdict`, `message` and `advice`. Empty if the verdict is SAFE.
 	Reasons []*StopReason `protobuf:"bytes,7,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	// The entries of `partitions`, grouped by what happens to them. The worst fate comes first.
 	Outcomes []*StopOutcome `protobuf:"bytes,8,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
@@ -3031,7 +3041,7 @@ type OkToStopResponse struct {
 	// The node id of the active controller, which should restart last. Absent if it is not known.
 	// Example: `1`.
 	ActiveController *int32 `protobuf:"varint,20,opt,name=active_controller,json=activeController,proto3,oneof" json:"active_controller,omitempty"`
-	// The verdict for people: the cause, the effects, and one action.
+	// A human-readable summary of the verdict: the cause, the effects, and what to do next.
 	Summary       *Summary `protobuf:"bytes,21,opt,name=summary,proto3" json:"summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3362,8 +3372,8 @@ func (x *LastResort) GetCommand() string {
 	return ""
 }
 
-// UserTopics says what a stop does to user topics, which are all topics except Kafka's internal
-// ones. The counts exclude ignored topics, and topics that ACLs hide.
+// UserTopics says how stopping the brokers affects user topics, which are all topics except Kafka's
+// internal ones. The counts exclude ignored topics, and topics that ACLs hide.
 type UserTopics struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many topics have a replica on the stopping brokers.
@@ -3372,8 +3382,8 @@ type UserTopics struct {
 	CheckedPartitions uint32 `protobuf:"varint,2,opt,name=checked_partitions,json=checkedPartitions,proto3" json:"checked_partitions,omitempty"`
 	// The counts for each effect that occurs, worst first.
 	Totals []*EffectTotal `protobuf:"bytes,3,rep,name=totals,proto3" json:"totals,omitempty"`
-	// The 20 topics with the worst effects, worst first. If coordsvc has a policy, these are only
-	// topics whose names the caller may see.
+	// The 20 topics with the worst effects, worst first. If coordsvc has a policy, the list only
+	// includes topics whose names the caller may see.
 	Worst []*AffectedTopic `protobuf:"bytes,4,rep,name=worst,proto3" json:"worst,omitempty"`
 	// How many topics are affected in any way.
 	AffectedTopics uint32 `protobuf:"varint,5,opt,name=affected_topics,json=affectedTopics,proto3" json:"affected_topics,omitempty"`
@@ -3510,7 +3520,7 @@ func (x *EffectTotal) GetPartitions() uint32 {
 	return 0
 }
 
-// AffectedTopic is a topic that blocks a stop.
+// AffectedTopic is a topic that prevents you from stopping the brokers.
 type AffectedTopic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the topic. Example: `orders`.
@@ -3519,13 +3529,14 @@ type AffectedTopic struct {
 	Effect Effect `protobuf:"varint,2,opt,name=effect,proto3,enum=coordsvc.v1.Effect" json:"effect,omitempty"`
 	// How many of its partitions have this effect.
 	Partitions uint32 `protobuf:"varint,3,opt,name=partitions,proto3" json:"partitions,omitempty"`
-	// The number of one such partition. Example: `4`.
+	// The partition number of one partition that has this effect. Example: `4`.
 	ExamplePartition int32 `protobuf:"varint,4,opt,name=example_partition,json=examplePartition,proto3" json:"example_partition,omitempty"`
-	// The node ids of the replicas of this partition.
+	// The node ids of the replicas of `example_partition`.
 	Replicas []int32 `protobuf:"varint,5,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
-	// The replicas of this partition that are in sync.
+	// The in-sync replicas (ISR) of `example_partition`.
 	InSync []int32 `protobuf:"varint,6,rep,packed,name=in_sync,json=inSync,proto3" json:"in_sync,omitempty"`
-	// How many replicas of this partition must be in sync for a write. Absent if it is not known.
+	// How many replicas of `example_partition` must be in sync for a write to succeed. Absent if it
+	// is not known.
 	// Example: `2`.
 	RequiredInSync *int32 `protobuf:"varint,7,opt,name=required_in_sync,json=requiredInSync,proto3,oneof" json:"required_in_sync,omitempty"`
 	// Whether the effect can go away once all brokers are up and have caught up.
@@ -3686,7 +3697,7 @@ type Ignored struct {
 	Brokers []int32 `protobuf:"varint,3,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	// Whether the quorum was ignored.
 	Quorum bool `protobuf:"varint,4,opt,name=quorum,proto3" json:"quorum,omitempty"`
-	// A summary for people. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
+	// A human-readable summary. Empty if nothing was ignored. Example: `topic scratch and broker 7`.
 	Summary string `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
 	// Whether the partition counts of the internal topics were ignored.
 	PartitionCount bool `protobuf:"varint,6,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
@@ -3904,13 +3915,14 @@ type IsWholeResponse struct {
 	NotSeen []string `protobuf:"bytes,6,rep,name=not_seen,json=notSeen,proto3" json:"not_seen,omitempty"`
 	// The entries of `not_seen` in structured form, in the same order.
 	Gaps []*Gap `protobuf:"bytes,7,rep,name=gaps,proto3" json:"gaps,omitempty"`
-	// What coordsvc could not check although it could change the result, as in OkToStopResponse.
+	// The checks that coordsvc could not run and that could change the result, as in
+	// OkToStopResponse.
 	NotChecked []*Gap `protobuf:"bytes,8,rep,name=not_checked,json=notChecked,proto3" json:"not_checked,omitempty"`
 	// What the request's `ignore_*` fields excluded from the check.
 	Ignored *Ignored `protobuf:"bytes,9,opt,name=ignored,proto3" json:"ignored,omitempty"`
 	// Warnings that do not change the result.
 	Warnings []string `protobuf:"bytes,10,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The result for people: the cause, the effects, and one action.
+	// A human-readable summary of the result: the cause, the effects, and what to do next.
 	Summary *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
 	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
 	BrokerHealth  []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
@@ -4124,7 +4136,7 @@ func (x *StopReason) GetWaitingHelps() bool {
 	return false
 }
 
-// StopOutcome groups the partitions that a stop affects in the same way.
+// StopOutcome groups the partitions that are affected in the same way if the brokers stop.
 type StopOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What happens to the partitions.
@@ -4244,12 +4256,12 @@ type Gap struct {
 	//   - `TOPIC_SETTINGS`: `min.insync.replicas` of user topics.
 	//   - `REASSIGNMENTS`: whether a replica is out of sync only because a reassignment is adding it.
 	//   - `QUORUM`: the KRaft controller quorum, or some of its voters.
-	//   - `CLUSTER`: which cluster is meant, because `kafka.brokers` has addresses of several
-	//     clusters.
+	//   - `CLUSTER`: which cluster to check, because the addresses in `kafka.brokers` belong to
+	//     different clusters.
 	//   - `DESCRIPTION`: whether a key exists, its state, or whether a transaction blocks it.
 	//   - `POLICY`: the names of keys that coordsvc's policy hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// What coordsvc could not check, in words. Example: `groups of broker 2`.
+	// A short description of what coordsvc could not check. Example: `groups of broker 2`.
 	Fact string `protobuf:"bytes,2,opt,name=fact,proto3" json:"fact,omitempty"`
 	// Why coordsvc could not check it, or what it would need. Example: `still loading`.
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
@@ -4347,7 +4359,7 @@ func (x *Gap) GetCommand() string {
 // Acl is a permission in Kafka.
 type Acl struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Kafka's name of the operation. Example: `DESCRIBE_CONFIGS`.
+	// Kafka's name for the operation. Example: `DESCRIBE_CONFIGS`.
 	Operation string `protobuf:"bytes,1,opt,name=operation,proto3" json:"operation,omitempty"`
 	// `CLUSTER`, `TOPIC`, `GROUP` or `TRANSACTIONAL_ID`.
 	ResourceType string `protobuf:"bytes,2,opt,name=resource_type,json=resourceType,proto3" json:"resource_type,omitempty"`
@@ -4425,7 +4437,8 @@ type KeyPartition struct {
 	Leader *int32 `protobuf:"varint,5,opt,name=leader,proto3,oneof" json:"leader,omitempty"`
 	// The node ids of the replicas. The first one is the preferred leader.
 	Replicas []int32 `protobuf:"varint,6,rep,packed,name=replicas,proto3" json:"replicas,omitempty"`
-	// The replicas that are in sync with the leader. Only these can become leader.
+	// The replicas that are in sync with the leader (the ISR). Kafka normally elects the next leader
+	// from these.
 	InSync []int32 `protobuf:"varint,7,rep,packed,name=in_sync,json=inSync,proto3" json:"in_sync,omitempty"`
 	// The replicas that are down or on a failed disk. With KRaft, this includes replicas whose broker
 	// doesn't have the listener that coordsvc uses.
@@ -4447,13 +4460,14 @@ type KeyPartition struct {
 	// Whether `keys` may be too low, because coordsvc could not count all keys of the partition.
 	KeysNotCounted bool `protobuf:"varint,14,opt,name=keys_not_counted,json=keysNotCounted,proto3" json:"keys_not_counted,omitempty"`
 	// Whether the partition can serve its keys right now, as a stable name for programs. If several
-	// apply, it is the first in this list:
+	// names apply, the first one in this list is returned:
 	//
 	//   - `LISTENER_MISSING`: the leader doesn't have the listener that coordsvc uses.
 	//   - `NO_LEADER`: the partition has no leader.
 	//   - `LEADER_SILENT`: the partition has a leader, but the leader does not respond.
 	//   - `LOADING`: the leader is still loading the partition.
-	//   - `NOT_SERVED`: the leader refuses the keys, for example because it could not load them.
+	//   - `NOT_SERVED`: the leader rejects requests for the partition's keys, for example because it
+	//     could not load them.
 	//   - `COMMITS_FAIL`: too few replicas are in sync, or a dead broker is still listed as in sync.
 	//   - `NOT_CHECKED`: coordsvc cannot tell whether commits work. The controller quorum or an
 	//     in-sync replica does not respond, coordsvc could not ask the leader, or
@@ -4470,7 +4484,7 @@ type KeyPartition struct {
 	// The replicas in `offline` whose broker is running, but whose log directory has failed.
 	OnFailedDisk []int32 `protobuf:"varint,18,rep,packed,name=on_failed_disk,json=onFailedDisk,proto3" json:"on_failed_disk,omitempty"`
 	// A warning that the partition has only one replica although the cluster has several brokers, and
-	// how to fix that. It does not name the partition. Empty if there is no such risk.
+	// how to fix that. The warning does not name the partition. Empty if there is no such risk.
 	Warning       string `protobuf:"bytes,19,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

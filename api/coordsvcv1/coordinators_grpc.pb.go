@@ -1,4 +1,5 @@
-// The API of coordsvc: which Kafka broker coordinates a key.
+// This is the API of coordsvc, which tells you which Kafka broker coordinates a key. A key is a
+// group id, a transactional id or a share partition.
 //
 // coordsvc has no cache. It asks Kafka after the call arrives, so a result is never
 // older than its call.
@@ -42,12 +43,12 @@ const (
 // transactional id or a share partition.
 //
 // No call changes anything in Kafka, with one exception: if a cluster has never had a
-// group, a transaction or a share group, the first lookup makes Kafka create the internal
-// topic for it. Read-only lookups prevent this.
+// group, a transaction or a share group, the first lookup of that key type makes Kafka create the
+// corresponding internal topic. Read-only lookups prevent this.
 type CoordinatorServiceClient interface {
 	// FindCoordinators looks up many keys of one type in one call.
 	//
-	// Each key has its own result or error, so the call succeeds even if keys failed. Check
+	// Each key has its own result or error, so the call succeeds even if some lookups fail. Check
 	// `failed`, or the `error` of each result.
 	//
 	// If a key is invalid, the whole call fails with INVALID_ARGUMENT and names the first 50
@@ -55,13 +56,13 @@ type CoordinatorServiceClient interface {
 	// broker can be reached (UNAVAILABLE), if coordsvc is overloaded (RESOURCE_EXHAUSTED),
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(ctx context.Context, in *FindCoordinatorsRequest, opts ...grpc.CallOption) (*FindCoordinatorsResponse, error)
-	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the reason
-	// decides the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
+	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the error's reason
+	// determines the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
 	// the result has the error and its explanation.
 	//
-	// REST has two paths for it. In `/v1/coordinators/GROUP/a`, the key is one path segment,
-	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
-	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
+	// This call has two REST paths. In `/v1/coordinators/GROUP/a`, the key is one path segment, so
+	// write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites `%2F`, and
+	// for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(ctx context.Context, in *GetCoordinatorRequest, opts ...grpc.CallOption) (*GetCoordinatorResponse, error)
 	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
 	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
@@ -82,9 +83,10 @@ type CoordinatorServiceClient interface {
 	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
 	// already down, or if no other broker would remain. The message lists the valid choices. If no
-	// broker would remain, the ErrorInfo has the `cause` NO_BROKER_REMAINS in its metadata.
+	// broker would remain, `cause` in the ErrorInfo metadata is NO_BROKER_REMAINS.
 	//
-	// An internal topic that does not exist yet has no keys, so it never blocks a stop.
+	// An internal topic that does not exist yet has no keys, so it never prevents you from stopping a
+	// broker.
 	OkToStop(ctx context.Context, in *OkToStopRequest, opts ...grpc.CallOption) (*OkToStopResponse, error)
 	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
 	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
@@ -95,8 +97,8 @@ type CoordinatorServiceClient interface {
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
 	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
-	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker's
-	// list is missing, so check `incomplete`.
+	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker
+	// fails to list its keys, so check `incomplete`.
 	ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error)
 	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
 	// It sends no request to Kafka, so it responds quickly even while Kafka is down.
@@ -199,12 +201,12 @@ func (c *coordinatorServiceClient) ListClusters(ctx context.Context, in *ListClu
 // transactional id or a share partition.
 //
 // No call changes anything in Kafka, with one exception: if a cluster has never had a
-// group, a transaction or a share group, the first lookup makes Kafka create the internal
-// topic for it. Read-only lookups prevent this.
+// group, a transaction or a share group, the first lookup of that key type makes Kafka create the
+// corresponding internal topic. Read-only lookups prevent this.
 type CoordinatorServiceServer interface {
 	// FindCoordinators looks up many keys of one type in one call.
 	//
-	// Each key has its own result or error, so the call succeeds even if keys failed. Check
+	// Each key has its own result or error, so the call succeeds even if some lookups fail. Check
 	// `failed`, or the `error` of each result.
 	//
 	// If a key is invalid, the whole call fails with INVALID_ARGUMENT and names the first 50
@@ -212,13 +214,13 @@ type CoordinatorServiceServer interface {
 	// broker can be reached (UNAVAILABLE), if coordsvc is overloaded (RESOURCE_EXHAUSTED),
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(context.Context, *FindCoordinatorsRequest) (*FindCoordinatorsResponse, error)
-	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the reason
-	// decides the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
+	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the error's reason
+	// determines the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
 	// the result has the error and its explanation.
 	//
-	// REST has two paths for it. In `/v1/coordinators/GROUP/a`, the key is one path segment,
-	// so write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites
-	// `%2F`, and for the keys `.` and `..`, which HTTP clients remove from paths.
+	// This call has two REST paths. In `/v1/coordinators/GROUP/a`, the key is one path segment, so
+	// write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites `%2F`, and
+	// for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(context.Context, *GetCoordinatorRequest) (*GetCoordinatorResponse, error)
 	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
 	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
@@ -239,9 +241,10 @@ type CoordinatorServiceServer interface {
 	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
 	// already down, or if no other broker would remain. The message lists the valid choices. If no
-	// broker would remain, the ErrorInfo has the `cause` NO_BROKER_REMAINS in its metadata.
+	// broker would remain, `cause` in the ErrorInfo metadata is NO_BROKER_REMAINS.
 	//
-	// An internal topic that does not exist yet has no keys, so it never blocks a stop.
+	// An internal topic that does not exist yet has no keys, so it never prevents you from stopping a
+	// broker.
 	OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error)
 	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
 	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
@@ -252,8 +255,8 @@ type CoordinatorServiceServer interface {
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
 	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
-	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker's
-	// list is missing, so check `incomplete`.
+	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker
+	// fails to list its keys, so check `incomplete`.
 	ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error)
 	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
 	// It sends no request to Kafka, so it responds quickly even while Kafka is down.

@@ -89,7 +89,7 @@ groups:
           summary: "{{ $value | humanize }} lookups in {{ $labels.job }} failed with COORDINATOR_NOT_AVAILABLE in 10 minutes{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
             Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
-            `coordsvc explain` with one of them to find out why.
+            `coordsvc explain` on one of the affected groups or transactional ids to find out why.
 
       - alert: CoordsvcPartitionsWithoutCoordinator
         expr: max by (job, cluster, key_type) (coordsvc_key_partitions{state="no_coordinator"}) > 0
@@ -205,8 +205,8 @@ groups:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
           summary: "New connections from {{ $labels.job }} to brokers are failing with {{ $labels.outcome }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
-            The TLS handshake, the SASL login or the API version negotiation fails. Open connections may still work. Run `coordsvc
-            brokers --server URL` to see the broker and the error.
+            The TLS handshake, the SASL login or the API version negotiation is failing. Existing connections may still work. Run
+            `coordsvc brokers --server URL` to see the broker and the error.
 
       - alert: CoordsvcConnectionsExhausted
         expr: sum by (job, instance, cluster) (rate(coordsvc_pool_exhausted_total[5m])) > 0.1
@@ -227,5 +227,5 @@ groups:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
-            New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
-            without a restart.
+            New TLS connections fail once the certificate has expired. Replace the certificate and its private key. coordsvc
+            reloads them without a restart.

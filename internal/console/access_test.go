@@ -121,7 +121,7 @@ func TestSlowPageHoldsOnePermit(t *testing.T) {
 	answer()
 	page, err := io.ReadAll(slow.Body)
 	require.NoError(t, err)
-	require.Contains(t, string(page), "Waiting for staging, up to 20 seconds")
+	require.Contains(t, string(page), "Waiting up to 20 seconds for staging to respond")
 	reply{html: string(page)}.says(t, http.StatusOK, "Broker 2 is the coordinator for billing-daily")
 	require.Equal(t, http.StatusOK, c.get("brokers").status)
 }

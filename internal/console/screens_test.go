@@ -24,7 +24,7 @@ func TestScreens(t *testing.T) {
 			"Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
 			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
 			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
-		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "These are the first groups by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
+		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "The table shows the first few groups, sorted by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "Only 2 of the 3 quorum voters are available.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
@@ -62,7 +62,7 @@ func TestScreens(t *testing.T) {
 
 		"brokers?cluster=prod-eu&sort=Groups": {
 			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share would be 795.",
-			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition An even share: 795 groups and 180 transactional ids per broker",
+			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition If evenly balanced: 795 groups and 180 transactional ids per broker",
 			"52 groups cannot commit. __consumer_offsets-43: The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2."},
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 has been down since", "Until it is back, don't stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
@@ -196,7 +196,7 @@ func TestLists(t *testing.T) {
 		return c.post("lookup?cluster=staging", url.Values{"keys": {strings.Join(lines, "\r\n")}})
 	}
 	require.Equal(t, "lookup?cluster=staging&keys=b&keys=a+", find("\ufeffb", "", " ", "a ", "b").header.Get("Location"))
-	find(append(democluster.Names(500), "billing-daily")...).says(t, http.StatusOK, "All 500 groups have a coordinator", "This list is too long for a link")
+	find(append(democluster.Names(500), "billing-daily")...).says(t, http.StatusOK, "All 500 groups have a coordinator", "This list is too long to fit in a URL")
 	find(democluster.Names(503)...).says(t, http.StatusBadRequest, "503 of 500", strings.Join(democluster.Names(503), " "), "Remove 3 lines")
 }
 

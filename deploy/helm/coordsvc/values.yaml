@@ -21,7 +21,7 @@ configFrom:
 # -- Existing Secrets in the namespace of the release. The chart mounts each one as files and sets the paths of these files in
 # `config` (for example `config.tls.cert-file`). The service reads a changed Secret without a restart.
 secrets:
-  # -- Server certificate and private key for the gRPC and REST ports, for `config.tls.enabled`. cert-manager and
+  # -- Server certificate and private key for the gRPC and REST ports, used if `config.tls.enabled` is true. cert-manager and
   # `kubectl create secret tls` create such Secrets.
   serverTLS:
     # -- Name of the Secret.
@@ -30,7 +30,7 @@ secrets:
     certKey: tls.crt
     # -- Key in the Secret that holds the private key.
     keyKey: tls.key
-  # -- CA certificates that verify clients, for `config.tls.client-auth: require`.
+  # -- CA certificates that verify client certificates, used with `config.tls.client-auth: require`.
   clientCA:
     # -- Name of the Secret.
     name: ""
@@ -116,7 +116,8 @@ kerberos:
     key: krb5.conf
 
 # -- Rules that say which caller may look up which groups and other keys. If empty, every caller may look up every key. The service
-# reads a changed policy without a restart. The format: https://github.com/coordsvc/coordsvc/blob/main/docs/security.md#3-a-policy
+# reads a changed policy without a restart. The format is described at
+# https://github.com/coordsvc/coordsvc/blob/main/docs/security.md#3-a-policy
 policy: {}
 
 # -- Container image.
@@ -134,7 +135,7 @@ image:
 
 # -- Replaces the chart's name in names and labels.
 nameOverride: ""
-# -- Replaces the name of the release and of the chart in the names of all objects.
+# -- Replaces the release name and the chart name in the names of all objects.
 fullnameOverride: ""
 
 # -- Number of Pods, unless `autoscaling.enabled` is true. Pods share no state, so any number works.
@@ -152,10 +153,12 @@ minReadySeconds: null
 # -- Number of old ReplicaSets to keep for `kubectl rollout undo`.
 revisionHistoryLimit: 3
 
-# -- Seconds between the removal of a Pod from the Services and SIGTERM. Load balancers need this time to stop sending calls.
+# -- Seconds to wait before sending SIGTERM to a Pod that has been removed from the Services. Load balancers need this time to stop
+# sending calls.
 preStopSleepSeconds: 5
-# -- Seconds until Kubernetes kills a stopping Pod. If null, the sum of preStopSleepSeconds, `config.shutdown.drain-delay` and
-# `config.shutdown.drain-timeout`, plus 5 seconds. If you set less than this sum, Kubernetes may kill a Pod during a slow call.
+# -- Seconds until Kubernetes kills a stopping Pod. If null, the chart adds up preStopSleepSeconds, `config.shutdown.drain-delay`
+# and `config.shutdown.drain-timeout`, and allows 5 more seconds. If you set less than the sum of these three, Kubernetes may kill a
+# Pod during a slow call.
 terminationGracePeriodSeconds: null
 
 # -- CPU and memory requests and limits of a Pod. The service keeps its heap below 90% of the memory limit (GOMEMLIMIT). It uses as many threads as
@@ -218,7 +221,7 @@ service:
 serviceAccount:
   # -- Create the ServiceAccount.
   create: true
-  # -- Name of the ServiceAccount. If empty, the name of the release, or `default` if `create` is false.
+  # -- Name of the ServiceAccount. If empty, the same name as the Deployment, or `default` if `create` is false.
   name: ""
   # -- Annotations of the ServiceAccount.
   annotations: {}
@@ -238,8 +241,8 @@ networkPolicy:
   # -- Connections that the Pods may open.
   egress:
     # -- Allow outgoing connections only to DNS and to the ports of the brokers, the Kerberos KDC, the OpenID Connect issuer, the OAuth
-    # token endpoint and the trace collector in `config`. A NetworkPolicy matches Pod ports, so if one of these is behind a Service
-    # with a different port, add the Pod port to `extra`.
+    # token endpoint and the trace collector in `config`. A NetworkPolicy matches Pod ports, so if one of these destinations is
+    # behind a Service with a different port, add the Pod port to `extra`.
     enabled: false
     # -- Addresses of the brokers, as in the NetworkPolicy's `to`. If empty, all addresses.
     brokersTo: []
@@ -286,8 +289,8 @@ ingress:
     labels: {}
     # -- Host names.
     hosts: []
-    # -- Path. gRPC clients cannot add a prefix, so it must match the paths of the methods, such as
-    # `/coordsvc.v1.CoordinatorService`, and the controller must not change them.
+    # -- Path. gRPC clients cannot add a prefix, so this path must match the gRPC method paths, such as
+    # `/coordsvc.v1.CoordinatorService`, and the Ingress controller must not rewrite them.
     path: /
     # -- Path type: Exact, Prefix or ImplementationSpecific.
     pathType: Prefix
@@ -309,7 +312,7 @@ gateway:
     # -- Host names. If empty, the host names of the Gateway.
     hostnames: []
     # -- Path prefix. coordsvc serves at `/`, so the route removes any other prefix from requests. The Gateway must then support
-    # the filter URLRewrite.
+    # the URLRewrite filter.
     path: /
   # -- GRPCRoute for gRPC.
   grpcRoute:
@@ -346,7 +349,8 @@ metrics:
     interval: ""
     # -- Timeout of a scrape. If empty, your Prometheus's default.
     scrapeTimeout: ""
-  # -- PrometheusRule with coordsvc's alerts. Their runbooks: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md
+  # -- PrometheusRule with coordsvc's alerts. The runbooks are at
+  # https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md
   prometheusRule:
     # -- Create the PrometheusRule.
     enabled: false
@@ -415,7 +419,7 @@ podAnnotations: {}
 commonLabels: {}
 # -- PriorityClass of the Pods.
 priorityClassName: ""
-# -- Labels that nodes must have.
+# -- Labels that a Kubernetes node must have to run the Pods.
 nodeSelector: {}
 # -- Taints that the Pods tolerate.
 tolerations: []
