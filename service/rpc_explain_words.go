@@ -121,6 +121,13 @@ func refusedAdvice(e *inspect.Explanation) string {
 		partitions.NotServedAdvice([]int32{e.Found.NodeID}, 1)
 }
 
+// idNouns names the text that Kafka hashes for each key type.
+var idNouns = map[kafkawire.KeyType]string{
+	kafkawire.KeyTypeGroup:       "group id",
+	kafkawire.KeyTypeTransaction: "transactional id",
+	kafkawire.KeyTypeShare:       "key",
+}
+
 func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, advice string) {
 	switch node := e.Found.NodeID; {
 	case e.Found.Err != nil:
@@ -132,8 +139,8 @@ func partitionsChangedWords(t kafkawire.KeyType, name string, e *inspect.Explana
 	default:
 		message = fmt.Sprintf("Kafka routes %s to broker %d, although", name, node)
 	}
-	message += fmt.Sprintf(" that name hashes to a partition led by broker %d. This usually means that partitions were added to %s after the brokers started. If so, %s.",
-		e.Partition.Leader, internalTopic(t), partitions.RestartCost(t))
+	message += fmt.Sprintf(" the %s hashes to a %s partition led by broker %d. This usually means that partitions were added to that topic after the brokers started. If so, %s.",
+		idNouns[t], internalTopic(t), e.Partition.Leader, partitions.RestartCost(t))
 	return message, strings.Join([]string{"Don't restart any broker yet.", partitions.ResizeAdvice(t), partitions.ResizeManual, partitions.ResizeDoubt}, " ")
 }
 

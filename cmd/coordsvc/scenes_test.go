@@ -72,7 +72,7 @@ var scenes = map[string][]sceneRow{
 	"resized": {
 		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
 		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but that name hashes to a partition led by broker 2", "A proxy that adds a prefix"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but the group id hashes to a __consumer_offsets partition led by broker 2", "A proxy that adds a prefix"},
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
@@ -128,7 +128,7 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller was still getting its heartbeats moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller received a heartbeat from it moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
 		{"ok-to-stop 2", "SAFE", exitOK, "there are no groups or transactions to move yet", "SAFE to stop broker 2"},
@@ -196,11 +196,11 @@ Start broker 1.
 	},
 	"no-listener": {
 		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
-		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Configure broker 4 with the listener", "Configure broker 4 with the listener"},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "would fail over to broker 4, which doesn't advertise", "Configure broker 4 with the listener"},
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "whether node 4 is also a broker", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "that node may also have the broker role", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},
@@ -211,7 +211,7 @@ Start broker 1.
 		{"is-whole 8", "whole=true waitingHelps=false", exitOK, "is healthy", ""},
 	},
 	"new-disk": {
-		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "remove-controller", ""},
+		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "The unavailable voter is controller 9", ""},
 		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Remove controller 9 from the quorum and add it again", "remove-controller"},
 	},
 	"gone": {

@@ -65,7 +65,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
 		deniedButWanted := s.Strict && why == inspect.DescribeTopics
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
-		add(inspect.GapTopics, "whether node "+english.Or(observers)+" is also a broker that hosts replicas", why, why.Failed || deniedButWanted)
+		add(inspect.GapTopics, "whether node "+english.Or(observers)+" hosts replicas of any topic", why, why.Failed || deniedButWanted)
 	}
 	if s.Ignored.everyTopic || !s.readsTopics() {
 		return doubts
@@ -111,14 +111,14 @@ func topicsNotSeen(s *Stop) *Reason {
 	}
 	r.action = advice[0]
 	if !r.WaitingHelps {
-		const accept = "To proceed anyway, drop --strict. To keep --strict and skip only the hidden topics, name them with --ignore-topic."
+		const accept = "To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
 	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
 	r.cause = "it could not check all topics"
-	if observers := filter(s.Nodes, s.facts.OnlyObserves); observers != nil && !s.readsTopics() {
-		r.cause = "node " + english.Or(observers) + " may also be a broker"
+	if !s.readsTopics() && slices.ContainsFunc(s.Nodes, s.facts.OnlyObserves) {
+		r.cause = english.Form(len(s.Nodes), "that node", "one of these nodes") + " may also have the broker role"
 	}
 	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r

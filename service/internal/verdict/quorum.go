@@ -85,11 +85,11 @@ func votersLagging(s *Stop) *Reason {
 		return nil
 	}
 	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader")
-	voters := len(s.facts.Quorum.Voters)
-	available := voters - len(s.LaggingVoters())
+	voters, lagging := len(s.facts.Quorum.Voters), s.LaggingVoters()
+	available := voters - len(lagging)
 	r.effects = []string{fmt.Sprintf("only %d of the %d quorum voters %s available", available, voters, english.Form(available, "is", "are"))}
-	if others := filter(nodes, func(node int32) bool { return !slices.Contains(s.down, node) }); others != nil {
-		r.effects[0] += ", and " + english.Nodes(others, others) + english.Form(len(others), " is", " are") + " not among them"
+	if partitions.NodesOf(nodes).Without(s.down) != nil { // the cause may name only the brokers that are down
+		r.effects[0] += english.Form(len(lagging), ". The unavailable voter is ", ". The unavailable voters are ") + english.Nodes(lagging, lagging)
 	}
 	return r
 }
@@ -106,7 +106,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 		return nil
 	}
 	const byID = "If you know which nodes are in the rack, pass their ids instead of --rack."
-	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(unnamed) + " is in this rack, stopping the rack would break the quorum"
+	message := "Kafka doesn't report racks for controllers. If controller " + english.Or(unnamed) + " is in the rack that you named, taking that rack down would break the quorum"
 	if s.awaitedVoters() == nil {
 		return &Reason{Message: message, Advice: byID, cause: "a controller may be in this rack"}
 	}

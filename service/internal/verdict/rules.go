@@ -95,7 +95,9 @@ func topicsOffline(s *Stop) *Reason {
 	t := &s.Topics.tallies[Offline]
 	r := s.topicFailure(t, "would go offline")
 	if r != nil && t.obstacle == noListener {
-		r.effects = []string{t.String() + " would fail over to " + english.Brokers(distinct(t.noListener)) + ", which clients can't reach on coordsvc's listener"}
+		leaders := distinct(t.noListener)
+		r.effects = []string{t.String() + " would fail over to " + english.Brokers(leaders) +
+			", which " + english.Form(len(leaders), "doesn't", "don't") + " advertise the listener that coordsvc uses"}
 	}
 	return r
 }

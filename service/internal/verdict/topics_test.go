@@ -119,7 +119,7 @@ func TestRulesForTopics(t *testing.T) {
 }
 
 func TestRulesForHiddenFacts(t *testing.T) {
-	const accept = " To proceed anyway, drop --strict. To keep --strict and skip only the hidden topics, name them with --ignore-topic."
+	const accept = " To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
 	checkRulings(t, map[string]ruling{
 		"hidden topics and quorum": {judge(two, hidden, quorumNotSeenBy(noACL)), Safe, "", false,
