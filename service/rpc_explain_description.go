@@ -70,7 +70,7 @@ func describeAbsence(m *coordsvcv1.Explanation, t kafkawire.KeyType, name string
 	}
 	if e.Finding == inspect.CommitsFail {
 		problem, _ := healthWords(e.Topic, e.Partition, partitions.CannotCommit)
-		m.Message = fmt.Sprintf("broker %d would be its coordinator, but commits would fail. %s", e.Found.NodeID, problem)
+		m.Message = fmt.Sprintf("if a client starts using this id, broker %d will be its coordinator, but commits will fail. %s", e.Found.NodeID, problem)
 	}
 	if d.OtherType {
 		m.Advice = otherTypeAdvice[t]

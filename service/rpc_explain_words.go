@@ -39,7 +39,7 @@ func words(t kafkawire.KeyType, name string, e *inspect.Explanation) (message, a
 				"Start a client with this id. If one is already running, grant coordsvc DESCRIBE on the topic."
 		}
 		return fmt.Sprintf("Kafka has not created %s yet. It does so the first time a client looks up a coordinator.", topic),
-			"Start " + firstClient(t) + ". If the topic is still missing after 20 seconds, search the brokers' logs for its name."
+			"Start " + firstClient(t) + ". If " + topic + " still doesn't exist after 20 seconds, search the brokers' logs for that name."
 	case inspect.InvalidAnswer:
 		return fmt.Sprintf("the broker at %s returned an invalid coordinator address for %s.", e.Found.Addr, name),
 			"Try again. If this persists, check the broker and any proxy in front of it."

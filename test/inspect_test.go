@@ -34,7 +34,7 @@ func inspectCold(t *testing.T, cluster *kafkatest.Cluster) {
 	if len(cluster.Brokers()) > 1 {
 		code, text = o.run("ok-to-stop", "2")
 		require.Equal(t, 0, code, text)
-		require.Regexp(t, "(?is)It is safe to stop broker 2.*(there are no groups or transactions to move yet|coordsvc could not check topics that (ACLs|the brokers) may hide)", text)
+		require.Regexp(t, "(?is)It is safe to stop broker 2.*(it doesn't coordinate any groups or transactions|coordsvc could not check topics that (ACLs|the brokers) may hide)", text)
 	}
 	console := serve(t, cluster.Bootstrap())
 	o.awaitPage(t, console, "lookup?keys=g1", "g1 has no coordinator yet")

@@ -39,7 +39,7 @@ func TestKafkaWholeCluster(t *testing.T) {
 			cluster := kafkatest.Start(t, kafkatest.Options{Version: version, Brokers: 3, Partitions: 3, Properties: properties})
 			o := newOperator(t, cluster)
 			o.placeTopic("orders", []int32{2, 3, 1}, minimum, "2")
-			require.Contains(t, o.expect("SAFE", "2").GetMessage(), "no groups or transactions to move yet")
+			require.Contains(t, o.expect("SAFE", "2").GetMessage(), "doesn't coordinate any groups or transactions")
 			o.await(func() bool { return o.tryCommit("first") == nil })
 			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
 

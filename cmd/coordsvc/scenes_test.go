@@ -111,7 +111,7 @@ Start broker 1.
 	"one-replica": {
 		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so some clients lose their coordinator whenever a broker stops. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
 		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
-		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because 3 topics need a higher replication factor", "NOT SAFE to stop broker 2"},
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because the replication factor is too low for 3 topics", "NOT SAFE to stop broker 2"},
 	},
 	"one-replica-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, try to recover its data", "its only replica on broker 2"},
@@ -128,10 +128,10 @@ Start broker 1.
 	},
 	"crashed": {
 		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "The controller received a heartbeat from it moments ago", "cannot reach the coordinator of billing-daily"},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, "although it sent the controller a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
 	},
 	"empty": {
-		{"ok-to-stop 2", "SAFE", exitOK, "there are no groups or transactions to move yet", "SAFE to stop broker 2"},
+		{"ok-to-stop 2", "SAFE", exitOK, "it doesn't coordinate any groups or transactions", "SAFE to stop broker 2"},
 		{"explain orders", "TOPIC_MISSING", exitFailed, "Kafka has not created __consumer_offsets yet", "orders has no coordinator yet"},
 	},
 	"hidden": {
@@ -200,7 +200,7 @@ Start broker 1.
 		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "that node may also have the broker role", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "that node may also host topic replicas", "UNKNOWN whether controller 4 may stop"},
 	},
 	"racks": {
 		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},
@@ -212,7 +212,7 @@ Start broker 1.
 	},
 	"new-disk": {
 		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "The unavailable voter is controller 9", ""},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "Remove controller 9 from the quorum and add it again", "remove-controller"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "remove controller 9 from the quorum and add it back", "remove-controller"},
 	},
 	"gone": {
 		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},

@@ -78,7 +78,7 @@ func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Bro
 			symptom = name + " is unreachable (" + cause + ")"
 		}
 		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: symptom + ". The controller received a heartbeat from it moments ago. Either the broker has just crashed, or coordsvc can't reach it",
+			State: partitions.BrokerNotChecked, Cause: symptom + ", although it sent the controller a heartbeat moments ago. Either the broker has just crashed, or coordsvc can't reach it",
 			Advice: "Try again in a few seconds. If this persists, check the log of " + name + " and any firewall or tunnel in front of it.",
 		}
 	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):

@@ -94,18 +94,16 @@ func (t *tally) choice() choice {
 		return stopFewerBrokers
 	}
 	topics := t.lasting.String()
-	have, need := topics+" has", topics+" needs"
-	if t.lasting.Count > 1 {
-		count := english.Count(t.lasting.Count, "topic")
-		have, need = count+" have", count+" need"
-	}
+	subject := english.Form(t.lasting.Count, topics, english.Count(t.lasting.Count, "topic"))
+	have := subject + english.Form(t.lasting.Count, " has", " have")
+	factorTooLow := "the replication factor is too low for " + subject
 	c := map[obstacle]choice{
 		oneReplica:         {cause: have + " only one replica", remedy: "Raise the replication factor of " + topics},
-		tooFewReplicas:     {cause: need + " a higher replication factor", remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
+		tooFewReplicas:     {cause: factorTooLow, remedy: "Set a replication factor higher than min.insync.replicas for " + topics},
 		needsIgnoredBroker: {cause: have + " replicas on ignored brokers", remedy: "Move the replicas of " + topics + " away from the ignored brokers"},
 	}[t.obstacle]
 	if t.obstacle == oneReplica && t.lasting.Count > 1 { // the others may have a lesser obstacle
-		c.cause = need + " a higher replication factor"
+		c.cause = factorTooLow
 	}
 	patterns := "PATTERN"
 	allNamed := t.lasting.Count <= maxNamed && len(t.lasting.Names) == t.lasting.Count

@@ -116,9 +116,9 @@ func topicsNotSeen(s *Stop) *Reason {
 		r.action += " " + accept
 	}
 	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
-	r.cause = "it could not check all topics"
+	r.cause = "it could not check some topics"
 	if !s.readsTopics() && slices.ContainsFunc(s.Nodes, s.facts.OnlyObserves) {
-		r.cause = english.Form(len(s.Nodes), "that node", "one of these nodes") + " may also have the broker role"
+		r.cause = english.Form(len(s.Nodes), "that node", "these nodes") + " may also host topic replicas"
 	}
 	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r

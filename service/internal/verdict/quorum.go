@@ -61,8 +61,8 @@ func (s *Stop) waitForVoters(message string) *Reason {
 	replaced := filter(nodes, func(node int32) bool { return slices.Contains(s.facts.Quorum.Replaced, node) })
 	if replaced != nil {
 		names := english.Nodes(replaced, replaced)
-		repair := "Remove " + names + " from the quorum and add " + english.Form(len(replaced), "it", "them") + " again with kafka-metadata-quorum.sh. " +
-			"Get the old directory id from \"describe --status\", and pass it to \"remove-controller\". Then run \"add-controller\" on the controller's own host."
+		repair := "Use kafka-metadata-quorum.sh to remove " + names + " from the quorum and add " + english.Form(len(replaced), "it", "them") + " back. " +
+			"Run it with \"describe --status\" to get the controller's old directory id, and pass that id to \"remove-controller\". Then run \"add-controller\" on the controller's own host."
 		return &Reason{
 			Message: message, Brokers: replaced, Advice: "The quorum no longer counts " + names + ", whose directory id has changed. " + repair,
 			cause: names + english.Form(len(replaced), " was reformatted and can no longer vote", " were reformatted and can no longer vote"), action: repair,

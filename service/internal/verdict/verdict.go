@@ -251,6 +251,6 @@ func (r *Report) safeCause() string {
 	case slices.ContainsFunc(r.facts.Topics, func(t inspect.Topic) bool { return t.State != inspect.Missing }):
 		return "no coordinator will change"
 	default:
-		return "there are no groups or transactions to move yet"
+		return english.Form(len(r.Brokers), "it doesn't", "they don't") + " coordinate any groups or transactions"
 	}
 }

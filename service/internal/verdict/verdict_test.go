@@ -150,7 +150,7 @@ func TestRules(t *testing.T) {
 		"hidden keys do not decide": {judge(two, hideGroups), Safe, "", false,
 			"It is safe to stop broker 2: at least 1,000 groups will move to another coordinator.", ""},
 		"no topic": {judge(two, noTopic), Safe, "", false,
-			"It is safe to stop broker 2: there are no groups or transactions to move yet.", ""},
+			"It is safe to stop broker 2: it doesn't coordinate any groups or transactions.", ""},
 		"no topic and no controller": {judge(two, noTopic, notSeen(inspect.GapNextLeaders)), Unknown, "NO_CONTROLLER", true,
 			"Do not stop broker 2 yet, because the cluster has no active controller, so Kafka can't elect leaders.", "Wait until the cluster has elected a controller."},
 		"the last broker": {judge(two, noTopic, func(c *cluster) { c.view.Brokers = two }), NotSafe, "NO_BROKER_REMAINS", false,
