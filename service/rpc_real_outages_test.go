@@ -99,7 +99,7 @@ func TestVerdictNamesAPartitionThatFailsElsewhere(t *testing.T) {
 		layout := democluster.Layout{Brokers: 5, Damaged: []int32{1}}
 		stop := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).stop
 		require.Equal(t, "SAFE", stop.GetVerdict().String(), "partition 1 is on brokers 2, 3 and 4")
-		require.Contains(t, stop.GetWarnings(), "The clients that hash to __consumer_offsets-1 already have a coordinator that does not serve them. Stopping the broker doesn't change that.")
+		require.Contains(t, stop.GetWarnings(), "The ids that hash to __consumer_offsets-1 already have a coordinator that does not serve them. Stopping the broker doesn't change that.")
 	})
 }
 

@@ -118,7 +118,7 @@ func topicsNotSeen(s *Stop) *Reason {
 	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
 	r.cause = "it could not check some topics"
 	if !s.readsTopics() && slices.ContainsFunc(s.Nodes, s.facts.OnlyObserves) {
-		r.cause = english.Form(len(s.Nodes), "that node", "these nodes") + " may also host topic replicas"
+		r.cause = english.Form(len(s.Nodes), "that node may also be a broker", "these nodes may also be brokers") + " (combined mode)"
 	}
 	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r

@@ -58,7 +58,7 @@ func notServed(s *Stop) *Reason {
 	r := &Reason{
 		Message: partitions.NotServedProblem(leaders, some), Advice: partitions.NotServedAdvice(leaders, len(names)), Brokers: leaders,
 		cause:   partitions.NotServedProblem(leaders, english.Count(len(names), "partition")),
-		effects: []string{"there is no working coordinator for the clients that hash to " + some},
+		effects: []string{"there is no working coordinator for the ids that hash to " + some},
 		action:  partitions.NotServedAdvice(leaders, len(names)),
 	}
 	if !s.whole {

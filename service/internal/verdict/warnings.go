@@ -49,7 +49,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 		}
 		for _, f := range failures {
 			if indexes := failing[f.health]; indexes != nil {
-				list = append(list, "The clients that hash to "+topic.Names(indexes)+" already "+f.predicate+". Stopping the broker doesn't change that.")
+				list = append(list, "The ids that hash to "+topic.Names(indexes)+" already "+f.predicate+". Stopping the broker doesn't change that.")
 			}
 		}
 	}
