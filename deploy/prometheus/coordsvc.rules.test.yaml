@@ -169,7 +169,7 @@ tests:
               summary: 600 lookups in c failed with COORDINATOR_NOT_AVAILABLE in 10 minutes (cluster eu)
               description: >-
                 Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
-                `coordsvc explain` with one of them to find out why.
+                `coordsvc explain` on one of the affected groups or transactional ids to find out why.
 
   - name: nothing is scraped
     interval: 1m
@@ -260,7 +260,7 @@ tests:
               summary: 250 lookups in c failed with COORDINATOR_NOT_AVAILABLE in 10 minutes
               description: >-
                 Kafka has no coordinator for some consumer groups or transactional ids, so their clients are probably stalled. Run
-                `coordsvc explain` with one of them to find out why.
+                `coordsvc explain` on one of the affected groups or transactional ids to find out why.
       - eval_time: 15m
         alertname: CoordsvcSlow
         exp_alerts:
@@ -356,8 +356,8 @@ tests:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcconnectionsfail
               summary: New connections from c to brokers are failing with sasl_failed
               description: >-
-                The TLS handshake, the SASL login or the API version negotiation fails. Open connections may still work. Run `coordsvc
-                brokers --server URL` to see the broker and the error.
+                The TLS handshake, the SASL login or the API version negotiation is failing. Existing connections may still work. Run
+                `coordsvc brokers --server URL` to see the broker and the error.
       - eval_time: 20m
         alertname: CoordsvcConnectionsExhausted
         exp_alerts:
@@ -377,8 +377,8 @@ tests:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
               summary: The server certificate of a expires in 2d 23h 20m 0s
               description: >-
-                New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
-                without a restart.
+                New TLS connections fail once the certificate has expired. Replace the certificate and its private key. coordsvc
+                reloads them without a restart.
 
   - name: a certificate has expired
     interval: 1m
@@ -393,5 +393,5 @@ tests:
               runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvccertificateends
               summary: The kafka certificate of a has expired (cluster eu)
               description: >-
-                New TLS connections fail once the certificate has expired. Replace the certificate and its key, and coordsvc loads them
-                without a restart.
+                New TLS connections fail once the certificate has expired. Replace the certificate and its private key. coordsvc
+                reloads them without a restart.
