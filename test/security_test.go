@@ -324,7 +324,7 @@ func refusedLookups(t *testing.T, s *secured) {
 		{"no SASL wanted", "PLAINTEXT", as("PLAIN", "alice", alicePassword), []string{"does not use SASL", "kafka.sasl.mechanism"}},
 		{"SASL wanted", "SASL", nil, []string{"SASL"}},
 		{"expired token", "SASL", []string{"--kafka-sasl-mechanism", "OAUTHBEARER", "--kafka-sasl-token-file", s.write(t, "old-token", token(-time.Hour))},
-			[]string{"refused"}},
+			[]string{"the broker rejected the token"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code, out, stderr := s.lookupOn(t, c.listener, c.flags...)
