@@ -243,7 +243,7 @@ func (f *Finder) describeBrokers() string {
 		case b.LastError != nil:
 			said = append(said, b.LastError.Message)
 		default:
-			said = append(said, addr+" has not accepted the connection yet")
+			said = append(said, "coordsvc is still connecting to "+addr)
 		}
 	}
 	if more := len(brokers) - len(said); more > 0 {
