@@ -11,6 +11,7 @@ FUZZTIME ?= 20s
 PROMTOOL ?= promtool
 PLATFORMS :=
 KAFKA_VERSIONS ?= 0.8.2.2,0.9.0.1,0.10.1.1,0.10.2.2,1.1.1,2.3.1,2.4.1,2.7.2,2.8.2,3.0.2,3.7.2,3.9.2,4.4.0
+REPAIR_VERSIONS ?= 4.4.0,2.8.2
 
 .DEFAULT_GOAL := help
 
@@ -40,6 +41,11 @@ test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VE
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKATEST_SKIPPED=$$skipped KAFKA_VERSIONS=$(KAFKA_VERSIONS) \
 	  go test $(GOTESTFLAGS) -count=1 -p 1 -parallel 3 -timeout 45m -run ^TestKafka ./internal/testkit/kafkatest/... ./test/...; status=$$?; \
 	if [ -s $$skipped ]; then echo "skipped:"; cat $$skipped; else echo "nothing was skipped"; fi; exit $$status
+
+.PHONY: test-repairs
+test-repairs: ## Follow every repair of docs/repairs.md on real Kafka while clients run; REPAIR_VERSIONS (4.4.0,2.8.2)
+	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKA_VERSIONS=$(REPAIR_VERSIONS) \
+	  go test $(GOTESTFLAGS) -count=1 -parallel 2 -timeout 60m -run '^TestKafkaRepairs$$' ./test -all-repairs $(REPAIR_VERSIONS)
 
 .PHONY: drill
 drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), SEEDS, MINUTES (60), CLUSTERS (1), DRILL_PROGRAM

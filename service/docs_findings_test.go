@@ -26,7 +26,7 @@ var ruleMeanings = map[string]string{
 	"NO_COORDINATOR":       "A coordinator partition would go offline, so its keys would have no coordinator.",
 	"COMMITS_FAIL":         "An internal topic would have too few in-sync replicas for commits.",
 	"NO_MAJORITY":          "The controller quorum would lose its majority.",
-	"PARTITIONS_CHANGED":   "The partition count of an internal topic has probably changed, so [restarting the brokers would lose offsets](troubleshooting.md#partitions-were-added-to-an-internal-topic).",
+	"PARTITIONS_CHANGED":   "The partition count of an internal topic has probably changed, so [restarting the brokers would lose offsets](repairs.md#partitions-were-added-to-an-internal-topic).",
 	"MIN_IN_SYNC_NOT_SEEN": "coordsvc could not read `min.insync.replicas` of an internal topic.",
 	"RACK_MAY_HAVE_VOTER":  "A KRaft voter is already missing, and the rack may contain another voter that you did not name.",
 	"METADATA_OUTDATED":    "Every broker that responds has stale metadata.",

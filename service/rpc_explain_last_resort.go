@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
@@ -14,16 +13,15 @@ import (
 
 // lastResort returns what to do if a partition without a leader waits for brokers that will not return, or nil if
 // none of its replicas is down.
-func (x *explanations) lastResort(p *partitions.Partition) *coordsvcv1.LastResort {
+func (x *explanations) lastResort(p *partitions.Partition, e *partitions.Evidence) *coordsvcv1.LastResort {
 	if known := x.lastResorts[p]; known != nil || len(p.Offline) == 0 {
 		return known
 	}
 	down := slices.Sorted(slices.Values(p.Offline))
-	m := &coordsvcv1.LastResort{Condition: partitions.GoneCondition(down), Advice: partitions.GoneAdvice(down, true)}
-	if len(without(down, p.OnFailedDisk)) == 0 {
-		m.Condition = "If the " + english.Form(len(down), "disk", "disks") + " of " + english.Brokers(down) + " cannot be repaired"
-	}
-	if len(down) < len(p.Replicas) { // a replica runs that Kafka could elect
+	loss := partitions.Loss{Brokers: down, OnlyDisks: len(without(down, p.OnFailedDisk)) == 0, Leaderless: true}
+	m := &coordsvcv1.LastResort{Condition: loss.Condition(), Advice: loss.Repair(e)}
+	hasCandidate := len(down) < len(p.Replicas)
+	if hasCandidate && !e.Frozen {
 		x.addUncleanElection(m, p)
 	}
 	x.lastResorts[p] = m
@@ -38,7 +36,8 @@ func (x *explanations) addUncleanElection(m *coordsvcv1.LastResort, p *partition
 	case kafkawire.KeyTypeShare:
 		loss = "acknowledgments, so consumers may get records again"
 	}
-	m.Advice += " As a last resort, an unclean election makes an out-of-sync replica the leader (Kafka 2.4 and later). This can lose " + loss + "."
+	m.Advice += " As a last resort, an unclean election makes an out-of-sync replica the leader (Kafka 2.4 and later). This can lose " + loss +
+		". Before you run the election, stop the clients that the repair names."
 	words := []string{"kafka-leader-election.sh", "--bootstrap-server", cmp.Or(x.server, "BROKER:9092")}
 	if x.Secured {
 		words = append(words, "--admin.config", adminFile)

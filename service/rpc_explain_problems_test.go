@@ -319,3 +319,18 @@ func TestLastResort(t *testing.T) {
 	require.Equal(t, "If brokers 2, 3 and 4 are permanently lost", allDown.GetLastResort().GetCondition())
 	require.Empty(t, allDown.GetLastResort().GetCommand(), "no replica runs that Kafka could elect")
 }
+
+func TestLastResortWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	layout := democluster.Scene("outage")
+	layout.Voters = []int32{1, 2, 9}
+	layout.Down = []int32{2, 9}
+	s := serviceOfLayout(t, layout)
+	explained := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily")[0].GetLastResort()
+	whole, err := s.IsWhole(t.Context(), &coordsvcv1.IsWholeRequest{})
+	require.NoError(t, err)
+	for _, last := range []*coordsvcv1.LastResort{explained, whole.GetSummary().GetLastResort()} {
+		require.Regexp(t, `^Restore the controller quorum first.*#restore-the-quorum-first\.$`, last.GetAdvice())
+		require.Empty(t, last.GetCommand(), "an election needs a controller")
+	}
+}

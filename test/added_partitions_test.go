@@ -3,9 +3,6 @@ package test
 import (
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -15,10 +12,9 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
-	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
-// TestKafkaAddedPartitions follows the steps of docs/troubleshooting.md as they are printed.
+// TestKafkaAddedPartitions follows the steps of docs/repairs.md as they are printed.
 func TestKafkaAddedPartitions(t *testing.T) {
 	t.Parallel()
 	for version, brokers := range map[string][]int32{"2.8.2": {1, 2}, "4.4.0": {1, 2, 3}} {
@@ -49,38 +45,27 @@ func TestKafkaAddedPartitions(t *testing.T) {
 			require.GreaterOrEqual(t, n, 0)
 			require.Contains(t, explained[n].GetExplanation().GetAdvice(), "save the offsets")
 
-			follow := o.stepsOfManual()
-			follow("--export")
-			follow("--delete")
-			for _, id := range brokers {
-				code, text = o.on("PLAINTEXT").run("ok-to-stop", fmt.Sprint(id), "--strict", "--wait", "3m", "--stable-for", "0s", "--ignore-partition-count")
-				require.Equal(t, 0, code, text)
-				require.NoError(t, o.cluster.Broker(id).Restart(t.Context()))
-			}
-			code, text = o.run("is-whole", "--strict", "--wait", "3m", "--stable-for", "0s")
-			require.Equal(t, 0, code, text)
-			follow("--from-file")
+			term := newTerminal(o)
+			term.run(blockWith(t, repairsPage, ">offsets.csv"))
+			term.run(blockWith(t, repairsPage, "--delete"))
+			o.restartWithNewPartitionCount()
+			term.run(blockWith(t, repairsPage, "--from-file offsets.csv"))
 			o.await(func() bool { return maps.Equal(offsets, o.offsetsInOrders(offsets)) })
 			require.Equal(t, offsets, o.offsetsInOrders(offsets))
 		})
 	}
 }
 
-// stepsOfManual returns a function that runs the block with a text, with Kafka's own tool.
-func (o operator) stepsOfManual() func(text string) {
-	tool, err := o.cluster.GroupsTool(o.t.Context())
-	require.NoError(o.t, err)
-	dir := o.t.TempDir()
-	script := "#!/bin/sh\nexec " + shell.Line(tool...) + ` "$@"`
-	require.NoError(o.t, os.WriteFile(filepath.Join(dir, "kafka-consumer-groups.sh"), []byte(script), 0o700)) //nolint:gosec // a program
-	return func(text string) {
-		step := exec.CommandContext(o.t.Context(), "sh", "-ec", blockWith(o.t, troubleshooting, text))
-		step.Dir = dir
-		step.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "BROKER="+o.cluster.Bootstrap()[0])
-		out, err := step.CombinedOutput()
-		require.NoError(o.t, err, "%s", out)
-		o.t.Logf("%s", out)
+// restartWithNewPartitionCount does a rolling restart that accepts a changed partition count.
+func (o operator) restartWithNewPartitionCount() {
+	o.t.Helper()
+	for _, b := range o.cluster.Brokers() {
+		code, text := o.on("PLAINTEXT").run("ok-to-stop", fmt.Sprint(b.ID), "--strict", "--wait", "3m", "--stable-for", "0s", "--ignore-partition-count")
+		require.Equal(o.t, 0, code, text)
+		require.NoError(o.t, b.Restart(o.t.Context()))
 	}
+	code, text := o.run("is-whole", "--strict", "--wait", "3m", "--stable-for", "0s")
+	require.Equal(o.t, 0, code, text)
 }
 
 func (o operator) growTopic(name string, partitions int32) {

@@ -61,9 +61,26 @@ func TestRepairsKeepTheirHeadings(t *testing.T) {
 		"add-replicas-to-an-internal-topic",
 		"replace-a-permanently-lost-broker",
 		"repair-a-failed-disk",
+		"retire-the-broker-instead",
+		"if-the-disk-is-only-full-or-unmounted",
+		"if-the-disk-is-dead",
 		"partitions-were-added-to-an-internal-topic",
 	})
 	page, err := os.ReadFile(troubleshooting)
 	require.NoError(t, err)
 	require.Contains(t, string(page), `<a id="replace-a-broker-that-is-gone-for-good"></a>`)
+}
+
+// TestRepairLinksLandOnConditions checks that a reader who follows a link from a message learns what the repair needs.
+func TestRepairLinksLandOnConditions(t *testing.T) {
+	source, err := os.ReadFile("../service/internal/partitions/repairs.go")
+	require.NoError(t, err)
+	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)
+	require.NotEmpty(t, links)
+	for _, link := range links {
+		section := sectionUnder(t, repairsPage, link[1])
+		if link[1] != "restore-the-quorum-first" {
+			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#restore-the-quorum-first\)`, section, link[1])
+		}
+	}
 }

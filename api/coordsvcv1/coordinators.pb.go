@@ -3313,7 +3313,8 @@ type LastResort struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the advice applies. Example: `If broker 2 is permanently lost`.
 	Condition string `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"`
-	// What to do, and what data you could lose by doing it, in whole sentences.
+	// What to do, and what data you could lose by doing it, in whole sentences. While the controller
+	// quorum or ZooKeeper is down, the advice is to restore it first, and there is no `command`.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
 	// A shell command that carries out `advice`, if there is one.
 	Command       string `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`

@@ -36,6 +36,8 @@ func Selected() ([]string, error) {
 type release struct {
 	name    string
 	numbers []int
+	// withTools adds the jars of Kafka's command-line tools.
+	withTools bool
 }
 
 func parseRelease(name string) (release, error) {
@@ -134,6 +136,9 @@ func (r release) artifacts() []artifact {
 		scala = "2.12"
 	}
 	list := []artifact{artifact("org.apache.kafka:kafka_" + scala + ":" + r.name)}
+	if r.withTools {
+		list = append(list, artifact("org.apache.kafka:kafka-tools:"+r.name))
+	}
 	if r.atLeast(0, 10) && !r.atLeast(1, 0) {
 		list = append(list, "javax.xml.bind:jaxb-api:2.3.1") // no longer part of Java
 	}

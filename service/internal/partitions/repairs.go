@@ -4,12 +4,14 @@ import "github.com/coordsvc/coordsvc/internal/text/english"
 
 // Messages give the web address of the manual, because most users have no clone.
 const (
-	troubleshooting = "https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md"
-	replacePage     = troubleshooting + "#replace-a-permanently-lost-broker"
+	repairs     = "https://github.com/coordsvc/coordsvc/blob/main/docs/repairs.md"
+	quorumPage  = repairs + "#restore-the-quorum-first"
+	replacePage = repairs + "#replace-a-permanently-lost-broker"
+	diskPage    = repairs + "#if-the-disk-is-dead"
 	// ResizePage has the repair after partitions were added to an internal topic.
-	ResizePage = troubleshooting + "#partitions-were-added-to-an-internal-topic"
+	ResizePage = repairs + "#partitions-were-added-to-an-internal-topic"
 	// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
-	OneReplicaAdvice = "To add replicas, see " + troubleshooting + "#add-replicas-to-an-internal-topic."
+	OneReplicaAdvice = "To add replicas, see " + repairs + "#add-replicas-to-an-internal-topic."
 )
 
 // SeveralBrokers reports whether a cluster has more than one broker. A stopped broker counts if it has a replica in the list.
@@ -21,17 +23,40 @@ func SeveralBrokers(running []int32, list []Partition) bool {
 	return several
 }
 
-// GoneCondition returns the condition of GoneAdvice.
-func GoneCondition(nodes []int32) string {
-	return "If " + english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " permanently lost"
+// A Loss describes brokers that the operator may be unable to bring back with their data.
+type Loss struct {
+	Brokers []int32
+	// OnlyDisks reports that the brokers are running, and that each has a failed log directory.
+	OnlyDisks bool
+	// Leaderless reports that a partition has no leader. An empty broker with the same id could then become its
+	// leader, and erase the other replicas.
+	Leaderless bool
 }
 
-// GoneAdvice returns the remedy for brokers that are permanently lost. If a partition has no leader, an empty broker with
-// the same id could become its leader, and erase the other replicas.
-func GoneAdvice(nodes []int32, leaderless bool) string {
-	replace := english.Form(len(nodes), "the broker", "the brokers") + " as described at " + replacePage + "."
-	if leaderless {
-		return "Try to recover " + english.Form(len(nodes), "its", "their") + " data first, because no other broker has a complete copy of the offline partitions. Then replace " + replace
+// Condition returns the clause that says when the repair applies.
+func (l Loss) Condition() string {
+	if l.OnlyDisks {
+		return "If the " + l.form("disk", "disks") + " of " + english.Brokers(l.Brokers) + " cannot be repaired"
+	}
+	return "If " + english.Brokers(l.Brokers) + l.form(" is", " are") + " permanently lost"
+}
+
+// Repair returns the advice that follows Condition. No repair works without a controller, so that comes first.
+func (l Loss) Repair(e *Evidence) string {
+	if e.ZooKeeperDown {
+		return "Restore ZooKeeper first, because no repair works without it. See " + quorumPage + "."
+	}
+	if e.Frozen {
+		return "Restore the controller quorum first, because no repair works without it. Don't touch the disk of a surviving controller. See " + quorumPage + "."
+	}
+	replace := l.form("the broker", "the brokers") + " as described at " + replacePage + "."
+	if l.OnlyDisks {
+		replace = l.form("the disk", "the disks") + " as described at " + diskPage + "."
+	}
+	if l.Leaderless {
+		return "Try to recover " + l.form("its", "their") + " data first, because no other broker has a complete copy of the offline partitions. Then replace " + replace
 	}
 	return "Replace " + replace
 }
+
+func (l Loss) form(one, several string) string { return english.Form(len(l.Brokers), one, several) }

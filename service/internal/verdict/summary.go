@@ -16,9 +16,8 @@ type Summary struct {
 	Headline, Cause string
 	Effects         []string
 	Action          string
-	// Down are the brokers that the last resort is for. Leaderless reports that a partition has no leader.
-	Down       []int32
-	Leaderless bool
+	// IfLost and Repair are the condition and the advice of the last resort. Both are empty if no broker is down.
+	IfLost, Repair string
 }
 
 // maxHeadline is the length of a line that an operator reads at a glance.
@@ -56,8 +55,11 @@ func (r *Report) Summary() Summary {
 	if alsoDown {
 		s.Action = r.startAdvice() + s.Action
 	}
-	s.Down = r.down
-	s.Leaderless = r.hasLeaderless()
+	if r.down != nil {
+		loss := partitions.Loss{Brokers: r.down, Leaderless: r.hasLeaderless()}
+		s.IfLost = loss.Condition()
+		s.Repair = loss.Repair(r.facts.Evidence)
+	}
 	return s
 }
 

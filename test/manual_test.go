@@ -1,0 +1,126 @@
+package test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/text/shell"
+)
+
+const repairsPage = "../docs/repairs.md"
+
+// A step is one numbered step of the manual.
+type step struct {
+	// text is the step's first paragraph, and commands is its shell block, if it has one.
+	text, commands string
+}
+
+var (
+	stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
+	// sharedSteps matches a step that consists of a link to the steps under another heading.
+	sharedSteps = regexp.MustCompile(`^(?:With KRaft, )?\[[^\]]+\]\(#([a-z-]+)\)`)
+)
+
+// sectionUnder returns the text between a heading and the next one.
+func sectionUnder(t *testing.T, document, anchor string) string {
+	t.Helper()
+	content, err := os.ReadFile(document)
+	require.NoError(t, err)
+	index := slices.Index(anchorsOf(t, document), anchor)
+	require.GreaterOrEqual(t, index, 0, "%s has no heading #%s", document, anchor)
+	return heading.Split(string(content), -1)[index+1]
+}
+
+// stepsUnder returns the numbered steps of a section.
+func stepsUnder(t *testing.T, document, anchor string) []step {
+	t.Helper()
+	var steps []step
+	for _, item := range stepNumber.Split(sectionUnder(t, document, anchor), -1)[1:] {
+		var s step
+		s.text, _, _ = strings.Cut(item, "\n")
+		if block := shellBlocks.FindStringSubmatch(item); block != nil {
+			s.commands = block[1]
+		}
+		steps = append(steps, s)
+	}
+	require.NotEmpty(t, steps, "#%s has no numbered steps", anchor)
+	return steps
+}
+
+// A terminal runs the commands of the manual in one directory, with coordsvc and the tools of the cluster's release.
+type terminal struct {
+	t   *testing.T
+	dir string
+	env []string
+}
+
+func newTerminal(o operator) *terminal {
+	o.t.Helper()
+	tools, err := o.cluster.Tools(o.t.Context())
+	require.NoError(o.t, err)
+	tools["coordsvc"] = []string{program}
+	bin := o.t.TempDir()
+	for name, words := range tools {
+		script := "#!/bin/sh\nexec " + shell.Line(words...) + ` "$@"`
+		require.NoError(o.t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o700)) //nolint:gosec // a program
+	}
+	term := &terminal{t: o.t, dir: o.t.TempDir(), env: command().Env}
+	term.set("PATH", bin+":"+os.Getenv("PATH"))
+	term.set("COORDSVC_KAFKA_BROKERS", strings.Join(o.cluster.Bootstrap(), ","))
+	term.set("BROKER", o.cluster.Bootstrap()[0])
+	return term
+}
+
+func (term *terminal) set(variable, value string) { term.env = append(term.env, variable+"="+value) }
+
+// try returns what the commands print, and an error if one of them fails.
+func (term *terminal) try(commands string) (string, error) {
+	term.t.Helper()
+	shorter := strings.ReplaceAll(commands, "--wait 10m", "--wait 3m --stable-for 0s")
+	cmd := exec.CommandContext(term.t.Context(), "sh", "-ec", shorter)
+	cmd.Dir = term.dir
+	cmd.Env = term.env
+	out, err := cmd.CombinedOutput()
+	term.t.Logf("%s\n%s", commands, out)
+	return string(out), err
+}
+
+// run is try for commands that must work. Kafka's tools report many errors with exit code 0, so it reads the output too.
+func (term *terminal) run(commands string) string {
+	term.t.Helper()
+	out, err := term.try(commands)
+	require.NoError(term.t, err, out)
+	require.NotRegexp(term.t, `Error|Exception`, out)
+	return out
+}
+
+// runUntil repeats commands until they work and their output is accepted.
+func (term *terminal) runUntil(o operator, commands string, accept func(out string) bool) {
+	term.t.Helper()
+	var done bool
+	o.await(func() bool {
+		out, err := term.try(commands)
+		done = err == nil && accept(out)
+		return done
+	})
+	require.True(term.t, done, commands)
+}
+
+func (term *terminal) read(file string) string {
+	term.t.Helper()
+	content, err := os.ReadFile(filepath.Join(term.dir, file))
+	require.NoError(term.t, err)
+	return string(content)
+}
+
+func (term *terminal) write(file, content string) {
+	term.t.Helper()
+	require.NoError(term.t, os.WriteFile(filepath.Join(term.dir, file), []byte(content), 0o600))
+}

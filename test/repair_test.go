@@ -1,0 +1,323 @@
+package test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+var allRepairs = flag.String("all-repairs", "", "run every repair on these Kafka versions, instead of the first repair on the newest")
+
+const (
+	// lostBroker leads the partitions that go offline, and staleBroker has their other replica, which is out of sync.
+	lostBroker  = 3
+	staleBroker = 2
+	// The log directories of a broker. Only the repair of a disk uses the second one.
+	firstDisk    = "data"
+	secondDisk   = "data2"
+	offsetsTopic = "__consumer_offsets"
+)
+
+// TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
+// Afterward, each consumer must have read every record that is in its topic.
+func TestKafkaRepairs(t *testing.T) {
+	t.Parallel()
+	repairs := []struct {
+		name string
+		run  func(t *testing.T, version string) *incident
+	}{
+		{"replace a broker", replaceBroker},
+		{"replace a disk", replaceDisk},
+		{"retire a broker", retireBroker},
+		{"add replicas", addReplicas},
+		{"save and restore offsets", saveAndRestoreOffsets},
+	}
+	versions := strings.Split(*allRepairs, ",")
+	if *allRepairs == "" {
+		versions = kafkatest.Releases[len(kafkatest.Releases)-1:]
+		repairs = repairs[:1]
+	}
+	for _, version := range versions {
+		for _, repair := range repairs {
+			t.Run(version+"/"+repair.name, func(t *testing.T) {
+				t.Parallel()
+				kafkatest.RequireReal(t, version)
+				repair.run(t, version).requireNothingSkipped()
+			})
+		}
+	}
+}
+
+func replaceBroker(t *testing.T, version string) *incident {
+	in := newIncident(t, kafkatest.Options{Version: version})
+	in.takePartitionsOffline(in.loseBroker)
+	in.follow("replace-a-permanently-lost-broker")
+	require.True(t, in.replicasInSync())
+	return in
+}
+
+func replaceDisk(t *testing.T, version string) *incident {
+	twoDisks := func(b *kafkatest.Broker, properties map[string]string) {
+		properties["log.dirs"] += "," + filepath.Join(filepath.Dir(b.Log()), secondDisk)
+		properties["replica.high.watermark.checkpoint.interval.ms"] = "500" // this write finds the failed disk
+	}
+	in := newIncident(t, kafkatest.Options{Version: version, Edit: twoDisks})
+	in.moveToSecondDisk("orders", "scratch", offsetsTopic)
+	in.takePartitionsOffline(in.failSecondDisk)
+	in.follow("if-the-disk-is-dead")
+	require.True(t, in.replicasInSync())
+	return in
+}
+
+func retireBroker(t *testing.T, version string) *incident {
+	in := newIncident(t, kafkatest.Options{Version: version, Controllers: 1})
+	in.takePartitionsOffline(in.loseBroker)
+	in.term.set("OTHERS", "1,2")
+	in.follow("retire-a-permanently-lost-broker")
+	for _, topic := range in.topics() {
+		for _, p := range topic.Partitions {
+			require.NotContains(t, p.Replicas, int32(lostBroker), *topic.Topic)
+		}
+	}
+	require.ElementsMatch(t, []int32{1, 2}, in.partition("orders").ISR)
+	return in
+}
+
+func addReplicas(t *testing.T, version string) *incident {
+	in := newIncident(t, kafkatest.Options{Version: version, Properties: map[string]string{"offsets.topic.replication.factor": "1"}})
+	require.Len(t, in.partition(offsetsTopic).Replicas, 1)
+	in.follow("add-replicas-to-an-internal-topic")
+	for _, topic := range in.topics() {
+		if *topic.Topic == offsetsTopic {
+			for _, p := range topic.Partitions {
+				require.ElementsMatch(t, []int32{1, 2, 3}, p.ISR)
+			}
+		}
+	}
+	return in
+}
+
+func saveAndRestoreOffsets(t *testing.T, version string) *incident {
+	in := newIncident(t, kafkatest.Options{Version: version})
+	in.reassign("scratch", 3, 1) // the rolling restart needs a second replica
+	in.growTopic(offsetsTopic, 7)
+	in.follow("partitions-were-added-to-an-internal-topic")
+	return in
+}
+
+// An incident is a cluster of three brokers with its clients, and the terminal of the operator who repairs it.
+type incident struct {
+	operator
+
+	term      *terminal
+	kraft     bool
+	producers map[string]*producer // by topic
+	consumers []*consumer
+	// lateGroup has not started yet. Its offsets will be in the first partition of __consumer_offsets.
+	lateGroup string
+	// furthest has the highest offset that a consumer of each topic had stored before the damage.
+	furthest map[string]int64
+	// survivors are the records of "orders" that the stale replica has.
+	survivors []string
+
+	// The operator keeps these from one step to the next.
+	writtenDown []*consumer
+	findStep    step
+}
+
+func newIncident(t *testing.T, options kafkatest.Options) *incident {
+	t.Helper()
+	options.Brokers = 3
+	options.Partitions = 3
+	options.SessionTimeout = 6 * time.Second
+	o := newOperator(t, kafkatest.Start(t, options))
+	in := &incident{operator: o, term: newTerminal(o), producers: map[string]*producer{}, furthest: map[string]int64{}}
+	in.kraft = fileExists(in.lostPath(firstDisk + "/__cluster_metadata-0"))
+	in.term.set("LOST", strconv.Itoa(lostBroker))
+	for topic, replicas := range map[string][]int32{"orders": {lostBroker, staleBroker}, "scratch": {lostBroker}, "payments": {1, 2, 3}} {
+		o.placeTopic(topic, replicas)
+		in.producers[topic] = &producer{clientLoop: clientLoop{o: o, topic: topic}}
+		in.producers[topic].start()
+	}
+	o.await(func() bool { return o.commitTo(t.Context(), "orders", "first", 0) == nil }) // creates __consumer_offsets
+
+	onFirst, elsewhere := in.groupsByPartition()
+	in.consume("orders", elsewhere[0], withoutEpoch)
+	in.consume("orders", elsewhere[1], withEpoch)
+	in.consume("orders", onFirst[0], withoutEpoch)
+	in.consume("orders", "", outsideKafka)
+	in.consume("scratch", elsewhere[2], withoutEpoch)
+	in.consume("payments", elsewhere[3], withoutEpoch)
+	in.consume("orders", elsewhere[4], withoutEpoch).stop() // a reset must not move this group forward
+	in.lateGroup = onFirst[1]
+	return in
+}
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// groupsByPartition returns group ids that hash to the first partition of __consumer_offsets, and ids that don't. They
+// have blanks and a comma, because the commands parse tables and CSV.
+func (in *incident) groupsByPartition() (onFirst, elsewhere []string) {
+	var ids []string
+	for n := range 20 {
+		ids = append(ids, "team "+strconv.Itoa(n)+", eu")
+	}
+	for _, r := range in.explainAll(ids...) {
+		require.NotNil(in.t, r.GetExplanation().GetPartition(), r)
+		if r.GetExplanation().GetPartition().GetPartition() == 0 {
+			onFirst = append(onFirst, r.GetKey())
+		} else {
+			elsewhere = append(elsewhere, r.GetKey())
+		}
+	}
+	return onFirst, elsewhere
+}
+
+// consume starts a consumer, and returns once it has stored an offset.
+func (in *incident) consume(topic, group string, store offsetStore) *consumer {
+	c := &consumer{clientLoop: clientLoop{o: in.operator, topic: topic}, group: group, store: store}
+	c.start()
+	in.eventually("a first commit", func() bool { return c.position.Load() > 0 })
+	in.consumers = append(in.consumers, c)
+	return c
+}
+
+func (in *incident) eventually(what string, condition func() bool) {
+	in.t.Helper()
+	var met bool
+	in.await(func() bool {
+		met = condition()
+		return met
+	})
+	require.True(in.t, met, "timed out waiting for %s", what)
+}
+
+// partition returns the first partition of a topic.
+func (in *incident) partition(topic string) kmsg.MetadataResponseTopicPartition {
+	topics := in.topics()
+	i := slices.IndexFunc(topics, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == topic })
+	require.GreaterOrEqual(in.t, i, 0, topic)
+	first := slices.IndexFunc(topics[i].Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition == 0 })
+	return topics[i].Partitions[first]
+}
+
+// lostPath returns the path of a file on the host of the lost broker.
+func (in *incident) lostPath(name string) string {
+	return filepath.Join(filepath.Dir(in.cluster.Broker(lostBroker).Log()), name)
+}
+
+// awaitRecords returns once each running producer has written more records.
+func (in *incident) awaitRecords(n int64) {
+	for topic, p := range in.producers {
+		if p.running() {
+			wanted := p.written.Load() + n
+			in.eventually("records in "+topic, func() bool { return p.written.Load() > wanted })
+		}
+	}
+}
+
+// takePartitionsOffline lets the stale broker fall behind, and then does the damage. Afterward, "orders" and the first
+// partition of __consumer_offsets have only an out-of-sync replica, and "scratch" has none.
+func (in *incident) takePartitionsOffline(damage func()) {
+	in.reassign(offsetsTopic, lostBroker, staleBroker)
+	in.eventually("the reassignment", func() bool { return len(in.partition(offsetsTopic).Replicas) == 2 && in.replicasInSync() })
+	in.awaitRecords(50)
+	in.survivors = in.logOf("orders")
+	require.NoError(in.t, in.cluster.Broker(staleBroker).Stop())
+	in.consume("payments", in.lateGroup, withoutEpoch) // the stale replica has none of its commits
+	cut := in.endOffset("orders")
+	for _, c := range in.consumers {
+		if c.running() && c.topic == "orders" {
+			in.eventually("commits beyond the stale replica", func() bool { return c.position.Load() > cut+100 })
+		}
+	}
+	damage()
+	require.NoError(in.t, in.cluster.Broker(staleBroker).Restart(in.t.Context()))
+	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
+		in.eventually(topic+" to go offline", func() bool { return in.partition(topic).Leader < 0 })
+	}
+	for _, c := range in.consumers {
+		in.furthest[c.topic] = max(in.furthest[c.topic], c.position.Load())
+	}
+}
+
+func (in *incident) loseBroker() {
+	in.cluster.Broker(lostBroker).Kill()
+	require.NoError(in.t, os.RemoveAll(in.lostPath(firstDisk)))
+}
+
+// failSecondDisk puts a file in the place of the log directory.
+func (in *incident) failSecondDisk() {
+	disk := in.lostPath(secondDisk)
+	require.NoError(in.t, os.Rename(disk, disk+".dead"))
+	require.NoError(in.t, os.WriteFile(disk, nil, 0o600))
+	in.eventually("the disk to fail", func() bool { return in.partition("orders").Leader < 0 })
+}
+
+// moveToSecondDisk moves the lost broker's replica of each topic's first partition.
+func (in *incident) moveToSecondDisk(topics ...string) {
+	dir := kmsg.AlterReplicaLogDirsRequestDir{Dir: in.lostPath(secondDisk)}
+	for _, topic := range topics {
+		dir.Topics = append(dir.Topics, kmsg.AlterReplicaLogDirsRequestDirTopic{Topic: topic, Partitions: []int32{0}})
+	}
+	request := kmsg.NewPtrAlterReplicaLogDirsRequest()
+	request.Dirs = append(request.Dirs, dir)
+	resp, err := request.RequestWith(in.t.Context(), in.kafka.Broker(lostBroker))
+	require.NoError(in.t, err)
+	for _, topic := range resp.Topics {
+		require.NoError(in.t, kerr.ErrorForCode(topic.Partitions[0].ErrorCode))
+		in.eventually("the move of "+topic.Topic, func() bool { return fileExists(filepath.Join(dir.Dir, topic.Topic+"-0")) })
+	}
+}
+
+// letProducersOvertake plays an operator who takes time between two steps. Meanwhile, a producer that is still running
+// fills a shortened log beyond the offsets that were committed before the damage.
+func (in *incident) letProducersOvertake() {
+	for topic, p := range in.producers {
+		if p.running() && in.partition(topic).Leader >= 0 {
+			in.eventually("new records in "+topic, func() bool { return in.endOffset(topic) > in.furthest[topic] })
+		}
+	}
+}
+
+func (in *incident) requireNothingSkipped() {
+	in.t.Helper()
+	for _, c := range in.consumers {
+		if !c.running() { // the one that was stopped all along
+			c.start()
+		}
+	}
+	in.awaitRecords(10)
+	logs := map[string][]string{}
+	for topic, p := range in.producers {
+		require.True(in.t, p.running(), "the repair must start the producer of %s again", topic)
+		logs[topic] = in.logOf(topic)
+	}
+	for _, c := range in.consumers {
+		log := logs[c.topic]
+		in.await(func() bool { return missing(log[len(log)-1:], &c.seen) == nil })
+		assert.Zero(in.t, len(missing(log, &c.seen)), "records of %s that group %q has skipped, out of %d", c.topic, c.group, len(log))
+	}
+	require.Subset(in.t, logs["orders"], in.survivors, "the repair must keep the records of the stale replica")
+
+	var acknowledged []string
+	for value := range in.producers["payments"].acknowledged.Range {
+		acknowledged = append(acknowledged, value.(string))
+	}
+	require.Subset(in.t, in.logOf("payments"), acknowledged, "a topic that was never offline must lose nothing")
+}
