@@ -10,8 +10,8 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/remote"
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
 )
 
 // targetFlags say whom a question goes to. The tag shared moves a flag from the help of each question

@@ -18,7 +18,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // keySet keeps the public keys of an issuer. It fetches them in the background: at the start,

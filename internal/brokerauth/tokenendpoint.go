@@ -19,8 +19,8 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/pool"
 )
 

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // Reasons in the ErrorInfo of the errors that this package makes.

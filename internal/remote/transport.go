@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 const (

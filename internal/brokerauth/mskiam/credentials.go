@@ -25,7 +25,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // source finds credentials where AWS's own tools do: in the environment, in the settings files of the AWS CLI, and from

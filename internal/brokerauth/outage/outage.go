@@ -8,7 +8,7 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/coordsvc/coordsvc/internal/text/envproxy"
+	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
 // InStatus reports whether an HTTP status says that the same request may succeed later.
