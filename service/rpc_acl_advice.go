@@ -27,19 +27,20 @@ type Login struct {
 // SetLogin sets the login. Call it before the first call arrives.
 func (s *CoordinatorService) SetLogin(login Login) { s.login = login }
 
+// presenter returns what builds the messages of one response.
 func (s *CoordinatorService) presenter() *present.Presenter {
-	a := &present.Presenter{Secured: s.login.Secured, IAM: s.login.IAM, Server: "BROKER:9092", CodeAdvice: codeAdvice}
+	pr := &present.Presenter{Secured: s.login.Secured, IAM: s.login.IAM, Server: "BROKER:9092", CodeAdvice: codeAdvice}
 	if s.login.Principal != nil {
-		a.Principal = s.login.Principal()
+		pr.Principal = s.login.Principal()
 	}
 	brokers := s.cluster.Brokers()
 	if n := slices.IndexFunc(brokers, func(b pool.BrokerStatus) bool { return b.Reachable }); n >= 0 {
-		a.Server = net.JoinHostPort(brokers[n].Host, strconv.Itoa(int(brokers[n].Port)))
+		pr.Server = net.JoinHostPort(brokers[n].Host, strconv.Itoa(int(brokers[n].Port)))
 	}
 	if s.cluster.OffersNoACLs() {
-		a.Server = ""
+		pr.Server = ""
 	}
-	return a
+	return pr
 }
 
 // adviseIAM replaces the advice of results that Kafka denied, if ACLs would not help.
