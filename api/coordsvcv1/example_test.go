@@ -55,6 +55,6 @@ func ExampleNewCoordinatorServiceClient() {
 		fmt.Printf("%s: broker %d\n", result.GetKey(), result.GetCoordinator().GetNodeId())
 	}
 	// Output:
-	// orders: broker 0
-	// billing: broker 0
+	// orders: broker 1
+	// billing: broker 1
 }

@@ -5,43 +5,39 @@ import (
 	"log"
 	"net"
 
-	"github.com/twmb/franz-go/pkg/kfake"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
-	"github.com/coordsvc/coordsvc/pool"
-	"github.com/coordsvc/coordsvc/service"
 )
 
-// startCoordsvc serves the API for a Kafka cluster with one broker. It returns the address, and a function that stops
-// both.
-func startCoordsvc() (string, func()) {
-	kafka := kfake.MustCluster(kfake.NumBrokers(1))
-	config := pool.DefaultConfig()
-	config.Bootstrap = kafka.ListenAddrs()
-	cluster, err := pool.NewCluster(config)
-	if err != nil {
-		log.Panic(err)
-	}
-	cluster.Start()
-	finder := service.NewFinder(cluster, service.FinderConfig{})
+// oneBroker stands in for coordsvc on a Kafka cluster with one broker. The example can't use the real service, because
+// every module that a test of this package imports ends up in the go.sum of the package's users.
+type oneBroker struct {
+	coordsvcv1.UnimplementedCoordinatorServiceServer
+}
 
+func (oneBroker) FindCoordinators(_ context.Context, req *coordsvcv1.FindCoordinatorsRequest) (*coordsvcv1.FindCoordinatorsResponse, error) {
+	broker := &coordsvcv1.CoordinatorResult_Coordinator{Coordinator: &coordsvcv1.Coordinator{NodeId: 1, Host: "kafka-1.example", Port: 9092}}
+	resp := &coordsvcv1.FindCoordinatorsResponse{}
+	for _, key := range req.GetKeys() {
+		resp.Results = append(resp.Results, &coordsvcv1.CoordinatorResult{Key: key, Outcome: broker})
+	}
+	return resp, nil
+}
+
+// startCoordsvc serves oneBroker. It returns the address, and a function that stops the server.
+func startCoordsvc() (string, func()) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		log.Panic(err)
 	}
 	server := grpc.NewServer()
-	coordsvcv1.RegisterCoordinatorServiceServer(server, service.NewCoordinatorService(finder, cluster, service.Limits{}))
+	coordsvcv1.RegisterCoordinatorServiceServer(server, oneBroker{})
 	ready := health.NewServer()
 	ready.SetServingStatus(coordsvcv1.CoordinatorService_ServiceDesc.ServiceName, grpc_health_v1.HealthCheckResponse_SERVING)
 	grpc_health_v1.RegisterHealthServer(server, ready)
 	go server.Serve(listener)
-	return listener.Addr().String(), func() {
-		server.Stop()
-		finder.Close(context.Background())
-		cluster.Close(context.Background())
-		kafka.Close()
-	}
+	return listener.Addr().String(), server.Stop
 }

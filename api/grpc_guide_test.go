@@ -1,4 +1,4 @@
-package coordsvcv1_test
+package api
 
 import (
 	"context"
@@ -21,12 +21,12 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-const token = "0123456789abcdef0123456789abcdef"
+const readerToken = "0123456789abcdef0123456789abcdef"
 
 // documented returns the only code block of docs/grpc.md in a language.
 func documented(t *testing.T, language string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/grpc.md")
+	page, err := os.ReadFile("../docs/grpc.md")
 	require.NoError(t, err)
 	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	require.Len(t, blocks, 1, "blocks of %s in docs/grpc.md", language)
@@ -34,7 +34,11 @@ func documented(t *testing.T, language string) string {
 }
 
 func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
-	require.JSONEq(t, documented(t, "json"), serviceConfig)
+	example, err := os.ReadFile("coordsvcv1/example_test.go")
+	require.NoError(t, err)
+	serviceConfig := regexp.MustCompile("const serviceConfig = `([^`]*)`").FindSubmatch(example)
+	require.NotNil(t, serviceConfig)
+	require.JSONEq(t, documented(t, "json"), string(serviceConfig[1]))
 }
 
 // TestDocumentedProgram builds the Go program from the text of docs/grpc.md, so that the page
@@ -65,7 +69,7 @@ func TestDocumentedProgram(t *testing.T) {
 	require.Len(t, outputs, 2)
 
 	t.Run("a key fails", func(t *testing.T) {
-		out, err := run(t, ca, token, address, "orders", "audit")
+		out, err := run(t, ca, readerToken, address, "orders", "audit")
 		require.NoError(t, err, out)
 		require.Equal(t, outputs[0], out)
 	})
@@ -75,7 +79,7 @@ func TestDocumentedProgram(t *testing.T) {
 		require.Contains(t, out, strings.TrimSuffix(outputs[1], "...\n"))
 	})
 	t.Run("the certificate is from another CA", func(t *testing.T) {
-		out, err := run(t, kafkatest.NewAuthority(t, "other"), token, address, "orders")
+		out, err := run(t, kafkatest.NewAuthority(t, "other"), readerToken, address, "orders")
 		require.Error(t, err, out)
 		require.Contains(t, out, "certificate signed by unknown authority")
 	})
@@ -83,7 +87,7 @@ func TestDocumentedProgram(t *testing.T) {
 		silent, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
 		defer silent.Close()
-		out, err := run(t, ca, token, silent.Addr().String(), "orders")
+		out, err := run(t, ca, readerToken, silent.Addr().String(), "orders")
 		require.Error(t, err, out)
 		require.Contains(t, out, "code = DeadlineExceeded")
 	})
@@ -108,7 +112,7 @@ func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
 		"COORDSVC_TLS_ENABLED=true",
 		"COORDSVC_TLS_CERT_FILE=" + writeFile(t, "tls.crt", own.CertPEM),
 		"COORDSVC_TLS_KEY_FILE=" + writeFile(t, "tls.key", own.KeyPEM),
-		"COORDSVC_AUTH_TOKEN_FILE=" + writeFile(t, "tokens", []byte("reader:"+token)),
+		"COORDSVC_AUTH_TOKEN_FILE=" + writeFile(t, "tokens", []byte("reader:"+readerToken)),
 	}})
 	require.NoError(t, err)
 	service, err := app.Open(loaded, app.Build{}, slog.New(slog.DiscardHandler))
