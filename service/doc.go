@@ -10,24 +10,24 @@
 // to [Clusters], and register that with your server.
 package service
 
-// The files rpc_*.go implement the RPCs, and reasons.go has the contract of their errors. The other files are the
-// Finder, which imports neither gRPC nor protobuf. A key takes this path from Find to its result:
+// The files rpc_*.go implement the RPCs, and reasons.go has the contract of their errors. To follow a lookup, start with
+// rpc_lookup.go. The files finder*.go are the Finder, which imports neither gRPC nor protobuf. A key takes this path
+// from Find to its result:
 //
-//  1. Find makes a lookup for each key. If two calls want the same key at the same time, the
-//     second joins the lookup of the first, unless that was already sent (pending.go).
-//  2. The first pending key starts a batch. If the Finder is busy, the batch waits up to
-//     0.5 ms for more keys.
-//  3. The batch waits for a connection, and only then takes keys. From here on no call can
-//     join them, so no result is older than its call (batch.go).
-//  4. The broker answers, and each row of the response is matched to its key (response.go).
-//  5. Find returns when all of its keys have a final result, or at its deadline. retry.go has
-//     the table of what is final.
-//  6. Every other key becomes pending again, and avoids the brokers that it has tried.
-//  7. If a broker is slow, the keys also go to another broker: after at most 1 s if it is silent,
-//     and otherwise after half of the call's time. The first final result counts (hedge.go).
-//  8. Keys whose requests were lost twice in a row are looked up separately, to find the key
-//     that breaks them (isolate.go).
+//  1. Find makes a lookup for each key. If two calls want the same key at the same time, the second call joins the
+//     lookup of the first, unless that lookup was already sent (finder_pending.go).
+//  2. The first pending key starts a batch. If the Finder is busy, the batch waits up to 0.5 ms for more keys.
+//  3. The batch waits for a connection, and only then takes keys. From here on no call can join them, so no result is
+//     older than its call (finder_batch.go).
+//  4. The broker answers, and each row of the response is matched to its key (finder_response.go).
+//  5. The batch delivers the final results (finder_batch_finish.go). Every other key becomes pending again, and avoids
+//     the brokers that it has tried. finder_retry.go has the table of which errors are final.
+//  6. Find returns when all of its keys have a final result, or at its deadline (finder_deadline.go).
 //
-// A call with 200 or more groups or transactional ids takes this path with a few keys of each
-// partition. If the brokers have no authorizer, the other keys get the result of their
-// partition (by_partition.go).
+// Three situations take a detour:
+//
+//   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
+//   - If requests keep getting lost, their keys are sent in smaller and smaller batches, to find the key that breaks
+//     them (finder_isolate.go).
+//   - A call with 200 or more groups or transactional ids first sends a few keys of each partition. If the brokers have
+//     no authorizer, the other keys get the result of their partition (finder_by_partition.go).

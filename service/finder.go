@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"strconv"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,46 +14,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// FinderConfig has the limits of a Finder. A zero field takes its default.
-type FinderConfig struct {
-	// ChunkKeys is the maximum number of keys per request, from FindCoordinator v4 on.
-	// Default 500. With more, a key costs a broker no less, and others wait longer.
-	ChunkKeys int
-	// PipelineWindow is the maximum number of requests in flight on one connection to a
-	// broker that takes one key per request (v0 to v3). Default 32.
-	PipelineWindow int
-	// RequestTimeout is how long one exchange with a broker may take. Default 10s.
-	RequestTimeout time.Duration
-	// MaxWaitingKeys is the maximum number of keys that all calls together wait for. Find
-	// refuses a call that would exceed it. Default 1,000,000.
-	MaxWaitingKeys int
-	// Observer and Tracer get what the Finder does, for metrics and spans. Default: none.
-	Observer Observer
-	Tracer   Tracer
-	// Logger gets defects, and at debug level each batch and retry, but never a key. Default: none.
-	Logger *slog.Logger
-}
-
-func (c FinderConfig) withDefaults() FinderConfig {
-	if c.ChunkKeys <= 0 {
-		c.ChunkKeys = 500
-	}
-	if c.PipelineWindow <= 0 {
-		c.PipelineWindow = 32
-	}
-	if c.RequestTimeout <= 0 {
-		c.RequestTimeout = 10 * time.Second
-	}
-	if c.MaxWaitingKeys <= 0 {
-		c.MaxWaitingKeys = 1_000_000
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	return c
-}
-
-// Errors that fail a whole call before it looks up any key.
+// These errors fail a whole call before it looks up any key.
 var (
 	// ErrTooManyWaiting means that the call would exceed FinderConfig.MaxWaitingKeys.
 	ErrTooManyWaiting = errors.New("too many keys are waiting for the brokers")
@@ -63,31 +22,36 @@ var (
 	ErrFinderClosed = errors.New("the finder is closed")
 )
 
-// A Finder asks Kafka which brokers coordinate keys. It keeps no results. Concurrent calls
-// share requests instead; see the package comment.
+// A Finder asks Kafka which brokers coordinate keys. It is safe for concurrent use.
+//
+// A Finder has no cache, so every result comes from a request that was sent after the call began. It keeps the load on
+// the brokers low in another way: the keys of concurrent calls travel together, in batches.
 type Finder struct {
 	cluster *pool.Cluster
 	cfg     FinderConfig
-	verbose bool         // the Logger takes debug lines
-	waiting atomic.Int64 // keys that calls wait for
+	verbose bool // the Logger is at debug level
 
-	// stop cancels what waits or is in flight; work counts the goroutines.
+	// pending has the keys of each type that no batch has taken yet. The map itself never changes.
+	pending map[kafkawire.KeyType]*pending
+	// byPartition answers a call with many keys from a sample of them.
+	byPartition *byPartition
+	// waiting is the number of keys that all calls together are waiting for.
+	waiting atomic.Int64
+
+	// A batch serves many calls, so it runs under stop instead of a caller's context. Close cancels stop, and waits for
+	// the goroutines in work.
 	stop   context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup
 
-	pending     map[kafkawire.KeyType]*pending
-	byPartition *byPartition
-
-	// mu guards everything else in this package that batches and calls share. It is held
-	// for moments only.
+	// mu guards the fields below, and everything else that calls and batches share. Nobody holds it during I/O.
 	mu         sync.Mutex
 	closed     bool
-	answeredAt time.Time // the last response to a lookup
+	answeredAt time.Time // when a broker last responded to a lookup
 }
 
-// NewFinder returns a Finder for the cluster, which remains the caller's: close the
-// Finder first, the cluster afterwards.
+// NewFinder returns a Finder that uses the cluster's connections. The caller still owns the cluster, and closes it after
+// the Finder.
 func NewFinder(cluster *pool.Cluster, cfg FinderConfig) *Finder {
 	f := &Finder{cluster: cluster, cfg: cfg.withDefaults()}
 	f.verbose = f.cfg.Logger.Enabled(context.Background(), slog.LevelDebug)
@@ -101,32 +65,32 @@ func NewFinder(cluster *pool.Cluster, cfg FinderConfig) *Finder {
 	return f
 }
 
-// Find looks up the keys and returns one result for each, in their order, duplicates
-// included. It waits until every key has a final result, or until ctx is canceled or
-// reaches its deadline. After the deadline, a key without a final result reports its last
-// error, or DEADLINE_EXCEEDED.
+// Find looks up the keys, and returns one result for each of them, in the same order and including duplicates.
 //
-// The error is ErrTooManyWaiting, ErrFinderClosed, context.Canceled, or says which key or
-// key type no request can carry; errors.Is finds kafkawire.ErrKeyTooLong and
-// kafkawire.ErrKeyType. All other errors are in the results.
+// Find retries a retriable error until ctx reaches its deadline. A key that has no final result by then gets its last
+// error, or DEADLINE_EXCEEDED if it had none. So a deadline never costs the caller the keys that were found in time.
+//
+// The returned error concerns the whole call. It is [ErrTooManyWaiting], [ErrFinderClosed] or [context.Canceled], or it
+// wraps [kafkawire.ErrKeyType] or [kafkawire.ErrKeyTooLong]. All other errors are in the results.
 func (f *Finder) Find(ctx context.Context, t kafkawire.KeyType, keys []string) ([]Result, error) {
 	p := f.pending[t]
 	if p == nil {
 		return nil, fmt.Errorf("%w: %v", kafkawire.ErrKeyType, t)
 	}
-	for i, key := range keys {
-		if len(key) > kafkawire.MaxKeyLength {
-			return nil, fmt.Errorf("key %d: %w: %d bytes, at most %d", i, kafkawire.ErrKeyTooLong, len(key), kafkawire.MaxKeyLength)
-		}
+	if err := checkLengths(keys); err != nil {
+		return nil, err
 	}
 	if len(keys) == 0 {
 		return nil, nil
 	}
+
+	waiting := f.waiting.Add(int64(len(keys)))
 	defer f.waiting.Add(-int64(len(keys)))
-	if f.waiting.Add(int64(len(keys))) > int64(f.cfg.MaxWaitingKeys) {
+	if waiting > int64(f.cfg.MaxWaitingKeys) {
 		return nil, ErrTooManyWaiting
 	}
-	results, err := f.byPartition.find(ctx, p, keys)
+
+	results, err := f.byPartition.find(ctx, p, keys) // calls findEach for the keys that must be sent
 	if err != nil {
 		return nil, err
 	}
@@ -134,13 +98,13 @@ func (f *Finder) Find(ctx context.Context, t kafkawire.KeyType, keys []string) (
 	return results, nil
 }
 
-// findEach sends every key of the call, and waits for the results.
+// findEach hands every key of the call to the batches, and waits for the results.
 func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, error) {
 	c.traced = f.traced(ctx)
 	if !f.begin(p, c) {
 		return nil, ErrFinderClosed
 	}
-	if c.wait(ctx) {
+	if complete := c.wait(ctx); complete {
 		return c.results, nil
 	}
 	results := f.leave(p, c)
@@ -150,6 +114,7 @@ func (f *Finder) findEach(ctx context.Context, p *pending, c *call) ([]Result, e
 	return results, nil
 }
 
+// begin adds the keys of a call to the pending keys. It returns false if the Finder is closed.
 func (f *Finder) begin(p *pending, c *call) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -160,100 +125,23 @@ func (f *Finder) begin(p *pending, c *call) bool {
 	return true
 }
 
-// leave ends a call before all of its results are final, and returns them as they are.
+// leave ends a call that can't wait any longer, and returns the results that it has so far. Its unsent keys are
+// dropped, unless another call is waiting for them too.
 func (f *Finder) leave(p *pending, c *call) []Result {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	results := c.results
-	if c.missing == 0 { // the last one came meanwhile
-		return results
+	if c.missing == 0 { // the last result arrived while the call was waiting for the lock
+		return c.results
 	}
-	c.left, c.results, c.traced = true, nil, nil // lookups may keep the call for a while
+	results := c.detach()
 	p.fresh.leave(results)
 	p.suspects.leave(results)
-	found := len(results) - c.missing
-	var late *LookupError
-	for i := range results {
-		r := &results[i]
-		// If brokers answered other keys of this call, OVERLOADED only means that its own keys used all connections.
-		if r.Err == nil && !r.final || r.Err != nil && r.Err.Reason == ReasonOverloaded && found > 0 {
-			if late == nil {
-				late = timeoutFailure(f.cluster.NameQuota(context.DeadlineExceeded, pool.Want{}), p.whyLate(found, len(results)))
-			}
-			r.Err = late
-		}
-	}
+	p.markLate(results, len(results)-c.missing)
 	return results
 }
 
-// whyLate says why a call's deadline came before all of its results. Finder.mu is held.
-func (p *pending) whyLate(found, keys int) string {
-	if found == 0 {
-		return p.f.describeBrokers()
-	}
-	text := fmt.Sprintf("%d of the %d keys were answered by then", found, keys)
-	if p.single {
-		text += "; the broker accepts only one key per request, because it doesn't support FindCoordinator v4"
-	}
-	return text
-}
-
-// wait waits for d, until done is closed, or until the Finder is.
-func (f *Finder) wait(d time.Duration, done <-chan struct{}) {
-	if d <= 0 {
-		return
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-done:
-	case <-f.stop.Done():
-	}
-}
-
-// A timeLimit is a context that has a deadline but does not end there, so it needs no
-// timer of its own. Find and connections watch the deadline themselves.
-type timeLimit struct {
-	context.Context
-	ends time.Time
-}
-
-// Deadline implements [context.Context].
-func (l timeLimit) Deadline() (time.Time, bool) { return l.ends, true }
-
-// brokersNamed is the maximum number of brokers that an error names.
-const brokersNamed = 3
-
-// errorStays is how long the last error of a connected broker may explain its silence.
-const errorStays = 30 * time.Second
-
-// describeBrokers returns the state of the brokers, for a call that got no response: which
-// cannot be reached and why, and which are connected but silent.
-func (f *Finder) describeBrokers() string {
-	brokers := f.cluster.Brokers()
-	var said []string
-	for i := range brokers[:min(len(brokers), brokersNamed)] {
-		b := &brokers[i]
-		addr := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
-		switch {
-		case b.Reachable, b.Open > 0 && (b.LastError == nil || b.Recovered || time.Since(b.LastError.Time) > errorStays):
-			// It may be suspect, for nothing but its silence.
-			said = append(said, addr+" is connected and has not answered")
-		case b.LastError != nil:
-			said = append(said, b.LastError.Message)
-		default:
-			said = append(said, "coordsvc is still connecting to "+addr)
-		}
-	}
-	if more := len(brokers) - len(said); more > 0 {
-		said = append(said, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(said, "; ")
-}
-
-// Close refuses new calls, ends those that wait with SHUTTING_DOWN, and waits until no
-// batch is in flight, or until ctx ends. Then it returns the error of ctx.
+// Close refuses new calls, and fails the keys of waiting calls with SHUTTING_DOWN. It then waits until no batch is in
+// flight. If ctx ends before that, Close returns the error of ctx.
 func (f *Finder) Close(ctx context.Context) error {
 	f.shut()
 	done := make(chan struct{})
@@ -269,14 +157,29 @@ func (f *Finder) Close(ctx context.Context) error {
 	}
 }
 
+// shut cancels the batches, and fails the keys that no batch has taken yet.
 func (f *Finder) shut() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.closed = true
 	f.cancel()
 	for _, p := range f.pending {
-		for _, l := range append(p.fresh.takeAll(), p.suspects.takeAll()...) {
+		for _, l := range slices.Concat(p.fresh.takeAll(), p.suspects.takeAll()) {
 			l.deliver(Result{Err: failure(ReasonShuttingDown, "")})
 		}
+	}
+}
+
+// sleep waits for d. It returns early if wake or the Finder is closed. wake may be nil.
+func (f *Finder) sleep(d time.Duration, wake <-chan struct{}) {
+	if d <= 0 {
+		return
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-wake:
+	case <-f.stop.Done():
 	}
 }

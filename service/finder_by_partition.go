@@ -50,13 +50,15 @@ const (
 	sampleTimeout = time.Second
 	// viewStays is how long we use the partitions that we have read, and pauseSampling how long we
 	// send every key after a sample was of no use.
-	viewStays, pauseSampling = time.Minute, 10 * time.Second
+	viewStays     = time.Minute
+	pauseSampling = 10 * time.Second
 )
 
 func newByPartition(f *Finder) *byPartition {
 	return &byPartition{
-		f: f, inspector: inspect.New(f.cluster),
-		topics: map[kafkawire.KeyType]*topicView{kafkawire.KeyTypeGroup: {}, kafkawire.KeyTypeTransaction: {}},
+		f:         f,
+		inspector: inspect.New(f.cluster),
+		topics:    map[kafkawire.KeyType]*topicView{kafkawire.KeyTypeGroup: {}, kafkawire.KeyTypeTransaction: {}},
 	}
 }
 
@@ -66,7 +68,8 @@ func (b *byPartition) find(ctx context.Context, p *pending, keys []string) ([]Re
 	if s == nil {
 		return b.f.findEach(ctx, p, newCall(ctx, keys))
 	}
-	early := newCall(timeLimit{ctx, time.Now().Add(part(ctx, sampleTimeout))}, pick(keys, s.chosen))
+	sampleDeadline := time.Now().Add(timeForSample(ctx))
+	early := newCall(timeLimit{ctx, sampleDeadline}, pick(keys, s.chosen))
 	early.sample = true
 	sampled, err := b.f.findEach(ctx, p, early)
 	if err != nil {
@@ -102,9 +105,9 @@ func (b *byPartition) sample(ctx context.Context, t kafkawire.KeyType, keys []st
 	return newSample(t, keys, topic)
 }
 
-// view returns the partitions behind the keys, or nil. Concurrent calls share one request.
+// view returns the partitions of the internal topic, or nil. Concurrent calls share one request.
 func (b *byPartition) view(ctx context.Context, t kafkawire.KeyType) []partitions.Partition {
-	ctx, cancel := context.WithTimeout(ctx, part(ctx, sampleTimeout))
+	ctx, cancel := context.WithTimeout(ctx, timeForSample(ctx))
 	defer cancel()
 	topic := b.topics[t]
 	b.f.mu.Lock()
@@ -142,7 +145,8 @@ func (b *byPartition) read(t kafkawire.KeyType, topic *topicView) {
 	b.f.mu.Lock()
 	defer b.f.mu.Unlock()
 	if err == nil {
-		topic.partitions, topic.expires = read, time.Now().Add(viewStays)
+		topic.partitions = read
+		topic.expires = time.Now().Add(viewStays)
 	}
 	close(topic.reading)
 	topic.reading = nil
@@ -155,9 +159,10 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 	shared := make([]*Result, len(s.topic)) // by partition
 	var unshared []int32                    // partitions whose results count for their own keys only
 	var confirmed []int
-	moved, authorized := false, false
+	var moved, authorized bool
 	for i, at := range s.chosen {
-		r, partition := &sampled[i], s.partitions[at]
+		r := &sampled[i]
+		partition := s.partitions[at]
 		if r.final {
 			own[r.Key] = r
 		}
@@ -172,7 +177,8 @@ func (b *byPartition) spread(t kafkawire.KeyType, keys []string, s *sample, samp
 		}
 		shared[partition] = r
 		if !r.forPartition {
-			authorized, unshared = true, append(unshared, partition)
+			authorized = true
+			unshared = append(unshared, partition)
 		}
 	}
 	for _, partition := range unshared {
@@ -222,20 +228,21 @@ func (b *byPartition) paused(t kafkawire.KeyType) bool {
 	return time.Now().Before(b.topics[t].pausedUntil)
 }
 
-// pause has every key sent for a while.
+// pause turns sampling off for a while, so that every key is sent.
 func (b *byPartition) pause(t kafkawire.KeyType, why string, args ...any) {
 	b.f.cfg.Logger.Debug("looking up every key of large calls individually: "+why, append(args, "key_type", t.String(), "for", pauseSampling)...)
 	b.f.mu.Lock()
 	defer b.f.mu.Unlock()
-	b.topics[t].pausedUntil, b.topics[t].expires = time.Now().Add(pauseSampling), time.Time{}
+	b.topics[t].pausedUntil = time.Now().Add(pauseSampling)
+	b.topics[t].expires = time.Time{}
 }
 
-// part returns up to a quarter of the time that is left before the deadline of ctx.
-func part(ctx context.Context, most time.Duration) time.Duration {
+// timeForSample returns sampleTimeout, but no more than a quarter of the time that the call has left.
+func timeForSample(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
-		return min(most, time.Until(deadline)/4)
+		return min(sampleTimeout, time.Until(deadline)/4)
 	}
-	return most
+	return sampleTimeout
 }
 
 func pick(keys []string, indexes []int) []string {

@@ -10,8 +10,8 @@ import (
 
 const shareKeyHint = ", for example orders:nT3i4OXyR0mr0my1RZx9pQ:0; to look up a share group, use key type GROUP"
 
-// CheckKey returns why the key cannot be asked for as type t, or nil. What passes
-// can be encoded in every FindCoordinator version that carries the type.
+// CheckKey returns an error if Kafka can't accept the key as a key of type t. A key that passes can be encoded in every
+// FindCoordinator version that supports the type.
 func CheckKey(t kafkawire.KeyType, key string) error {
 	if len(key) > kafkawire.MaxKeyLength {
 		return fmt.Errorf("key %s is too long; Kafka accepts at most %d bytes", partitions.QuoteKey(key), kafkawire.MaxKeyLength)
@@ -22,6 +22,17 @@ func CheckKey(t kafkawire.KeyType, key string) error {
 	if t == kafkawire.KeyTypeShare {
 		if _, err := kafkawire.ParseSharePartition(key); err != nil {
 			return fmt.Errorf("%w%s", err, shareKeyHint)
+		}
+	}
+	return nil
+}
+
+// checkLengths returns an error for the first key that doesn't fit into a request. Such a key would fail the keys of
+// other calls in its batch.
+func checkLengths(keys []string) error {
+	for i, key := range keys {
+		if len(key) > kafkawire.MaxKeyLength {
+			return fmt.Errorf("key %d: %w: %d bytes, at most %d", i, kafkawire.ErrKeyTooLong, len(key), kafkawire.MaxKeyLength)
 		}
 	}
 	return nil

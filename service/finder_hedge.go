@@ -2,30 +2,30 @@ package service
 
 import "time"
 
-// A broker that is slow to respond may be paused, or cut off, so another must be asked in
-// time. Or all brokers are slow, so its response must not be thrown away. So the Finder
-// hedges: it sends the keys to another broker too, or to the same one if there is no other, and
-// the first final result of each counts. It does so once per batch:
+// A broker that is slow to respond may be frozen, so the Finder must ask another broker in time. But all brokers may be
+// just as slow, so the Finder must not give up on the first one either. It therefore hedges: it also sends the keys to
+// another broker, or to the same broker if there is no other, and the first final result of each key counts.
 //
-//   - after half of the shortest timeout among the waiting calls, but at least 0.25 s and at
-//     most 1 s, if there is another broker and this one has been silent on all connections
-//   - after half of the longest timeout, but at least 1 s, in any case
+// A batch is hedged once, at the earlier of two times:
 //
-// The first request stays in flight until the longest timeout ends, but no longer than
-// RequestTimeout.
+//   - If there is another broker, and this one has been silent on all connections: after half of the shortest timeout
+//     among the waiting calls, but after at least 0.25 s and at most 1 s.
+//   - In any case: after half of the longest timeout, but after at least 1 s.
 //
-// For example, a call has 5 s. If its broker is silent, the keys go to another one after 1 s, and
-// if it only takes long, after 2.5 s. At 5 s, a key without a final result gets its last error,
-// or DEADLINE_EXCEEDED.
+// The first request stays in flight until the longest timeout ends, but no longer than RequestTimeout.
+//
+// Take a call with a timeout of 5 s. Its keys go to another broker after 1 s if their broker is silent, and after 2.5 s
+// if it is only slow. At 5 s, a key without a final result gets its last error, or DEADLINE_EXCEEDED.
 
 const (
-	minHedge, maxHedge = 250 * time.Millisecond, time.Second
-	// minExchange is the least that a broker gets to respond in. A call may have less time,
-	// but then the connection can still be used again.
+	minHedge = 250 * time.Millisecond
+	maxHedge = time.Second
+	// minExchange is the time that a broker always gets to respond. Even if the calls have left by then, waiting for the
+	// response lets the pool keep the connection.
 	minExchange = time.Second
 )
 
-// times are those of a batch.
+// times is the schedule of a batch.
 type times struct {
 	began         time.Time
 	hedgeIfSilent time.Time
@@ -33,22 +33,13 @@ type times struct {
 	deadline      time.Time
 }
 
-// timesFor returns the times of a batch that begins now. Finder.mu is held.
+// timesFor returns the schedule of a batch that begins now. The caller holds Finder.mu.
 func (p *pending) timesFor(lookups []*lookup) times {
 	now := time.Now()
 	limit := p.f.cfg.RequestTimeout
-	shortest, longest := limit, time.Duration(0)
-	for _, l := range lookups {
-		for _, s := range l.slots {
-			timeout := limit
-			if d := s.call.deadline; !d.IsZero() {
-				timeout = d.Sub(now)
-			}
-			shortest, longest = min(shortest, timeout), max(longest, timeout)
-		}
-	}
-	within := func(d time.Duration) time.Time { return now.Add(min(limit, max(minExchange, d))) }
-	t := times{began: now, hedge: within(longest / 2), deadline: within(longest)}
+	shortest, longest := timeLeft(lookups, now, limit)
+	after := func(d time.Duration) time.Time { return now.Add(min(limit, max(minExchange, d))) }
+	t := times{began: now, hedge: after(longest / 2), deadline: after(longest)}
 	t.hedgeIfSilent = t.hedge
 	if p.f.cluster.Known() > 1 {
 		t.hedgeIfSilent = now.Add(min(maxHedge, max(minHedge, shortest/2)))
@@ -56,46 +47,64 @@ func (p *pending) timesFor(lookups []*lookup) times {
 	return t
 }
 
-// armHedge has the batch hedged if it takes long. Finder.mu is held.
+// timeLeft returns the least and the most time that any of the waiting calls has left. A call without a deadline counts
+// as having limit left.
+func timeLeft(lookups []*lookup, now time.Time, limit time.Duration) (shortest, longest time.Duration) {
+	shortest = limit
+	for _, l := range lookups {
+		for _, s := range l.slots {
+			left := limit
+			if deadline := s.call.deadline; !deadline.IsZero() {
+				left = deadline.Sub(now)
+			}
+			shortest = min(shortest, left)
+			longest = max(longest, left)
+		}
+	}
+	return shortest, longest
+}
+
+// armHedge starts the timer that hedges the batch. The caller holds Finder.mu.
 func (b *batch) armHedge() {
 	if b.lease != nil && len(b.lookups) > 0 {
-		b.hedge = time.AfterFunc(time.Until(b.times.hedgeIfSilent), b.sendElsewhere)
+		b.hedge = time.AfterFunc(time.Until(b.times.hedgeIfSilent), b.hedgeIfDue)
 	}
 }
 
-// sendElsewhere hedges the batch. Calls that join the new lookups wait for these alone,
-// since the first request was sent before they came.
-func (b *batch) sendElsewhere() {
-	p, f := b.p, b.p.f
+// hedgeIfDue runs when the timer fires. A broker that is answering other requests gets until the later time.
+func (b *batch) hedgeIfDue() {
+	f := b.p.f
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	now := time.Now()
 	if b.over || f.closed {
 		return
 	}
-	if now.Before(b.times.hedge) && b.lease.SilentFor() < now.Sub(b.times.began)/2 {
-		b.hedge.Reset(b.times.hedge.Sub(now)) // it answers others
+	now := time.Now()
+	answersOthers := b.lease.SilentFor() < now.Sub(b.times.began)/2
+	if answersOthers && now.Before(b.times.hedge) {
+		b.hedge.Reset(b.times.hedge.Sub(now))
 		return
 	}
 	b.hedged = true
-	p.hedged++
-	brokers, retries := f.cluster.Known(), 0
-	silent := b.lookups[b.delivered:]
-	for i, l := range silent {
-		if !b.single {
-			l.lose(len(silent), now)
-		} else if i == 0 {
-			l.lose(1, now)
-		}
-	}
+	b.p.hedged++
+	b.loseRequest(b.lookups[b.delivered:], now)
+	b.sendElsewhere()
+}
+
+// sendElsewhere queues the unanswered keys for another broker. A call that joins them later waits only for that broker,
+// because the first request is older than the call. The caller holds Finder.mu.
+func (b *batch) sendElsewhere() {
+	p := b.p
+	brokers := p.f.cluster.Known()
+	retried := 0
 	for _, l := range b.lookups {
 		if l.wanted() {
 			p.addAgain(l.again(b.lease.Addr(), brokers))
-			retries++
+			retried++
 		}
 	}
-	if retries > 0 {
-		f.retried(p.keyType, retries)
+	if retried > 0 {
+		p.f.retried(p.keyType, retried)
 	}
 	p.dispatch()
 }

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A broker or a proxy may be unable to stand a key: it closes the connection, sends
-// nonsense, or falls silent. Then the request is lost for all of its keys. This file is
-// how the Finder isolates such a key, so that the others get their results.
+// A broker or a proxy may choke on one key, and then close the connection, send nonsense,
+// or fall silent. The request is then lost for all of its keys. The Finder isolates such a
+// key, so that the other keys get their results.
 //
 // A key whose requests were lost twice in a row is a suspect. One loss is not enough,
 // because every restart of a broker closes connections. Suspects are looked up apart
@@ -29,14 +29,14 @@ const (
 	freeFailures = 3
 )
 
-// suspicion is what a lookup knows of lost requests.
+// suspicion is a lookup's history of lost requests.
 type suspicion struct {
 	lost   int       // requests in a row
 	since  time.Time // the first of them
 	atMost int       // keys in its next batch; 0 is any number
 }
 
-// lose notes that a request with so many keys was lost.
+// lose counts a lost request, which had this number of keys.
 func (s *suspicion) lose(keys int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
@@ -78,7 +78,7 @@ func (s *isolation) pause() time.Duration {
 	return backoff(min(s.failures-freeFailures, 2))
 }
 
-// isolate prepares a batch of suspects. Finder.mu is held.
+// isolate prepares a batch of suspects. The caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
@@ -87,9 +87,29 @@ func (p *pending) isolate(b *batch) {
 	}
 }
 
-// clearSuspect is for a key that a broker has answered after its batch was hedged. The hedge counted the request as
+// release merges a suspect that is back from its batch with the calls that it has held back. The caller holds Finder.mu.
+func (p *pending) release(l *lookup) {
+	if !l.held {
+		return
+	}
+	l.held = false
+	if heldBack := p.suspects.keys[l.key]; heldBack != nil && !heldBack.queued {
+		l.join(heldBack.slots...)
+		p.suspects.remove(heldBack)
+	}
+}
+
+// stopHolding lets the calls that a suspect has held back go ahead without it. The caller holds Finder.mu.
+func (p *pending) stopHolding(l *lookup) {
+	if l.held {
+		l.held = false
+		p.addAgain(&lookup{key: l.key, long: l.long, held: true})
+	}
+}
+
+// clearSuspect clears a key that a broker has answered after its batch was hedged. The hedge counted the request as
 // lost, so the key may be a suspect by now, and new calls for it would wait for other suspects and get their short
-// timeout. Finder.mu is held.
+// timeout. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -102,7 +122,7 @@ func (p *pending) clearSuspect(key string) {
 	p.dispatch()
 }
 
-// judge notes which requests of a batch were lost, and with which keys. Finder.mu is held.
+// judge updates the suspicion against each key of a finished batch. The caller holds Finder.mu.
 func (b *batch) judge() {
 	if b.lease == nil {
 		return
@@ -114,41 +134,60 @@ func (b *batch) judge() {
 			l.suspicion = suspicion{}
 		}
 	}
-	var e *LookupError
+	var loss *LookupError
 	if b.answered < len(b.results) && breaksRequests(b.results[b.answered].Err) {
-		e = b.results[b.answered].Err
-		lost := b.lookups[b.answered:]
-		if b.single { // the broker reads one request after the other
-			lost = lost[:1]
-		}
-		for _, l := range lost {
-			l.lose(len(lost), now)
-		}
-		if l := lost[0]; len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since) {
-			blamed := *e
-			blamed.Detail += "; this happens only for this key, and other keys work"
-			b.results[b.answered].Err = &blamed
-		}
+		loss = b.results[b.answered].Err
+		b.blame(b.loseRequest(b.lookups[b.answered:], now))
 	}
-	s := &b.p.isolation
-	if b.hedged && (e == nil || e.Reason != ReasonDeadlineExceeded) {
-		s.lateAt = now
-		s.lateTook = now.Sub(b.times.began)
+	b.p.isolation.adapt(b, loss, now)
+}
+
+// loseRequest counts a lost request against its keys, and returns them. If each key had its own request, only the first
+// one counts, because the broker never got to the others.
+func (b *batch) loseRequest(unanswered []*lookup, now time.Time) []*lookup {
+	if b.single {
+		unanswered = unanswered[:min(1, len(unanswered))]
 	}
-	if b.from != &b.p.suspects || len(b.lookups) == 0 {
-		return
+	for _, l := range unanswered {
+		l.lose(len(unanswered), now)
 	}
-	switch {
-	case e == nil || b.answered > 0:
-		s.failures, s.timeout = 0, timeoutAfter(now.Sub(b.times.began))
-	case e.Reason == ReasonDeadlineExceeded:
-		s.failures, s.timeout = s.failures+1, min(maxSilence, 2*s.timeout)
-	default:
-		s.failures++
+	return unanswered
+}
+
+// blame says in the error of a suspect that it fails on its own, while the brokers answer other keys.
+func (b *batch) blame(lost []*lookup) {
+	l := lost[0]
+	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
+	if isolated {
+		blamed := *b.results[b.answered].Err // other keys share the error
+		blamed.Detail += "; this happens only for this key, and other keys work"
+		b.results[b.answered].Err = &blamed
 	}
 }
 
-// breaksRequests recognizes what a broker does that cannot stand a request.
+// adapt sets the pace of the next batch of suspects. loss is the error with which b has lost a request, or nil.
+func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
+	took := now.Sub(b.times.began)
+	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded
+	if b.hedged && !timedOut {
+		s.lateAt = now
+		s.lateTook = took
+	}
+	if !b.hasSuspects() || len(b.lookups) == 0 {
+		return
+	}
+	if loss == nil || b.answered > 0 {
+		s.failures = 0
+		s.timeout = timeoutAfter(took)
+		return
+	}
+	s.failures++
+	if timedOut {
+		s.timeout = min(maxSilence, 2*s.timeout)
+	}
+}
+
+// breaksRequests reports whether the error could come from a broker that chokes on a key.
 func breaksRequests(e *LookupError) bool {
 	switch e.Reason {
 	case ReasonBrokerUnreachable, ReasonInvalidAnswer, ReasonNotAKafkaBroker, ReasonDeadlineExceeded:

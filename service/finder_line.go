@@ -2,40 +2,49 @@ package service
 
 import "slices"
 
-// A line has the lookups of one key type that wait for a batch. Short and long calls
-// take turns, so that one key does not wait for 10,000 keys of another call. All fields
-// are guarded by Finder.mu.
+// A line has the lookups of one key type that are waiting for a batch. Short and long calls have a queue each, and the
+// queues take turns, so that a single key never waits behind 10,000 keys of another call. Finder.mu guards all fields.
 type line struct {
-	keys map[string]*lookup // that calls can join
-	// calls has the queued lookups of short calls, then those of long ones. A lookup that
-	// has left the line may still stand there: then its queued is false.
-	calls  [2][]*lookup
-	turn   int
-	queued int
+	keys map[string]*lookup // the lookups that a new call can join
+	// queues has the lookups in the order of their arrival. Removing one from the middle would be slow, so it stays
+	// there until the queue reaches it. See waitsIn.
+	queues [2][]*lookup
+	turn   int // the queue that the next batch takes its keys from
+	queued int // the number of lookups that are waiting in both queues
 }
 
-// longCall is the number of keys above which a call is long.
-const longCall = 100
+const (
+	shortQueue = 0
+	longQueue  = 1
+	// longCall is the number of keys above which a call is long.
+	longCall = 100
+)
+
+func otherQueue(queue int) int { return 1 - queue }
+
+// queue returns the queue that the lookup belongs in.
+func (l *lookup) queue() int {
+	if l.long {
+		return longQueue
+	}
+	return shortQueue
+}
+
+// waitsIn reports whether an entry of a queue still counts. It doesn't if the lookup was removed, or has advanced.
+func (l *lookup) waitsIn(queue int) bool { return l.queued && l.queue() == queue }
 
 func (n *line) enqueue(l *lookup) {
 	n.keys[l.key] = l
 	l.queued = true
 	n.queued++
-	n.calls[l.turn()] = append(n.calls[l.turn()], l)
+	n.queues[l.queue()] = append(n.queues[l.queue()], l)
 }
 
-func (l *lookup) turn() int {
-	if l.long {
-		return 1
-	}
-	return 0
-}
-
-// advance moves a lookup to the short calls.
+// advance moves a lookup to the short queue, because a short call has joined it.
 func (n *line) advance(l *lookup) {
 	l.long = false
-	if l.queued { // its old place is skipped
-		n.calls[0] = append(n.calls[0], l)
+	if l.queued {
+		n.queues[shortQueue] = append(n.queues[shortQueue], l)
 	}
 }
 
@@ -48,72 +57,83 @@ func (n *line) remove(l *lookup) {
 		n.queued--
 	}
 	if n.queued == 0 {
-		n.calls = [2][]*lookup{} // what stands there has left
+		n.queues = [2][]*lookup{} // frees the entries that no longer count
 	}
 }
 
-// leave removes the lookups that only this call has waited for.
+// leave takes the results of a call that has left, and removes the lookups that no other call is waiting for.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
 			continue
 		}
-		if l := n.keys[results[i].Key]; l != nil && l.leave() && l.queued {
+		l := n.keys[results[i].Key]
+		if l == nil {
+			continue
+		}
+		if last := l.leave(); last && l.queued {
 			n.remove(l)
 		}
 	}
 }
 
-// first is the lookup that the next batch begins with, or nil.
+// first returns the lookup that the next batch begins with, or nil. An empty queue loses its turn.
 func (n *line) first() *lookup {
-	for range n.calls {
-		calls := n.calls[n.turn]
-		for i, l := range calls {
-			if l.queued && l.turn() == n.turn {
-				n.calls[n.turn] = calls[i:]
+	for range n.queues {
+		queue := n.queues[n.turn]
+		for i, l := range queue {
+			if l.waitsIn(n.turn) {
+				n.queues[n.turn] = queue[i:]
 				return l
 			}
 		}
-		n.calls[n.turn] = nil
-		n.turn = 1 - n.turn
+		n.queues[n.turn] = nil
+		n.turn = otherQueue(n.turn)
 	}
 	return nil
 }
 
-// take removes up to so many lookups from the calls whose turn it is, and returns them. It
-// leaves those that avoid the broker, and stops after maxBatchBytes bytes of keys.
-func (n *line) take(most int, broker string) []*lookup {
+// take removes and returns up to limit lookups from the queue whose turn it is. It stops after maxBatchBytes, and skips
+// the lookups that have already tried the broker or need a smaller batch.
+func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil
 	}
-	taken := make([]*lookup, 0, min(most, n.queued))
+	queue := n.queues[n.turn]
+	taken := make([]*lookup, 0, min(limit, n.queued))
 	var skipped []*lookup
-	calls, turn, bytes, read := n.calls[n.turn], n.turn, 0, 0
-	for read < len(calls) && len(taken) < most && bytes < maxBatchBytes {
-		l := calls[read]
-		read++
-		switch {
-		case !l.queued || l.turn() != turn:
-		case slices.Contains(l.tried, broker), l.atMost > 0 && len(taken) >= l.atMost:
+	var read, bytes int
+	for ; read < len(queue) && len(taken) < limit && bytes < maxBatchBytes; read++ {
+		l := queue[read]
+		if !l.waitsIn(n.turn) {
+			continue
+		}
+		batchTooLarge := l.atMost > 0 && len(taken) >= l.atMost
+		if batchTooLarge || slices.Contains(l.tried, broker) {
 			skipped = append(skipped, l)
-		default:
-			taken = append(taken, l)
-			bytes += len(l.key)
-			if l.atMost > 0 {
-				most = min(most, l.atMost)
-			}
+			continue
+		}
+		taken = append(taken, l)
+		bytes += len(l.key)
+		if l.atMost > 0 {
+			limit = min(limit, l.atMost)
 		}
 	}
-	// The skipped lookups stay in front, in the place of taken ones: a copy of the line would
-	// cost more than the batch if 100,000 keys wait.
-	clear(calls[:read]) // or they would stay in memory
-	calls = calls[read-len(skipped):]
-	copy(calls, skipped)
-	n.calls[turn], n.turn = calls, 1-turn
+	n.queues[n.turn] = replaceFront(queue, read, skipped)
+	n.turn = otherQueue(n.turn)
 	for _, l := range taken {
 		n.remove(l)
 	}
 	return taken
+}
+
+// replaceFront replaces the first count entries of a queue with the kept ones. It works in place, because copying a
+// queue of 100,000 keys would cost more than sending the batch.
+func replaceFront(queue []*lookup, count int, kept []*lookup) []*lookup {
+	clear(queue[:count]) // the array must not keep these lookups in memory
+	queue = queue[count-len(kept):]
+	copy(queue, kept)
+	return queue
 }
 
 // takeAll removes and returns all lookups.

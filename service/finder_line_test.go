@@ -112,7 +112,7 @@ func TestKeysOfCallsThatLeftAreForgotten(t *testing.T) {
 	require.Len(t, p.fresh.keys, 2, "those of the second")
 	f.leave(p, second)
 	require.Empty(t, p.fresh.keys)
-	require.Empty(t, slices.Concat(p.fresh.calls[:]...))
+	require.Empty(t, slices.Concat(p.fresh.queues[:]...))
 }
 
 // A million slots wait for one key, in calls that repeat it thousands of times, and leave.

@@ -6,44 +6,16 @@ import (
 	"time"
 )
 
-// A lookup is one key in one batch, with the calls that wait for it. A retry is a
-// new lookup, so a key may be in several batches at a time. Its first final result
-// counts. All fields are guarded by Finder.mu.
-type lookup struct {
-	key   string
-	slots []slot
-	first [1]slot // saves an allocation: most keys are in one call
-	left  int     // calls that left since the last look at slots, at least
-
-	queued bool // waits in a line for a batch
-	long   bool // only long calls wait for it
-	held   bool // a suspect in flight: new calls for the key wait for its next batch
-	sample bool // the key stands for its partition in one of the calls
-
-	// What earlier batches found:
-	retries  int      // after errors
-	opinions int      // see attempt
-	tried    []string // brokers to avoid: they had no final result
-	failed   []string // brokers that stopped speaking Kafka, TLS or SASL
-	suspicion
-}
-
-// A slot is the position of a key in the results of a call.
-type slot struct {
-	call  *call
-	index int
-}
-
-// A call is one Find. Its fields are guarded by Finder.mu until done is closed or
-// the call has left.
+// A call is one invocation of Find. Finder.mu guards its fields until done is closed or the call has left.
 type call struct {
 	results  []Result
-	missing  int // results that are not final
-	deadline time.Time
+	missing  int           // the number of results that are not final yet
 	done     chan struct{} // closed when all results are final
-	left     bool
-	sample   bool            // its keys stand for their partitions, see byPartition
-	traced   context.Context //nolint:containedctx // the caller's, for spans; nil if it is not traced
+	deadline time.Time     // zero if the call has none
+	left     bool          // the caller has stopped waiting
+	sample   bool          // the keys stand for their partitions; see byPartition
+	// traced is the caller's context if the call is traced, and nil otherwise.
+	traced context.Context //nolint:containedctx // the spans of batches link to it
 }
 
 func newCall(ctx context.Context, keys []string) *call {
@@ -55,8 +27,7 @@ func newCall(ctx context.Context, keys []string) *call {
 	return c
 }
 
-// wait waits until all results are final. It returns false if ctx ends or the call's
-// deadline comes before.
+// wait waits until all results are final. It returns false if ctx ends or the deadline arrives first.
 func (c *call) wait(ctx context.Context) bool {
 	var deadline <-chan time.Time
 	if !c.deadline.IsZero() {
@@ -73,6 +44,23 @@ func (c *call) wait(ctx context.Context) bool {
 	return false
 }
 
+// detach marks the call as left, and hands its results over to the caller. A lookup in flight may point to the call
+// for a while longer, and must not keep the results or the caller's context in memory.
+func (c *call) detach() []Result {
+	results := c.results
+	c.left = true
+	c.results = nil
+	c.traced = nil
+	return results
+}
+
+// A slot is the place of one key in the results of one call.
+type slot struct {
+	call  *call
+	index int
+}
+
+// waits reports whether the call still needs a result for this slot.
 func (s slot) waits() bool { return !s.call.left && !s.call.results[s.index].final }
 
 func (s slot) put(r Result) {
@@ -80,6 +68,28 @@ func (s slot) put(r Result) {
 	s.call.results[s.index] = r
 }
 
+// A lookup is one attempt to find the coordinator of one key, for all calls that are waiting for it. A retry is a new
+// lookup, so a key can be in several batches at once, and its first final result counts. Finder.mu guards all fields.
+type lookup struct {
+	key   string
+	slots []slot
+	first [1]slot // backs slots without an allocation, because most keys have only one call
+	left  int     // roughly how many calls have left since slots was last cleaned up
+
+	queued bool // the lookup is waiting in a line
+	long   bool // only long calls are waiting for it; see line
+	held   bool // it is a suspect in flight, so new calls for the key wait for its next batch
+	sample bool // the key stands for its partition in one of the calls
+
+	// The other fields carry over from earlier attempts.
+	retries  int      // the number of attempts that ended with an error
+	opinions int      // see attempt.opinions
+	tried    []string // the brokers to avoid, because they had no final result
+	failed   []string // the brokers that have stopped speaking Kafka, TLS or SASL
+	suspicion
+}
+
+// join makes more calls wait for the lookup.
 func (l *lookup) join(slots ...slot) {
 	if l.slots == nil {
 		l.slots = l.first[:0]
@@ -87,7 +97,7 @@ func (l *lookup) join(slots ...slot) {
 	l.slots = append(l.slots, slots...)
 }
 
-// deliver gives a final result to all calls that wait for it.
+// deliver gives a final result to all waiting calls, and wakes those that are now complete.
 func (l *lookup) deliver(r Result) {
 	r.final = true
 	for _, s := range l.slots {
@@ -103,29 +113,33 @@ func (l *lookup) deliver(r Result) {
 	l.slots = nil
 }
 
-// note keeps an error for calls whose deadline ends the retries.
-func (l *lookup) note(e Result) {
+// note gives the waiting calls an error that will be retried, in case their deadline arrives before a better result.
+// A timeout never replaces an error from Kafka, which says more.
+func (l *lookup) note(r Result) {
+	timedOut := r.Err.Reason == ReasonDeadlineExceeded
 	for _, s := range l.slots {
 		if !s.waits() {
 			continue
 		}
-		if last := s.call.results[s.index].Err; last != nil && last.Kafka && e.Err.Reason == ReasonDeadlineExceeded {
-			continue // the words of a broker say more than the silence of another
+		earlier := s.call.results[s.index].Err
+		if timedOut && earlier != nil && earlier.Kafka {
+			continue
 		}
-		s.put(e)
+		s.put(r)
 	}
 }
 
-// wanted forgets the calls that have left, and reports whether any call still waits.
+// wanted forgets the calls that no longer wait, and reports whether any call remains.
 func (l *lookup) wanted() bool {
 	l.left = 0
 	l.slots = slices.DeleteFunc(l.slots, func(s slot) bool { return !s.waits() })
 	return len(l.slots) > 0
 }
 
-// leave notes that a call has left, and reports whether it was the last. It looks at
-// the slots only if half of them may be free, since a key may have a million.
+// leave counts a call that has left, and reports whether it was the last one. A popular key can have a million slots,
+// so leave goes through them only once half of them may be free.
 func (l *lookup) leave() (last bool) {
 	l.left++
-	return 2*l.left >= len(l.slots) && !l.wanted()
+	halfMayBeFree := 2*l.left >= len(l.slots)
+	return halfMayBeFree && !l.wanted()
 }

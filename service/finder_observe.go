@@ -16,7 +16,7 @@ type Observer interface {
 	Acquired(waited time.Duration, got bool)
 	// Exchanged reports requests to a broker, also if they failed.
 	Exchanged(e Exchange)
-	// Retried reports that so many keys are sent again.
+	// Retried reports how many keys are sent again.
 	Retried(t kafkawire.KeyType, keys int)
 	// Answered reports the results of a call when it returns.
 	Answered(t kafkawire.KeyType, results []Result)
@@ -59,7 +59,7 @@ func (f *Finder) traced(ctx context.Context) context.Context {
 }
 
 // traceBatch begins the span of a batch for the traced calls that wait for its keys. If
-// there are none, or no broker is asked, the batch has no span. Finder.mu is held.
+// there are none, or no broker is asked, the batch has no span. The caller holds Finder.mu.
 func (f *Finder) traceBatch(b *batch) (trace context.Context, end func([]Result)) {
 	if calls := f.tracedCalls(b.lookups); len(calls) > 0 && b.lease != nil {
 		return f.cfg.Tracer.Batch(f.stop, calls, b.p.keyType, len(b.lookups))
@@ -90,11 +90,11 @@ func (f *Finder) tracedCalls(lookups []*lookup) []context.Context {
 	return traced
 }
 
-// acquire waits for a connection that supports FindCoordinator version least, if possible to
-// another broker than those at avoid.
-func (f *Finder) acquire(least kafkawire.Version, avoid []string) (*pool.Lease, error) {
+// acquire waits for a connection that supports at least this FindCoordinator version. It takes one of the brokers in
+// avoid only if there is no other.
+func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease, error) {
 	start := time.Now()
-	lease, err := f.cluster.AcquireBut(f.stop, least, avoid...)
+	lease, err := f.cluster.AcquireBut(f.stop, version, avoid...)
 	if f.cfg.Observer != nil {
 		f.cfg.Observer.Acquired(time.Since(start), err == nil)
 	}
@@ -103,7 +103,8 @@ func (f *Finder) acquire(least kafkawire.Version, avoid []string) (*pool.Lease, 
 
 // observe begins an exchange. The function that it returns ends it.
 func (b *batch) observe(requests int, v kafkawire.Version) (exchanged func(answered int, err error)) {
-	cfg, verbose := &b.p.f.cfg, b.p.f.verbose
+	cfg := &b.p.f.cfg
+	verbose := b.p.f.verbose
 	if cfg.Observer == nil && cfg.Tracer == nil && !verbose {
 		return func(int, error) {}
 	}

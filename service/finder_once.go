@@ -13,7 +13,7 @@ import (
 // explain needs the error as a symptom. It implements [inspect.LookUp].
 func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]inspect.Found, error) {
 	perRequest := f.cfg.ChunkKeys
-	if lease.FindCoordinatorVersion() < kafkawire.FirstBatched {
+	if takesOneKey(lease) {
 		perRequest = 1
 	}
 	distinct := slices.Compact(slices.Sorted(slices.Values(keys)))

@@ -7,69 +7,67 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// pending has the keys of one type that no batch has taken yet, and starts the batches.
-// At most one batch at a time waits for a connection to take keys. So keys gather while
-// all connections are busy, and the pool's queue stays short.
+// pending has the keys of one type that no batch has taken yet, and starts the batches for them.
+//
+// Only one batch at a time waits for a connection, and it takes its keys only once it has one. So while all
+// connections are busy, the keys gather into a larger batch, and the pool's own queue stays short.
 type pending struct {
 	f          *Finder
 	keyType    kafkawire.KeyType
-	minVersion kafkawire.Version // of FindCoordinator, for keyType
+	minVersion kafkawire.Version // the first FindCoordinator version that supports keyType
 
-	// Guarded by Finder.mu:
+	// Finder.mu guards the fields below.
 	fresh     line
-	suspects  line // see isolate.go
+	suspects  line // keys that may have broken a request; see finder_isolate.go
 	isolation isolation
-	taking    bool // a batch is about to take keys from fresh
-	isolating bool // a batch of suspects is under way
-	// batches wait for a connection or a response. The keys of hedged ones were sent
-	// elsewhere, too, so other batches do not linger for them.
-	batches, hedged int
-	gathered        chan struct{} // closing it ends a batch's linger; nil if none lingers
-	single          bool          // the last broker takes one key per request
+	taking    bool          // a batch is about to take keys from fresh
+	isolating bool          // a batch of suspects is under way
+	batches   int           // the batches that are waiting for a connection or a response
+	hedged    int           // those of the batches whose keys were also sent to another broker
+	gathered  chan struct{} // closing it ends a linger; nil if no batch is lingering
+	single    bool          // the broker of the last batch takes only one key per request
 }
 
 const (
-	// A batch lingers before it takes its keys, so that more calls share its request. It does
-	// so only if another batch is in flight, calls wait for more than lingerAbove keys, and
-	// fewer than lingerBelow are pending. So a lone call waits for nobody.
-	linger                   = 500 * time.Microsecond
-	lingerAbove, lingerBelow = 16, 100
-	// maxBatchBytes is how many bytes of keys end a batch. Group ids have a few dozen bytes,
-	// but may have 32,767, and a broker closes the connection if a request exceeds its
-	// socket.request.max.bytes.
+	// linger is how long a batch waits for more keys if the Finder is busy. See shouldLinger.
+	linger      = 500 * time.Microsecond
+	lingerAbove = 16  // waiting keys; up to this number, the Finder is not busy
+	lingerBelow = 100 // pending keys; from this number on, the batch is large enough
+
+	// maxBatchBytes limits the total length of the keys in a batch. A group id can have 32,767 bytes, and a broker closes
+	// the connection if a request exceeds its socket.request.max.bytes.
 	maxBatchBytes = 256 << 10
 )
 
 func newPending(f *Finder, t kafkawire.KeyType) *pending {
 	minVersion, _ := t.MinVersion()
 	return &pending{
-		f: f, keyType: t, minVersion: minVersion,
-		fresh: line{keys: map[string]*lookup{}}, suspects: line{keys: map[string]*lookup{}},
-		isolation: isolation{timeout: minSilence},
+		f:          f,
+		keyType:    t,
+		minVersion: minVersion,
+		fresh:      line{keys: map[string]*lookup{}},
+		suspects:   line{keys: map[string]*lookup{}},
+		isolation:  isolation{timeout: minSilence},
 	}
 }
 
-// add adds the keys of a call. If another call has asked for a key, and no batch has taken
-// it yet, both calls share the lookup. Otherwise the key gets a new one, since a response
-// that is under way may be older than this call. Finder.mu is held.
+// add adds the keys of a call. The call joins an existing lookup only if no batch has taken that lookup yet, because
+// the response to an earlier request could be older than the call. The caller holds Finder.mu.
 func (p *pending) add(c *call) {
-	lookups := make([]lookup, len(c.results)) // one allocation, also if some are not needed
+	spare := make([]lookup, len(c.results)) // one allocation for all keys, although some may not need theirs
 	long := len(c.results) > longCall
 	for i := range c.results {
-		key, in := c.results[i].Key, &p.suspects
-		l := in.keys[key]
+		key := c.results[i].Key
+		l, in := p.joinable(key)
 		if l == nil {
-			in = &p.fresh
-			l = in.keys[key]
-		}
-		if l == nil {
-			l = &lookups[i]
-			l.key, l.long = key, long
+			l = &spare[i]
+			l.key = key
+			l.long = long
 			in.enqueue(l)
 		}
 		l.join(slot{c, i})
 		l.sample = l.sample || c.sample
-		l.opinions = 0 // the new call has not had any of its second opinions
+		l.opinions = 0 // the new call is entitled to its own second opinions
 		if l.long && !long {
 			in.advance(l)
 		}
@@ -77,14 +75,18 @@ func (p *pending) add(c *call) {
 	p.dispatch()
 }
 
-// addAgain adds a lookup for its next batch, together with the calls that have asked for
-// the key meanwhile. Finder.mu is held.
-func (p *pending) addAgain(l *lookup) {
-	if held := p.suspects.keys[l.key]; l.held && held != nil && !held.queued {
-		l.join(held.slots...)
-		p.suspects.remove(held)
+// joinable returns the lookup of a key that a new call can join, or nil, and the line in which the key belongs.
+func (p *pending) joinable(key string) (*lookup, *line) {
+	if suspect := p.suspects.keys[key]; suspect != nil {
+		return suspect, &p.suspects
 	}
-	l.held = false
+	return p.fresh.keys[key], &p.fresh
+}
+
+// addAgain queues a retry, and merges it with the calls that have asked for the same key in the meantime. The caller
+// holds Finder.mu.
+func (p *pending) addAgain(l *lookup) {
+	p.release(l)
 	if p.f.closed {
 		l.deliver(Result{Err: failure(ReasonShuttingDown, "")})
 		return
@@ -101,17 +103,17 @@ func (p *pending) addAgain(l *lookup) {
 		to.enqueue(l)
 	case same.queued:
 		same.join(l.slots...)
-	default: // another batch with the key is in flight
+	default: // same holds calls back while another batch with this key is in flight
 		l.join(same.slots...)
 		to.remove(same)
 		to.enqueue(l)
 	}
 }
 
-// addLater adds lookups after a pause. Until then new calls do not join them.
+// addLater queues retries after a pause. New calls don't join them until then, so they don't have to sit out the pause.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
-		p.f.wait(pause, nil)
+		p.f.sleep(pause, nil)
 		p.f.mu.Lock()
 		defer p.f.mu.Unlock()
 		for _, l := range lookups {
@@ -121,7 +123,7 @@ func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	})
 }
 
-// dispatch starts the batches for which keys are pending. Finder.mu is held.
+// dispatch starts a batch for each line that has keys and no batch of its own yet. The caller holds Finder.mu.
 func (p *pending) dispatch() {
 	if p.f.closed {
 		return
@@ -131,33 +133,30 @@ func (p *pending) dispatch() {
 	}
 	if p.fresh.queued > 0 && !p.taking {
 		p.taking = true
-		p.batches++
-		p.f.work.Go(func() { p.send(&p.fresh) })
+		p.startBatch(&p.fresh)
 	}
 	if p.suspects.queued > 0 && !p.isolating {
 		p.isolating = true
-		p.batches++
-		p.f.work.Go(func() { p.send(&p.suspects) })
+		p.startBatch(&p.suspects)
 	}
 }
 
-// gather waits until a batch should look for a connection. It returns the brokers that the
-// first key avoids.
+func (p *pending) startBatch(from *line) {
+	p.batches++
+	p.f.work.Go(func() { p.send(from) })
+}
+
+// gather waits until a new batch should ask for a connection. It returns the brokers that the batch should avoid,
+// which are those that its first key has already tried.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
 	switch {
 	case from == &p.suspects:
-		pause := p.isolation.pause()
-		p.f.mu.Unlock()
-		p.f.wait(pause, nil)
-		p.f.mu.Lock()
-	case p.batches-p.hedged > 1 && !p.single && p.fresh.queued < min(lingerBelow, p.f.cfg.ChunkKeys) && p.f.waiting.Load() > lingerAbove:
-		gathered := make(chan struct{})
-		p.gathered = gathered
-		p.f.mu.Unlock()
-		p.f.wait(linger, gathered)
-		p.f.mu.Lock()
+		p.sleepUnlocked(p.isolation.pause(), nil)
+	case p.shouldLinger():
+		p.gathered = make(chan struct{})
+		p.sleepUnlocked(linger, p.gathered)
 		p.gathered = nil
 	}
 	if l := from.first(); l != nil {
@@ -166,6 +165,24 @@ func (p *pending) gather(from *line) (avoid []string) {
 	return nil
 }
 
+// sleepUnlocked releases Finder.mu while it sleeps.
+func (p *pending) sleepUnlocked(d time.Duration, wake <-chan struct{}) {
+	p.f.mu.Unlock()
+	defer p.f.mu.Lock()
+	p.f.sleep(d, wake)
+}
+
+// shouldLinger reports whether a short wait would let more calls share the next request. That is only likely while
+// another batch is in flight, so a call to an idle Finder never waits. The caller holds Finder.mu.
+func (p *pending) shouldLinger() bool {
+	busy := p.activeBatches() > 1 && p.f.waiting.Load() > lingerAbove
+	hasRoom := !p.single && p.fresh.queued < min(lingerBelow, p.f.cfg.ChunkKeys)
+	return busy && hasRoom
+}
+
+// activeBatches leaves out the hedged batches, whose broker may never respond.
+func (p *pending) activeBatches() int { return p.batches - p.hedged }
+
 func (p *pending) endLinger() {
 	if p.gathered != nil {
 		close(p.gathered)
@@ -173,15 +190,19 @@ func (p *pending) endLinger() {
 	}
 }
 
-// capacity is the number of keys for a batch on this connection. If a broker takes one key
-// per request, the keys spread over all connections, since they are answered one after the
-// other. A few stay together, because a connection costs more than they save.
+// capacity returns how many keys a batch on this connection should take. An old broker answers the requests of one
+// connection one after the other, so their keys are spread over all connections. The caller holds Finder.mu.
 func (p *pending) capacity(from *line, lease *pool.Lease) int {
-	p.single = lease.FindCoordinatorVersion() < kafkawire.FirstBatched
-	if !p.single {
+	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys
 	}
-	const few = 4
+	const minKeys = 4 // for fewer keys, another connection costs more time than it saves
 	connections := max(1, p.f.cluster.Connections())
-	return min(p.f.cfg.PipelineWindow, max(few, (from.queued+connections-1)/connections))
+	evenShare := (from.queued + connections - 1) / connections
+	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
+}
+
+// takesOneKey reports whether the broker needs a request for each key, as it does before FindCoordinator v4.
+func takesOneKey(lease *pool.Lease) bool {
+	return lease.FindCoordinatorVersion() < kafkawire.FirstBatched
 }

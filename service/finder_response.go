@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A lookupExchange has FindCoordinator requests for one connection, and reads their responses.
+// A lookupExchange has the FindCoordinator requests for one connection, and turns their responses into results.
 type lookupExchange struct {
 	lease   *pool.Lease
 	keyType kafkawire.KeyType
@@ -29,6 +29,7 @@ func (x *lookupExchange) add(keys []string) {
 	x.responses = append(x.responses, &response{x: x, keys: keys})
 }
 
+// A response decodes one FindCoordinator response, and passes its results on.
 type response struct {
 	kafkawire.FindCoordinatorResponse
 
@@ -47,14 +48,15 @@ func (r *response) Decode(src []byte, v kafkawire.Version) error {
 	return nil
 }
 
-// match returns the result of each key. Apache Kafka answers in the order of the keys, but
-// other brokers may not, so rows are found by key. Before v4, the one row has no key.
+// match returns the result of each key. Apache Kafka answers in the order of the keys, but other brokers may not, so
+// match finds each row by its key. Before v4, a response has only one row, which has no key.
 func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease) []Result {
 	if v < kafkawire.FirstBatched {
 		return []Result{resultOf(&rows[0], v, lease)}
 	}
 	results := make([]Result, len(keys))
-	var misplaced map[string]int // by key, its index; not by row, of which there may be any number
+	// misplaced has the index of each key whose row is elsewhere. A map of the rows would let the broker choose its size.
+	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {
 			results[i] = resultOf(&rows[i], v, lease)
@@ -83,18 +85,24 @@ func resultOf(row *kafkawire.Coordinator, v kafkawire.Version, lease *pool.Lease
 	r := Result{APIVersion: v, AnsweredBy: lease.Addr()}
 	switch {
 	case row.ErrorCode != kafkawire.ErrNone:
-		r.Err = &LookupError{Contract: ContractOfCode(row.ErrorCode), Detail: brokerText(lease.Without(row.ErrorMessage))}
-	case row.NodeID < 0 || !pool.IsHost(row.Host) || row.Port < 1 || row.Port > 65535:
-		r.Err = failure(ReasonInvalidAnswer, fmt.Sprintf("it reports success, but no usable address: node %d, host %s, port %d", row.NodeID, partitions.QuoteKey(lease.Without(row.Host)), row.Port))
+		r.Err = kafkaFailure(row.ErrorCode)
+		r.Err.Detail = brokerText(lease.Without(row.ErrorMessage))
+	case !hasUsableAddress(row):
+		host := partitions.QuoteKey(lease.Without(row.Host))
+		r.Err = failure(ReasonInvalidAnswer, fmt.Sprintf("it reports success, but no usable address: node %d, host %s, port %d", row.NodeID, host, row.Port))
 	default:
-		host := strings.Clone(row.Host) // or a result would keep the whole response in memory
+		host := strings.Clone(row.Host) // otherwise the result would keep the whole response in memory
 		r.Coordinator = Coordinator{NodeID: row.NodeID, Host: host, Port: row.Port}
 	}
 	return r
 }
 
-// brokerText quotes the error text of a broker. Without one, v1 to v3 send "NONE", and
-// later versions "".
+func hasUsableAddress(row *kafkawire.Coordinator) bool {
+	validPort := row.Port >= 1 && row.Port <= 65535
+	return row.NodeID >= 0 && pool.IsHost(row.Host) && validPort
+}
+
+// brokerText quotes a broker's error message. If the broker has none, v1 to v3 send "NONE", and later versions send "".
 func brokerText(s string) string {
 	if s == "" || s == "NONE" {
 		return ""
@@ -102,8 +110,8 @@ func brokerText(s string) string {
 	return fmt.Sprintf("the broker says %q", pool.Excerpt(s))
 }
 
-// oneKeyMayHaveFailedAll recognizes errors that Kafka returns for all keys of a
-// request because of one of them: -1 (malformed share keys on Kafka 4.0.0) and 42.
+// oneKeyMayHaveFailedAll reports whether all results have an error that Kafka returns for a whole request if one key is
+// bad. That is INVALID_REQUEST, or UNKNOWN_SERVER_ERROR for a malformed share partition on Kafka 4.0.0.
 func oneKeyMayHaveFailedAll(results []Result) bool {
 	if len(results) < 2 {
 		return false
@@ -118,7 +126,7 @@ func oneKeyMayHaveFailedAll(results []Result) bool {
 	return c == kafkawire.ErrUnknownServerError || c == kafkawire.ErrInvalidRequest
 }
 
-// acquireFailure is the error of all keys that wait if the pool has no connection.
+// acquireFailure returns the error of the pending keys if the pool has no connection.
 func acquireFailure(err error) *LookupError {
 	var e *pool.Error
 	switch {
@@ -133,7 +141,7 @@ func acquireFailure(err error) *LookupError {
 	}
 }
 
-// exchangeFailure is the error of the keys that got no response.
+// exchangeFailure returns the error of the keys that were sent, but got no response.
 func exchangeFailure(err error, addr string, waited time.Duration) *LookupError {
 	var e *pool.Error
 	switch {

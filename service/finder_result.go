@@ -9,35 +9,33 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Result is what was learned of one key.
+// Result is the outcome of the lookup of one key.
 type Result struct {
 	Key string
-	// Coordinator is set where Err is nil.
+	// Coordinator is set if Err is nil.
 	Coordinator Coordinator
 	Err         *LookupError
-	// APIVersion is the FindCoordinator version of the answer and AnsweredBy the
-	// host:port of the broker that gave it; zero and empty where none did.
+	// APIVersion is the FindCoordinator version of the response, and AnsweredBy is the host:port of the broker that sent
+	// it. Both are zero if no broker has responded.
 	APIVersion kafkawire.Version
 	AnsweredBy string
 
 	final        bool // a later result does not replace it
-	forPartition bool // the broker has no authorizer, so it returns the same for all keys of the partition
+	forPartition bool // the broker has no authorizer, so all keys of the partition have this result
 }
 
-// Coordinator is a broker as it advertises itself on the listener that was asked.
+// Coordinator is a broker, with the address that it advertises on the listener that coordsvc uses.
 type Coordinator struct {
 	Host   string
 	NodeID int32
 	Port   int32
 }
 
-// LookupError says why a key has no coordinator. One value may be shared by the
-// results of many keys, so it does not name the key; Message does. Compare Result.Err with
-// nil before you assign it to a variable of type error.
+// LookupError says why a key has no coordinator. The results of many keys can share one value, so only
+// [LookupError.Message] names the key. Compare Result.Err with nil before you assign it to a variable of type error.
 type LookupError struct {
 	Contract
-	// Detail is what was seen: the error of the connection, or the text that the
-	// broker sent where it says anything.
+	// Detail has the error of the connection, or the broker's own error message if it sent one.
 	Detail string
 	// doubted means that the broker may have refused the session, not the key; see doubtRefusals.
 	doubted bool
@@ -52,8 +50,14 @@ func (e *LookupError) Error() string {
 	return text
 }
 
+// failure returns the error for one of coordsvc's own reasons.
 func failure(r Reason, detail string) *LookupError {
 	return &LookupError{Contract: ContractOfReason(r), Detail: detail}
+}
+
+// kafkaFailure returns the error for one of Kafka's error codes.
+func kafkaFailure(code kafkawire.ErrorCode) *LookupError {
+	return &LookupError{Contract: ContractOfCode(code)}
 }
 
 // timeoutFailure returns DEADLINE_EXCEEDED. If err names a quota, the quota replaces the detail and the general advice.
@@ -67,7 +71,7 @@ func timeoutFailure(err error, detail string) *LookupError {
 	return e
 }
 
-// Message says what happened, to which key, seen from where, and what to do.
+// Message says what happened to the key, which broker reported it, and what to do.
 func (e *LookupError) Message(t kafkawire.KeyType, key, answeredBy string) string {
 	var b strings.Builder
 	b.WriteString(partitions.NameKey(t, key))

@@ -37,20 +37,20 @@ const (
 
 // An attempt describes how a key got its error.
 type attempt struct {
-	retries   int  // before this attempt
-	opinions  int  // how many of them followed an error that is final by itself
-	connected bool // a broker was asked; otherwise there was no connection
-	shared    bool // the error is that of a request with other keys
-	suspect   bool // the key waits in the line of suspects, which has a pace of its own
-	brokers   int  // known to the pool
-	failed    int  // how many of them have stopped speaking Kafka, TLS or SASL, this one included
+	retries   int  // the number of attempts before this one
+	opinions  int  // how many of those were repeated only to confirm a final error
+	connected bool // the pool had a connection, so a broker was asked
+	shared    bool // the request that failed may have failed because of another key
+	suspect   bool // the key is in the line of suspects, which has its own pace
+	brokers   int  // the number of brokers that the pool knows
+	failed    int  // how many of those have stopped speaking Kafka, TLS or SASL, including this one
 }
 
+// decide implements the table above.
 func decide(e *LookupError, a attempt) decision {
-	if e == nil || e.Reason == ReasonShuttingDown || e.Reason == ReasonInternal {
-		return final
-	}
 	switch {
+	case e == nil, e.Reason == ReasonShuttingDown, e.Reason == ReasonInternal:
+		return final
 	case !a.connected && e.Retriable:
 		return retryLater
 	case !a.connected:
@@ -59,7 +59,7 @@ func decide(e *LookupError, a attempt) decision {
 		if a.suspect {
 			return retryNow
 		}
-		if e.Kafka && a.brokers == 1 {
+		if e.Kafka && a.brokers == 1 { // the only broker has answered, and would say the same again
 			return retryLater
 		}
 	case brokerFailed(e):
@@ -75,29 +75,48 @@ func decide(e *LookupError, a attempt) decision {
 	return retryLater
 }
 
-// brokerFailed recognizes errors of a broker that served the connection before.
+// brokerFailed reports whether a broker has stopped speaking Kafka, TLS or SASL on a connection that used to work.
 func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// secondOpinions is how often to ask again after a final response that may concern the
-// broker or the connection, not the key.
+// secondOpinions returns how often to ask again after a final error, because the broker or the connection may have
+// caused it instead of the key.
 func secondOpinions(e *LookupError, brokers int) int {
+	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {
 	case e.doubted:
-		return 4 // other connections may be as old
-	case sessionLost(e), e.Kafka && e.Code == kafkawire.ErrUnknownServerError && brokers > 1:
+		return 4 // the sessions of the other connections may be just as old
+	case sessionLost(e), unknownError && brokers > 1:
 		return 1
 	default:
 		return 0
 	}
 }
 
-// again is the lookup for the next batch, with the calls that still wait. It avoids the
-// broker at addr, and those before it as long as they are not all.
+// afterError returns the lookup that retries an error from the broker at addr.
+func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
+	next := l.again(addr, brokers)
+	next.retries++
+	switch {
+	case brokerFailed(e):
+		next.failed = with(l.failed, addr)
+	case e.Kafka:
+		next.failed = nil
+		if !e.Retriable {
+			next.opinions++
+		}
+	}
+	return next
+}
+
+// again returns a copy of the lookup for another batch, with the calls that are still waiting. The copy avoids the
+// broker at addr, and also the brokers that were tried before it, as long as that leaves a broker to ask.
 func (l *lookup) again(addr string, brokers int) *lookup {
 	next := *l
-	next.slots, next.left, next.queued = nil, 0, false
+	next.slots = nil
+	next.left = 0
+	next.queued = false
 	if l.wanted() {
 		next.join(l.slots...)
 	}
@@ -110,7 +129,7 @@ func (l *lookup) again(addr string, brokers int) *lookup {
 	return &next
 }
 
-// with returns the list with addr. It does not change the list, which lookups share.
+// with returns a list that contains addr. It never changes the given list, because lookups share it.
 func with(list []string, addr string) []string {
 	if slices.Contains(list, addr) {
 		return list
@@ -123,8 +142,8 @@ const (
 	retryCap  = time.Second
 )
 
-// backoff is the pause before a retry that follows so many others: 0.1 s, doubling to
-// 1 s, each moved by up to a fifth so that keys do not return together.
+// backoff returns the pause before a retry, given the number of earlier retries. It doubles from 0.1 s up to 1 s, and
+// varies by up to a fifth, so that keys that failed together don't all come back together.
 func backoff(retries int) time.Duration {
 	d := retryCap
 	if retries < 4 {

@@ -5,9 +5,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// doubtRefusals marks refusals near the end of a SASL session, and has the connection
-// closed. Some brokers (Amazon MSK with IAM) refuse keys if the session has already ended for
-// them. So the Finder asks again on a new connection whether the key or the session is refused.
+// doubtRefusals marks the denials near the end of a SASL session as doubtful, and retires the connection. Amazon MSK
+// with IAM denies every key once it considers the session expired, so only a retry on a new connection can show whether
+// the key itself is denied.
 func doubtRefusals(lease *pool.Lease, results []Result) {
 	if !lease.SessionWaning() {
 		return
@@ -29,7 +29,7 @@ func isRefusal(code kafkawire.ErrorCode) bool {
 	}
 }
 
-// dropLostSession has the connection closed if the broker has forgotten who authenticated on it.
+// dropLostSession closes the connection if the broker has forgotten its login.
 func dropLostSession(lease *pool.Lease, results []Result) {
 	for i := range results {
 		if sessionLost(results[i].Err) {

@@ -1,43 +1,72 @@
 package service
 
-import "github.com/coordsvc/coordsvc/kafkawire"
+import (
+	"google.golang.org/grpc/codes"
 
-// An explainer words the errors of an answer. A gRPC client takes 4 MiB unless it is told
-// otherwise, and would lose the keys that were found with those that failed if thousands
-// of these were explained at length. So only the first are, and the first of each reason.
-type explainer struct {
-	keyType   kafkawire.KeyType
-	bytes     int // of the messages so far
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// maxFullMessageBytes is how many bytes of full error messages a response may have.
+const maxFullMessageBytes = 512 << 10
+
+// An errorWriter writes the error messages of one response.
+//
+// A gRPC client rejects a response above 4 MiB by default, and would then also lose the keys that were found. So after
+// maxFullMessageBytes, only the first key of each reason gets a full message, and the other keys refer to it.
+type errorWriter struct {
+	keyType kafkawire.KeyType
+	iam     bool // Amazon MSK checks IAM policies instead of ACLs
+
+	fullBytes int
 	explained map[Reason]bool
-	brief     map[briefly]string
+	short     map[errorOrigin]string
 }
 
-type briefly struct {
+// An errorOrigin is all that a short message depends on.
+type errorOrigin struct {
 	reason     Reason
 	answeredBy string
 }
 
-// explainedBytes is how many bytes of messages an answer explains at length.
-const explainedBytes = 512 << 10
+func (s *CoordinatorService) errorWriter(q *query) *errorWriter {
+	return &errorWriter{keyType: q.keyType, iam: s.login.IAM}
+}
 
-func (x *explainer) message(r *Result) string {
-	if x.bytes < explainedBytes || !x.explained[r.Err.Reason] {
-		if x.explained == nil {
-			x.explained, x.brief = make(map[Reason]bool), make(map[briefly]string)
-		}
-		x.explained[r.Err.Reason] = true
-		text := r.Err.Message(x.keyType, r.Key, r.AnsweredBy)
-		x.bytes += len(text)
+// message returns the message of a result that has an error.
+func (w *errorWriter) message(r *Result) string {
+	if w.explained == nil { // most responses have no error
+		w.explained = map[Reason]bool{}
+		w.short = map[errorOrigin]string{}
+	}
+	if w.fullBytes >= maxFullMessageBytes && w.explained[r.Err.Reason] {
+		return w.shortMessage(errorOrigin{r.Err.Reason, r.AnsweredBy})
+	}
+	text := w.withIAMAdvice(r.Err).Message(w.keyType, r.Key, r.AnsweredBy)
+	w.explained[r.Err.Reason] = true
+	w.fullBytes += len(text)
+	return text
+}
+
+func (w *errorWriter) shortMessage(origin errorOrigin) string {
+	if text, found := w.short[origin]; found {
 		return text
 	}
-	kind := briefly{r.Err.Reason, r.AnsweredBy}
-	text, ok := x.brief[kind]
-	if !ok {
-		text = "for details, see the earlier key in this response that has the same reason"
-		if kind.answeredBy != "" {
-			text = "from " + kind.answeredBy + "; " + text
-		}
-		x.brief[kind] = text
+	text := "for details, see the earlier key in this response that has the same reason"
+	if origin.answeredBy != "" {
+		text = "from " + origin.answeredBy + "; " + text
 	}
+	w.short[origin] = text
 	return text
+}
+
+// withIAMAdvice replaces the advice to grant an ACL, which would not help on a cluster that uses IAM.
+func (w *errorWriter) withIAMAdvice(e *LookupError) *LookupError {
+	deniedByIAM := w.iam && e.GRPC == codes.PermissionDenied && inspect.Listable(w.keyType)
+	if !deniedByIAM {
+		return e
+	}
+	advised := *e // other calls share e
+	advised.Do = "allow coordsvc's IAM identity " + inspect.KeyACL(w.keyType, "%[2]s").Permission(true)
+	return &advised
 }

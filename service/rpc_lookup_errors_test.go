@@ -35,7 +35,7 @@ func TestLargestFailureFitsADefaultClient(t *testing.T) {
 			r.Err = silence
 		}
 	}
-	resp := toProto(kafkawire.KeyTypeGroup, results)
+	resp := resultsToProto(results, &errorWriter{keyType: kafkawire.KeyTypeGroup})
 	require.Less(t, proto.Size(resp), clientTakes)
 	require.EqualValues(t, keys*9/10, resp.GetFailed())
 

@@ -3,77 +3,85 @@ package service
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// findTopic prepares a read-only lookup. If the internal topic for the keys is missing, a
-// broker that gets a lookup creates it. So findTopic then returns the results of all keys,
-// and the caller must not send a lookup. It returns nil if the topic exists.
-func (s *CoordinatorService) findTopic(ctx context.Context, deadline time.Time, t kafkawire.KeyType, keys []string) ([]Result, error) {
-	ctx, cancel := context.WithDeadline(ctx, deadline)
+// guardInternalTopic deals with the one side effect of a lookup: if the internal topic for the key type doesn't exist
+// yet, the broker creates it. It returns nil if the lookup may go ahead. Otherwise it returns a failed result for each
+// key, and the caller must not send the lookup.
+func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) ([]Result, error) {
+	switch {
+	case q.readOnly:
+		return s.refuseIfTopicMissing(ctx, q)
+	case s.inspector.MayCreateTopic(q.keyType):
+		return s.refuseIfCreationHangs(ctx, q)
+	default:
+		return nil, nil
+	}
+}
+
+// refuseIfTopicMissing keeps a read-only lookup from creating the internal topic.
+func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query) ([]Result, error) {
+	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
-	absence, err := s.inspector.TopicAbsent(ctx, t, keys)
-	var all *LookupError
+	absence, err := s.inspector.TopicAbsent(ctx, q.keyType, q.keys)
 	switch {
 	case errors.Is(err, kafkawire.ErrKeyType):
-		all = failure(ReasonUnsupportedKeyType, "")
+		return s.refuse(q, failure(ReasonUnsupportedKeyType, ""), nil), nil
 	case err != nil:
 		return nil, inspectionFailure(err)
 	case absence == nil:
 		return nil, nil
 	default:
-		all = s.topicAbsent(absence.Hidden)
+		return s.refuse(q, s.topicAbsent(absence.Hidden), absence.Denied), nil
 	}
-	results := make([]Result, len(keys))
-	for i, key := range keys {
-		results[i] = Result{Key: key, Err: all}
-		if err == nil && absence.Denied[key] != kafkawire.ErrNone {
-			results[i].Err = &LookupError{Contract: ContractOfCode(absence.Denied[key])}
-		}
-	}
-	s.finder.answered(t, results)
-	return results, nil
 }
 
-// checkCreation prepares any other lookup. If the lookup would wait for ZooKeeper to create its internal topic,
-// checkCreation returns the results of all keys, and the caller must not send it. Otherwise it returns nil.
-func (s *CoordinatorService) checkCreation(ctx context.Context, deadline time.Time, t kafkawire.KeyType, keys []string) ([]Result, error) {
-	if !s.inspector.MayCreateTopic(t) {
+// refuseIfCreationHangs keeps lookups from piling up on a broker that is waiting for ZooKeeper to create the internal
+// topic. Each of them would block one of the broker's request handler threads.
+func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query) ([]Result, error) {
+	ctx, cancel := context.WithDeadline(ctx, q.deadline)
+	defer cancel()
+	err := s.inspector.CheckCreation(ctx, q.keyType, q.keys, s.finder.findOnce)
+	if err == nil {
 		return nil, nil
 	}
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	err := s.inspector.CheckCreation(ctx, t, keys, s.finder.findOnce)
-	switch {
-	case err == nil:
-		return nil, nil
-	case errors.Is(ctx.Err(), context.Canceled):
+	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, cancelled(ctx.Err())
 	}
-	all := &LookupError{Contract: ContractOfCode(kafkawire.ErrCoordinatorNotAvailable)}
-	all.Happened, all.Do = "coordsvc has not found %[1]s, and Kafka did not create it in time", "check ZooKeeper"
-	all.Detail = err.Error()
-	results := make([]Result, len(keys))
-	for i, key := range keys {
-		results[i] = Result{Key: key, Err: all}
-	}
-	s.finder.answered(t, results)
-	return results, nil
+	hanging := kafkaFailure(kafkawire.ErrCoordinatorNotAvailable)
+	hanging.Happened = "coordsvc has not found %[1]s, and Kafka did not create it in time"
+	hanging.Detail = err.Error()
+	hanging.Do = "check ZooKeeper"
+	return s.refuse(q, hanging, nil), nil
 }
 
-// topicAbsent returns the error of a key that coordsvc must not look up. It advises a permission only
-// if one may hide the topic.
-func (s *CoordinatorService) topicAbsent(hidden bool) *LookupError {
-	e := failure(ReasonTopicMissing, "")
-	if !hidden {
-		e.Happened = "a read-only lookup does not create %[1]s, which does not exist yet"
+// refuse gives all keys the same error, except that a key that Kafka has denied gets that denial. The keys count in
+// the metrics as if the Finder had looked them up.
+func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
+	results := make([]Result, len(q.keys))
+	for i, key := range q.keys {
+		results[i] = Result{Key: key, Err: e}
+		if code := denied[key]; code != kafkawire.ErrNone {
+			results[i].Err = kafkaFailure(code)
+		}
 	}
+	s.finder.answered(q.keyType, results)
+	return results
+}
+
+// topicAbsent returns the error of a key whose internal topic coordsvc has not found. The advice names a permission
+// only if an ACL may be hiding the topic.
+func (s *CoordinatorService) topicAbsent(mayBeHidden bool) *LookupError {
+	e := failure(ReasonTopicMissing, "")
 	e.Do = "let a Kafka client use a key of this type first, or repeat the lookup without read-only"
-	if hidden {
-		e.Do += "; if the topic exists, grant coordsvc " + inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC", ResourceName: "%[1]s"}.Permission(s.login.IAM)
+	if mayBeHidden {
+		describe := inspect.ACL{Operation: "DESCRIBE", ResourceType: "TOPIC", ResourceName: "%[1]s"}
+		e.Do += "; if the topic exists, grant coordsvc " + describe.Permission(s.login.IAM)
+	} else {
+		e.Happened = "a read-only lookup does not create %[1]s, which does not exist yet"
 	}
 	return e
 }

@@ -39,7 +39,8 @@ func (s *CoordinatorService) warnOfLostCoordinators(results []*coordsvcv1.Coordi
 		var warning *string
 		for _, r := range results {
 			c := r.GetCoordinator()
-			if c.GetPort() != lost.Port || !strings.EqualFold(c.GetHost(), lost.Host) {
+			isLost := c.GetPort() == lost.Port && strings.EqualFold(c.GetHost(), lost.Host)
+			if !isLost {
 				continue
 			}
 			if warning == nil {

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
@@ -62,13 +61,13 @@ func (v *violations) status() error {
 	return newStatus(codes.InvalidArgument, message, info, &errdetails.BadRequest{FieldViolations: v.named})
 }
 
-// keyFailure is the status of a GetCoordinator whose key has no coordinator.
-func keyFailure(t kafkawire.KeyType, r *Result) error {
-	return errorStatus(r.Err, r.Err.Message(t, r.Key, r.AnsweredBy), map[string]string{"answered_by": r.AnsweredBy})
+// keyFailure returns the status of a GetCoordinator whose key has no coordinator.
+func keyFailure(r *Result, message string) error {
+	return errorStatus(r.Err, message, map[string]string{"answered_by": r.AnsweredBy})
 }
 
-// wholeFailure returns the status of a FindCoordinators none of whose keys a broker
-// said anything about, and nil for all others.
+// wholeFailure returns the status of a FindCoordinators call if no broker has answered for any of its keys, and nil
+// otherwise.
 func wholeFailure(results []Result) error {
 	worst := results[0].Err
 	for i := range results {
@@ -76,7 +75,7 @@ func wholeFailure(results []Result) error {
 		if e == nil || results[i].AnsweredBy != "" || !wholeReasons[e.Reason] {
 			return nil
 		}
-		// What kept brokers from being asked tells more than that time ran out.
+		// Any other cause says more than that the time ran out.
 		if worst.Reason == ReasonDeadlineExceeded {
 			worst = e
 		}
@@ -90,7 +89,7 @@ var wholeReasons = map[Reason]bool{
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,
 }
 
-// statusOf is the status of a failure that concerns no single key.
+// statusOf returns the status of a failure that concerns the whole call.
 func statusOf(e *LookupError) error { return errorStatus(e, wholeMessage(e), nil) }
 
 func wholeMessage(e *LookupError) string {
@@ -104,14 +103,14 @@ func wholeMessage(e *LookupError) string {
 	return message + "; " + e.Do
 }
 
-// tooManyWaiting is the status of a call that met FinderConfig.MaxWaitingKeys.
+// tooManyWaiting returns the status of a call that would exceed FinderConfig.MaxWaitingKeys.
 func tooManyWaiting(most int) error {
 	const setting = "limits.max-waiting-keys"
 	e := failure(ReasonOverloaded, fmt.Sprintf("the lookup queue is limited to %d keys (setting %s)", most, setting))
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
-// errorStatus has those of the metadata that are not empty.
+// errorStatus returns the status of an error. Its ErrorInfo also gets the entries of more that are not empty.
 func errorStatus(e *LookupError, message string, more map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {

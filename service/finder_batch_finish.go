@@ -1,0 +1,149 @@
+package service
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+// finish ends a batch. err is why the keys without a response got none, or nil.
+func (b *batch) finish(err error) {
+	if err != nil {
+		b.failUnanswered(err)
+	}
+	b.endTrace(b.results)
+	if b.lease != nil {
+		dropLostSession(b.lease, b.results)
+		b.compareBrokers()
+		b.lease.Release()
+	}
+	b.settle(b.p.f.cluster.Known())
+}
+
+// failUnanswered gives an error to the keys that got no response.
+func (b *batch) failUnanswered(err error) {
+	var lost Result
+	switch {
+	case errors.Is(err, errPanicked):
+		lost.Err = failure(ReasonInternal, err.Error())
+	case b.lease == nil:
+		lost.Err = acquireFailure(err)
+	default:
+		lost.Err = exchangeFailure(err, b.lease.Addr(), time.Since(b.times.began))
+	}
+	for range b.lookups[b.answered:] {
+		b.results = append(b.results, lost)
+	}
+}
+
+// compareBrokers tells the pool if this broker has found a coordinator. If other brokers have failed on the same key
+// before, they are the ones at fault, so the pool avoids them for a while.
+func (b *batch) compareBrokers() {
+	reported := false
+	for i := range b.results {
+		if b.results[i].Err != nil {
+			continue
+		}
+		if !reported {
+			b.lease.Found()
+			reported = true
+		}
+		l := b.lookups[i]
+		failedElsewhere := l.retries > 0 && len(l.tried) > 0 && !slices.Contains(l.tried, b.lease.Addr())
+		if failedElsewhere {
+			b.p.f.cluster.Shun(l.tried)
+			return
+		}
+	}
+}
+
+// settle delivers the remaining results, queues the retries, and makes way for the next batch. brokers is the number
+// of brokers that the pool knows.
+func (b *batch) settle(brokers int) {
+	p := b.p
+	p.f.mu.Lock()
+	defer p.f.mu.Unlock()
+	b.over = true
+	if b.hedge != nil {
+		b.hedge.Stop()
+	}
+	b.judge()
+	b.deliver(brokers)
+
+	p.batches--
+	if b.hedged {
+		p.hedged-- // the hedge has already queued the keys again
+	} else {
+		b.retry(brokers)
+	}
+	if b.hasSuspects() {
+		p.isolating = false
+	}
+	if p.activeBatches() <= 1 {
+		p.endLinger()
+	}
+	p.dispatch()
+}
+
+// deliver passes the new results on to the calls. The caller holds Finder.mu.
+func (b *batch) deliver(brokers int) {
+	for ; b.delivered < len(b.results); b.delivered++ {
+		i := b.delivered
+		l := b.lookups[i]
+		r := b.results[i]
+		switch {
+		case b.decide(i, brokers) == final:
+			l.deliver(r)
+		case !b.hedged || r.Err.Kafka: // after a hedge, the other batch has the more recent news of a connection
+			l.note(r)
+		}
+		if b.hedged && i < b.answered {
+			b.p.clearSuspect(l.key)
+		}
+	}
+}
+
+// decide applies the table in finder_retry.go to the key at index i.
+func (b *batch) decide(i, brokers int) decision {
+	l := b.lookups[i]
+	e := b.results[i].Err
+	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, opinions: l.opinions}
+	if unanswered := i >= b.answered; unanswered {
+		// With one key per request, the broker stopped at the first unanswered key, and never read the later ones.
+		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
+		a.shared = !ownRequestFailed
+		a.suspect = l.suspect()
+	}
+	if e != nil && brokerFailed(e) {
+		a.failed = len(with(l.failed, b.addr()))
+	}
+	return decide(e, a)
+}
+
+// retry queues the keys again that calls are still waiting for. The caller holds Finder.mu.
+func (b *batch) retry(brokers int) {
+	later := map[int][]*lookup{} // by the number of earlier retries, which determines the pause
+	retried := 0
+	for i, l := range b.lookups {
+		wanted := l.wanted()
+		if !wanted || !l.suspect() {
+			b.p.stopHolding(l)
+		}
+		if !wanted {
+			continue
+		}
+		retried++
+		next := l.afterError(b.results[i].Err, b.addr(), brokers)
+		if b.decide(i, brokers) == retryNow {
+			b.p.addAgain(next)
+		} else {
+			later[l.retries] = append(later[l.retries], next)
+		}
+	}
+	for earlier, lookups := range later {
+		b.p.addLater(backoff(earlier), lookups)
+	}
+	if retried > 0 && b.lease != nil {
+		b.p.f.retried(b.p.keyType, retried)
+	}
+}

@@ -1,0 +1,81 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// A timeLimit is a context that reports a deadline, but is not canceled when it arrives. Find and the connections watch
+// the deadline themselves, so this saves every call a timer.
+type timeLimit struct {
+	context.Context
+	ends time.Time
+}
+
+// Deadline implements [context.Context].
+func (l timeLimit) Deadline() (time.Time, bool) { return l.ends, true }
+
+// markLate gives DEADLINE_EXCEEDED to the keys of a call that have no result at its deadline. found is the number of
+// keys that have a final result. The caller holds Finder.mu.
+func (p *pending) markLate(results []Result, found int) {
+	var late *LookupError
+	for i := range results {
+		r := &results[i]
+		unanswered := r.Err == nil && !r.final
+		// If other keys of this call were answered, OVERLOADED only means that the call itself has used all connections.
+		crowdedOut := r.Err != nil && r.Err.Reason == ReasonOverloaded && found > 0
+		if !unanswered && !crowdedOut {
+			continue
+		}
+		if late == nil {
+			cause := p.f.cluster.NameQuota(context.DeadlineExceeded, pool.Want{})
+			late = timeoutFailure(cause, p.whyLate(found, len(results)))
+		}
+		r.Err = late
+	}
+}
+
+// whyLate says why a call has run out of time. The caller holds Finder.mu.
+func (p *pending) whyLate(found, keys int) string {
+	if found == 0 {
+		return describeBrokers(p.f.cluster.Brokers())
+	}
+	text := fmt.Sprintf("%d of the %d keys were answered by then", found, keys)
+	if p.single {
+		text += "; the broker accepts only one key per request, because it doesn't support FindCoordinator v4"
+	}
+	return text
+}
+
+// describeBrokers says what has become of the first few brokers, for a call that got no response at all.
+func describeBrokers(brokers []pool.BrokerStatus) string {
+	const maxNamed = 3
+	var clauses []string
+	for i := range min(len(brokers), maxNamed) {
+		clauses = append(clauses, describeBroker(&brokers[i]))
+	}
+	if more := len(brokers) - len(clauses); more > 0 {
+		clauses = append(clauses, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+func describeBroker(b *pool.BrokerStatus) string {
+	const maxErrorAge = 30 * time.Second // an older error doesn't explain why a connected broker is silent now
+	addr := net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+	failedRecently := b.LastError != nil && !b.Recovered && time.Since(b.LastError.Time) <= maxErrorAge
+	switch {
+	case b.Reachable, b.Open > 0 && !failedRecently: // silence alone can make the pool call a broker unreachable
+		return addr + " is connected and has not answered"
+	case b.LastError != nil:
+		return b.LastError.Message
+	default:
+		return "coordsvc is still connecting to " + addr
+	}
+}

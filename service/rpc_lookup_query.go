@@ -1,0 +1,77 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A query is a lookup request that has passed all checks.
+type query struct {
+	keyType kafkawire.KeyType
+	keys    []string // at least one
+	// readOnly forbids a lookup that would make Kafka create the internal topic.
+	readOnly bool
+	began    time.Time
+	deadline time.Time
+}
+
+// A lookupRequest has the fields that FindCoordinators and GetCoordinator share.
+type lookupRequest interface {
+	GetKeyType() coordsvcv1.KeyType
+	GetTimeout() *durationpb.Duration
+	GetReadOnly() bool
+}
+
+// newQuery checks a request, whose keys are in the named field. The error is a status that lists every invalid field.
+//
+// The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach it.
+func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, field string, keys []string) (*query, error) {
+	var bad violations
+	keyType, knownType := bad.checkKeyType(req.GetKeyType())
+	bad.checkTimeout(req.GetTimeout())
+	switch {
+	case len(keys) == 0:
+		bad.add(field, "has no key; name at least one")
+	case len(keys) > s.limits.MaxKeys:
+		bad.add(field, fmt.Sprintf("%d keys exceed the limit of %d per call (lookup.max-keys); split the call", len(keys), s.limits.MaxKeys))
+	case knownType:
+		bad.checkKeys(keyType, field, keys)
+	}
+	if err := bad.status(); err != nil {
+		return nil, err
+	}
+	now := time.Now()
+	return &query{
+		keyType:  keyType,
+		keys:     keys,
+		readOnly: req.GetReadOnly() || s.limits.ReadOnly,
+		began:    now,
+		deadline: now.Add(s.timeout(ctx, req.GetTimeout())),
+	}, nil
+}
+
+// checkKeys adds a violation for each invalid key. Only the first violation explains the format of a share partition.
+func (v *violations) checkKeys(t kafkawire.KeyType, field string, keys []string) {
+	for i, key := range keys {
+		err := CheckKey(t, key)
+		if err == nil {
+			continue
+		}
+		name := field
+		if field == "keys" {
+			name = fmt.Sprintf("keys[%d]", i)
+		}
+		description := err.Error()
+		if v.count > 0 {
+			description = strings.TrimSuffix(description, shareKeyHint)
+		}
+		v.add(name, description)
+	}
+}
