@@ -8,7 +8,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// A client answers the questions of all commands. Only connect.go knows whether it asks Kafka or a service.
+// A client answers the questions of all commands. Only client_connect.go knows whether it asks Kafka or a service.
 // The errors of calls are gRPC statuses.
 type client interface {
 	finder

@@ -23,8 +23,8 @@
 //     Named clusters (clusters.go) get every setting of the section kafka.
 //  3. If the setting needs or contradicts another one, add a rule to rules.go,
 //     rules_kafka.go or security.go. The error must name both settings.
-//  4. Use the value in internal/app: in newInstance (instance.go) for Kafka and lookups,
-//     in serverConfig (service.go) for the ports and their callers.
+//  4. Use the value in internal/app: in newInstance for Kafka and lookups,
+//     in serverConfig for the ports and their callers.
 //  5. Add the default to TestDefaults. Then run make generate, which updates all documents and
 //     schemas, and go test ./cmd/coordsvc -update, which updates the expected help texts. The
 //     chart accepts every setting under config.

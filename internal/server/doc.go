@@ -24,8 +24,8 @@
 //  1. api/proto/coordsvc/v1: describe the RPC in coordinators.proto and its REST path in
 //     http.yaml. A request about one Kafka cluster needs the field cluster. openapi.yaml lists
 //     the fields that a response always has. Run "make generate".
-//  2. service: implement the method of CoordinatorService in a file rpc_NAME.go, as
-//     rpc_list_keys.go does.
+//  2. service: implement the method of CoordinatorService in a file of its own, such as
+//     service/rpc_list_keys.go.
 //  3. service/rpc_clusters.go: add the method to Clusters, which passes the call to its Kafka cluster.
 //  4. inProcess (inprocess.go): add the method, so that REST and the console can call it.
 //  5. authorize (authstep.go): decide who may call it. Until then it is refused.

@@ -10,7 +10,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file turns the error of a request into the cause of a gap. states.go decides what the error means for the broker.
+// This file turns the error of a request into the cause of a gap. view_broker_states.go decides what the error means for the broker.
 
 // failed returns the cause of a gap that a failed request leaves.
 func failed(err error) Cause {

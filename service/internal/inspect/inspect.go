@@ -1,7 +1,7 @@
 // Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys. Its requests never
 // create a topic. A result says what coordsvc could not check, and never treats "not allowed to look" as "nothing there".
 //
-// Every answer starts from a [View], which current.go builds. To add a fact to a verdict:
+// Every answer starts from a [View], which view_current.go builds. To add a fact to a verdict:
 //
 //  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
 //     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
@@ -17,25 +17,18 @@
 //  4. Judge the fact with a rule in package verdict.
 package inspect
 
-// These files reach the brokers and build the view:
+// The start of a file's name says which feature it belongs to:
 //
-//	ask.go, failure.go    how requests are sent, and what their errors mean
-//	current.go            the steps of every view; view.go and metadata.go read the internal topics
-//	rollcall.go           which brokers respond, and which of them are up to date; witnesses.go selects them
-//	states.go             whether a broker is up, cut off, down, silent or not checked
-//	quorum.go             the KRaft voters
-//	exists.go             whether an internal topic exists; creation.go guards lookups while it doesn't
-//	addresses.go          addresses that lead to another broker or cluster
-//	gap.go, acl.go        facts that coordsvc could not check, and the permissions that would show them
+//	view*.go     the view: which brokers respond and are up to date, their states, the quorum and the internal topics
+//	facts*.go    everything else that a verdict needs, with one file per fact
+//	explain*.go  the findings of explain
+//	keys*.go     the groups and transactional ids of each broker and partition
+//	serving*.go  whether the leaders serve their partitions, for calls and for the metrics
+//	topic*.go    whether an internal topic exists, and what a lookup may do while it doesn't
+//	roster.go    the brokers that are down and still have replicas, for the list of brokers
 //
-// These files use the view:
-//
-//	keys.go, count.go     the keys of each broker and partition; listkeys.go and listing.go merge them into one list
-//	serving.go, probe.go  whether the leaders serve their partitions; watch.go repeats that for the metrics
-//	explain*.go           the findings of explain, with describe.go, share_groups.go and similar.go
-//	facts.go              everything that a verdict needs, from survey.go, topics.go, settings.go, defaults.go,
-//	                      moves.go, hosts.go, nodes.go, resized.go and visibility.go
-//	down.go               the brokers that are down and still have replicas, for the list of brokers
+// All features send their requests through ask.go. failure.go, gap.go and acl.go turn a failed request into a fact that
+// coordsvc could not check, with the permission that would show it.
 
 import (
 	"context"

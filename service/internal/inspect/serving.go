@@ -201,7 +201,7 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kaf
 
 // checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If its
 // own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads it, the broker
-// hashes keys to other partitions (see resized.go), so the probe proved nothing and the response becomes NotAsked.
+// hashes keys to other partitions (see facts_partition_count.go), so the probe proved nothing and the response becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
 	if indexes == nil {
 		return

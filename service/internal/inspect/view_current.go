@@ -38,7 +38,7 @@ const (
 // currentView gives every answer its view. It takes no facts from a broker that is cut off or lags the quorum:
 //
 //  1. Any broker names the brokers.
-//  2. A roll call shows which of them respond and list each other. These are the sources. witnesses.go says whom it asks.
+//  2. A roll call shows which of them respond and list each other. These are the sources. view_witnesses.go says whom it asks.
 //  3. A source returns the view, while another returns the quorum.
 //  4. If the quorum shows that a source is behind, the view is read again without that source.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {

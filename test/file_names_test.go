@@ -1,0 +1,71 @@
+package test
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	goComment = regexp.MustCompile(`(?m)(^|\s)//.*`)
+	fenced    = regexp.MustCompile("(?s)```.*?```")
+	// placeholder matches a part of a name that the reader fills in.
+	placeholder = regexp.MustCompile(`<\w+>`)
+	// goFileName matches a path, or a pattern with stars, that ends in the extension of a Go file. It also matches the
+	// host names of the Go project, so that they can be told apart.
+	goFileName = regexp.MustCompile(`[\w/*.-]*[\w*]\.go(\.dev)?\b`)
+)
+
+// TestNamedFilesExist checks every Go file that a comment or a page names. In a comment, a name without a directory
+// must be a file of the same package. Anywhere else, a name may leave out the leading directories.
+func TestNamedFilesExist(t *testing.T) {
+	root := os.DirFS("..")
+	var files []string
+	require.NoError(t, fs.WalkDir(root, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && file != "." && strings.HasPrefix(entry.Name(), ".") {
+			return fs.SkipDir
+		}
+		if slices.Contains([]string{".go", ".md"}, path.Ext(file)) {
+			files = append(files, file)
+		}
+		return err
+	}))
+	checked := 0
+	for _, file := range files {
+		content, err := fs.ReadFile(root, file)
+		require.NoError(t, err)
+		text := fenced.ReplaceAllString(string(content), "")
+		isGo := path.Ext(file) == ".go"
+		if isGo {
+			text = strings.Join(goComment.FindAllString(string(content), -1), "\n")
+		}
+		for _, name := range goFileName.FindAllString(placeholder.ReplaceAllString(text, "*"), -1) {
+			if path.Ext(name) != ".go" {
+				continue
+			}
+			pattern := strings.TrimLeft(name, "./")
+			if isGo && !strings.Contains(name, "/") {
+				pattern = path.Join(path.Dir(file), name)
+			}
+			exists := slices.ContainsFunc(files, func(other string) bool { return endsWith(other, pattern) })
+			assert.True(t, exists, "%s names %s, which does not exist", file, name)
+			checked++
+		}
+	}
+	require.Positive(t, checked)
+}
+
+// endsWith reports whether the last elements of a path match a pattern.
+func endsWith(file, pattern string) bool {
+	elements := strings.Split(file, "/")
+	first := max(0, len(elements)-strings.Count(pattern, "/")-1)
+	matches, _ := path.Match(pattern, path.Join(elements[first:]...))
+	return matches
+}
