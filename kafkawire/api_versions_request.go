@@ -33,59 +33,30 @@ type APIVersionsRequest struct {
 // APIKey returns [APIKeyAPIVersions].
 func (*APIVersionsRequest) APIKey() APIKey { return APIKeyAPIVersions }
 
-func (m *APIVersionsRequest) check(v Version) error {
-	c := checker{message: "ApiVersionsRequest", version: v}
-	c.spoken(APIKeyAPIVersions)
-	if v >= 3 {
-		c.string("ClientSoftwareName", m.ClientSoftwareName)
-		c.string("ClientSoftwareVersion", m.ClientSoftwareVersion)
+func (m *APIVersionsRequest) fields(c *codec) {
+	if c.version >= 3 {
+		c.string("ClientSoftwareName", &m.ClientSoftwareName)
+		c.string("ClientSoftwareVersion", &m.ClientSoftwareVersion)
 	}
-	if v >= 5 {
-		if m.ClusterID != nil {
-			c.string("ClusterId", *m.ClusterID)
-		}
+	if c.version >= 5 {
+		c.optionalString("ClusterId", &m.ClusterID)
+		c.int32("NodeId", &m.NodeID)
 		if (m.ClusterID == nil) != (m.NodeID == NoNode) {
 			c.refuse("NodeId", fmt.Errorf("%w: cluster id and node id go together, or are nil and %d", ErrNotExpressible, NoNode))
 		}
 	}
-	return c.err
 }
 
 // Encode appends the body; see [Request].
 func (m *APIVersionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyAPIVersions, v)
-	if v >= 3 {
-		w.string(m.ClientSoftwareName)
-		w.string(m.ClientSoftwareVersion)
-	}
-	if v >= 5 {
-		if m.ClusterID == nil {
-			w.nullString()
-		} else {
-			w.string(*m.ClusterID)
-		}
-		w.int32(m.NodeID)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ApiVersionsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. Below v5 NodeID is [NoNode].
 func (m *APIVersionsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ApiVersionsRequest", version: v}
-	r.body(APIKeyAPIVersions)
+	c := decoder(src, "ApiVersionsRequest", m.APIKey(), v)
 	d := APIVersionsRequest{NodeID: NoNode}
-	if v >= 3 {
-		d.ClientSoftwareName = r.string("ClientSoftwareName")
-		d.ClientSoftwareVersion = r.string("ClientSoftwareVersion")
-	}
-	if v >= 5 {
-		d.ClusterID = r.optionalString("ClusterId")
-		d.NodeID = r.int32("NodeId")
-	}
-	r.tags()
-	return decoded(m, d, r.end())
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

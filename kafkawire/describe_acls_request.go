@@ -29,39 +29,28 @@ const (
 // APIKey returns [APIKeyDescribeACLs].
 func (*DescribeACLsRequest) APIKey() APIKey { return APIKeyDescribeACLs }
 
+func (m *DescribeACLsRequest) fields(c *codec) {
+	c.unusedInt8("ResourceTypeFilter", aclResourceGroup)
+	c.lenientString("ResourceNameFilter", new(string))
+	if c.version >= 1 {
+		c.unusedInt8("PatternTypeFilter", aclPatternLiteral)
+	}
+	c.unusedNullableString("PrincipalFilter")
+	c.unusedNullableString("HostFilter")
+	c.unusedInt8("Operation", aclAny)
+	c.unusedInt8("PermissionType", aclAny)
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeACLsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeACLsRequest", version: v}
-	if c.spoken(APIKeyDescribeACLs); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeACLs, v)
-	w.int8(aclResourceGroup)
-	w.string("")
-	if v >= 1 {
-		w.int8(aclPatternLiteral)
-	}
-	w.nullString()
-	w.nullString()
-	w.int8(aclAny)
-	w.int8(aclAny)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeACLsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeACLsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeACLsRequest", version: v}
-	r.body(APIKeyDescribeACLs)
-	r.int8("ResourceTypeFilter")
-	r.nullableString("ResourceNameFilter")
-	if v >= 1 {
-		r.int8("PatternTypeFilter")
-	}
-	r.nullableString("PrincipalFilter")
-	r.nullableString("HostFilter")
-	r.int8("Operation")
-	r.int8("PermissionType")
-	r.tags()
-	return decoded(m, DescribeACLsRequest{}, r.end())
+	c := decoder(src, "DescribeACLsRequest", m.APIKey(), v)
+	var d DescribeACLsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

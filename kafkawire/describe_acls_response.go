@@ -23,32 +23,23 @@ type DescribeACLsResponse struct {
 // APIKey returns [APIKeyDescribeACLs].
 func (*DescribeACLsResponse) APIKey() APIKey { return APIKeyDescribeACLs }
 
+func (m *DescribeACLsResponse) fields(c *codec) {
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	c.errorCode(&m.ErrorCode)
+	c.nullableString("ErrorMessage", &m.ErrorMessage)
+	c.emptyArray("Resources")
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeACLsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeACLsResponse", version: v}
-	c.spoken(APIKeyDescribeACLs)
-	if c.string("ErrorMessage", m.ErrorMessage); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeACLs, v)
-	w.int32(m.ThrottleMillis)
-	w.int16(int16(m.ErrorCode))
-	w.stringOrNull(m.ErrorMessage)
-	w.array(0)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeACLsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeACLsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeACLsResponse", version: v}
-	r.body(APIKeyDescribeACLs)
-	d := DescribeACLsResponse{
-		ThrottleMillis: r.int32("ThrottleTimeMs"),
-		ErrorCode:      ErrorCode(r.int16("ErrorCode")),
-		ErrorMessage:   r.nullableString("ErrorMessage"),
-	}
-	r.none("Resources")
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "DescribeACLsResponse", m.APIKey(), v)
+	var d DescribeACLsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

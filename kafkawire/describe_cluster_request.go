@@ -19,35 +19,26 @@ const endpointBrokers = 1
 // APIKey returns [APIKeyDescribeCluster].
 func (*DescribeClusterRequest) APIKey() APIKey { return APIKeyDescribeCluster }
 
+func (m *DescribeClusterRequest) fields(c *codec) {
+	c.unusedBool("IncludeClusterAuthorizedOperations", false)
+	if c.version >= 1 {
+		c.unusedInt8("EndpointType", endpointBrokers)
+	}
+	if c.version >= 2 {
+		c.unusedBool("IncludeFencedBrokers", true)
+	}
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeClusterRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeClusterRequest", version: v}
-	if c.spoken(APIKeyDescribeCluster); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeCluster, v)
-	w.bool(false)
-	if v >= 1 {
-		w.int8(endpointBrokers)
-	}
-	if v >= 2 {
-		w.bool(true)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeClusterRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeClusterRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeClusterRequest", version: v}
-	r.body(APIKeyDescribeCluster)
-	r.bool("IncludeClusterAuthorizedOperations")
-	if v >= 1 {
-		r.int8("EndpointType")
-	}
-	if v >= 2 {
-		r.bool("IncludeFencedBrokers")
-	}
-	r.tags()
-	return decoded(m, DescribeClusterRequest{}, r.end())
+	c := decoder(src, "DescribeClusterRequest", m.APIKey(), v)
+	var d DescribeClusterRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -44,84 +44,37 @@ const minClusterBroker = 4 + 1 + 4 + 1 + 1
 // APIKey returns [APIKeyDescribeCluster].
 func (*DescribeClusterResponse) APIKey() APIKey { return APIKeyDescribeCluster }
 
-func (m *DescribeClusterResponse) check(v Version) error {
-	c := checker{message: "DescribeClusterResponse", version: v}
-	c.spoken(APIKeyDescribeCluster)
-	c.string("ErrorMessage", m.ErrorMessage)
-	c.string("ClusterId", m.ClusterID)
-	for i := range m.Brokers {
-		c.string("Host", m.Brokers[i].Host)
-		c.string("Rack", m.Brokers[i].Rack)
+func (m *DescribeClusterResponse) fields(c *codec) {
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	c.errorCode(&m.ErrorCode)
+	c.nullableString("ErrorMessage", &m.ErrorMessage)
+	if c.version >= 1 {
+		c.unusedInt8("EndpointType", endpointBrokers)
 	}
-	return c.err
+	c.string("ClusterId", &m.ClusterID)
+	c.unusedInt32("ControllerId", NoNode)
+	structs(c, "Brokers", minClusterBroker, &m.Brokers, func(b *ClusterBroker) {
+		c.int32("BrokerId", &b.NodeID)
+		c.string("Host", &b.Host)
+		c.int32("Port", &b.Port)
+		c.nullableString("Rack", &b.Rack)
+		if c.version >= 2 {
+			c.bool("IsFenced", &b.Fenced)
+		}
+	})
+	c.unusedInt32("ClusterAuthorizedOperations", operationsNotAsked)
 }
 
 // Encode appends the body; see [Request]. It omits fields that the version lacks.
 func (m *DescribeClusterResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeCluster, v)
-	w.int32(m.ThrottleMillis)
-	w.int16(int16(m.ErrorCode))
-	w.stringOrNull(m.ErrorMessage)
-	if v >= 1 {
-		w.int8(endpointBrokers)
-	}
-	w.string(m.ClusterID)
-	w.int32(NoNode)
-	w.array(len(m.Brokers))
-	for i := range m.Brokers {
-		b := &m.Brokers[i]
-		w.int32(b.NodeID)
-		w.string(b.Host)
-		w.int32(b.Port)
-		w.stringOrNull(b.Rack)
-		if v >= 2 {
-			w.bool(b.Fenced)
-		}
-		w.tags()
-	}
-	w.int32(operationsNotAsked)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeClusterResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeClusterResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeClusterResponse", version: v}
-	r.body(APIKeyDescribeCluster)
-	d := DescribeClusterResponse{
-		ThrottleMillis: r.int32("ThrottleTimeMs"),
-		ErrorCode:      ErrorCode(r.int16("ErrorCode")),
-		ErrorMessage:   r.nullableString("ErrorMessage"),
-	}
-	if v >= 1 {
-		r.int8("EndpointType")
-	}
-	d.ClusterID = r.string("ClusterId")
-	r.int32("ControllerId")
-	if n := r.array("Brokers", minClusterBroker); n > 0 {
-		d.Brokers = make([]ClusterBroker, n)
-	}
-	r.enter("Brokers")
-	for i := range d.Brokers {
-		r.at(i)
-		d.Brokers[i].decode(&r, v)
-	}
-	r.leave()
-	r.int32("ClusterAuthorizedOperations")
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (b *ClusterBroker) decode(r *reader, v Version) {
-	b.NodeID = r.int32("BrokerId")
-	b.Host = r.string("Host")
-	b.Port = r.int32("Port")
-	b.Rack = r.nullableString("Rack")
-	if v >= 2 {
-		b.Fenced = r.bool("IsFenced")
-	}
-	r.tags()
+	c := decoder(src, "DescribeClusterResponse", m.APIKey(), v)
+	var d DescribeClusterResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -45,64 +45,31 @@ const minConfigResource = 1 + 1 + 1 + 1
 // APIKey returns [APIKeyDescribeConfigs].
 func (*DescribeConfigsRequest) APIKey() APIKey { return APIKeyDescribeConfigs }
 
-func (m *DescribeConfigsRequest) check(v Version) error {
-	c := checker{message: "DescribeConfigsRequest", version: v}
-	c.spoken(APIKeyDescribeConfigs)
-	for i := range m.Resources {
-		c.string("ResourceName", m.Resources[i].Name)
-		c.strings("ConfigurationKeys", m.Resources[i].Settings)
+func (m *DescribeConfigsRequest) fields(c *codec) {
+	structs(c, "Resources", minConfigResource, &m.Resources, func(r *ConfigResource) {
+		c.int8("ResourceType", (*int8)(&r.Type))
+		c.string("ResourceName", &r.Name)
+		c.lenientStrings("ConfigurationKeys", &r.Settings)
+	})
+	if c.version >= 1 {
+		c.unusedBool("IncludeSynonyms", false)
 	}
-	return c.err
+	if c.version >= 3 {
+		c.unusedBool("IncludeDocumentation", false)
+	}
 }
 
 // Encode appends the body; see [Request].
 func (m *DescribeConfigsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeConfigs, v)
-	w.array(len(m.Resources))
-	for i := range m.Resources {
-		w.int8(int8(m.Resources[i].Type))
-		w.string(m.Resources[i].Name)
-		w.strings(m.Resources[i].Settings)
-		w.tags()
-	}
-	if v >= 1 {
-		w.bool(false)
-	}
-	if v >= 3 {
-		w.bool(false)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeConfigsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. It reads a null list of settings
 // as an empty one.
 func (m *DescribeConfigsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeConfigsRequest", version: v}
-	r.body(APIKeyDescribeConfigs)
+	c := decoder(src, "DescribeConfigsRequest", m.APIKey(), v)
 	var d DescribeConfigsRequest
-	if n := r.array("Resources", minConfigResource); n > 0 {
-		d.Resources = make([]ConfigResource, n)
-	}
-	r.enter("Resources")
-	for i := range d.Resources {
-		r.at(i)
-		c := &d.Resources[i]
-		c.Type = ConfigResourceType(r.int8("ResourceType"))
-		c.Name = r.string("ResourceName")
-		c.Settings = r.strings("ConfigurationKeys", r.nullableArray("ConfigurationKeys", r.minString()))
-		r.tags()
-	}
-	r.leave()
-	if v >= 1 {
-		r.bool("IncludeSynonyms")
-	}
-	if v >= 3 {
-		r.bool("IncludeDocumentation")
-	}
-	r.tags()
-	return decoded(m, d, r.end())
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

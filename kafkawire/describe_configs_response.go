@@ -67,120 +67,59 @@ const (
 // APIKey returns [APIKeyDescribeConfigs].
 func (*DescribeConfigsResponse) APIKey() APIKey { return APIKeyDescribeConfigs }
 
-func (m *DescribeConfigsResponse) check(v Version) error {
-	c := checker{message: "DescribeConfigsResponse", version: v}
-	c.spoken(APIKeyDescribeConfigs)
-	for i := range m.Resources {
-		d := &m.Resources[i]
-		c.string("ErrorMessage", d.ErrorMessage)
-		c.string("ResourceName", d.Name)
-		for _, s := range d.Settings {
-			c.string("Name", s.Name)
-			c.string("Value", s.Value)
-		}
+func (m *DescribeConfigsResponse) fields(c *codec) {
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	structs(c, "Results", minDescribedConfigs, &m.Resources, func(d *DescribedConfigs) {
+		c.errorCode(&d.ErrorCode)
+		c.nullableString("ErrorMessage", &d.ErrorMessage)
+		c.int8("ResourceType", (*int8)(&d.Type))
+		c.string("ResourceName", &d.Name)
+		structs(c, "Configs", minConfigSetting, &d.Settings, func(s *ConfigSetting) { s.fields(c) })
+	})
+}
+
+func (s *ConfigSetting) fields(c *codec) {
+	c.string("Name", &s.Name)
+	c.nullableString("Value", &s.Value)
+	c.unusedBool("ReadOnly", false)
+	if c.version == 0 {
+		c.bool("IsDefault", &s.Inherited)
+	} else {
+		s.sourceField(c)
 	}
-	return c.err
+	c.unusedBool("IsSensitive", false)
+	if c.version >= 1 {
+		c.emptyArray("Synonyms")
+	}
+	if c.version >= 3 {
+		c.unusedInt8("ConfigType", 0)
+		c.unusedNullableString("Documentation")
+	}
+}
+
+// source maps Inherited to the field ConfigSource, and back.
+// sourceField handles ConfigSource, of which only Inherited is kept.
+func (s *ConfigSetting) sourceField(c *codec) {
+	source := int8(configSourceUnknown)
+	if s.Inherited {
+		source = configSourceDefault
+	}
+	c.int8("ConfigSource", &source)
+	if c.decoding {
+		s.Inherited = configSourceBroker <= source && source <= configSourceDefault
+	}
 }
 
 // Encode appends the body; see [Request].
 func (m *DescribeConfigsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeConfigs, v)
-	w.int32(m.ThrottleMillis)
-	w.array(len(m.Resources))
-	for i := range m.Resources {
-		d := &m.Resources[i]
-		w.int16(int16(d.ErrorCode))
-		w.stringOrNull(d.ErrorMessage)
-		w.int8(int8(d.Type))
-		w.string(d.Name)
-		w.array(len(d.Settings))
-		for j := range d.Settings {
-			d.Settings[j].encode(&w, v)
-		}
-		w.tags()
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (s *ConfigSetting) encode(w *writer, v Version) {
-	w.string(s.Name)
-	w.stringOrNull(s.Value)
-	w.bool(false)
-	switch {
-	case v == 0:
-		w.bool(s.Inherited)
-	case s.Inherited:
-		w.int8(configSourceDefault)
-	default:
-		w.int8(configSourceUnknown)
-	}
-	w.bool(false)
-	if v >= 1 {
-		w.array(0)
-	}
-	if v >= 3 {
-		w.int8(0)
-		w.nullString()
-	}
-	w.tags()
+	c := encoder(dst, "DescribeConfigsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeConfigsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeConfigsResponse", version: v}
-	r.body(APIKeyDescribeConfigs)
-	d := DescribeConfigsResponse{ThrottleMillis: r.int32("ThrottleTimeMs")}
-	if n := r.array("Results", minDescribedConfigs); n > 0 {
-		d.Resources = make([]DescribedConfigs, n)
-	}
-	r.enter("Results")
-	for i := range d.Resources {
-		r.at(i)
-		d.Resources[i].decode(&r, v)
-	}
-	r.leave()
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (d *DescribedConfigs) decode(r *reader, v Version) {
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	d.ErrorMessage = r.nullableString("ErrorMessage")
-	d.Type = ConfigResourceType(r.int8("ResourceType"))
-	d.Name = r.string("ResourceName")
-	if n := r.array("Configs", minConfigSetting); n > 0 {
-		d.Settings = make([]ConfigSetting, n)
-	}
-	r.enter("Configs")
-	for i := range d.Settings {
-		r.at(i)
-		d.Settings[i].decode(r, v)
-	}
-	r.leave()
-	r.tags()
-}
-
-func (s *ConfigSetting) decode(r *reader, v Version) {
-	s.Name = r.string("Name")
-	s.Value = r.nullableString("Value")
-	r.bool("ReadOnly")
-	if v == 0 {
-		s.Inherited = r.bool("IsDefault")
-	} else {
-		source := r.int8("ConfigSource")
-		s.Inherited = configSourceBroker <= source && source <= configSourceDefault
-	}
-	r.bool("IsSensitive")
-	if v >= 1 {
-		r.none("Synonyms")
-	}
-	if v >= 3 {
-		r.int8("ConfigType")
-		r.nullableString("Documentation")
-	}
-	r.tags()
+	c := decoder(src, "DescribeConfigsResponse", m.APIKey(), v)
+	var d DescribeConfigsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -14,23 +14,20 @@ type DescribeLogDirsRequest struct{}
 // APIKey returns [APIKeyDescribeLogDirs].
 func (*DescribeLogDirsRequest) APIKey() APIKey { return APIKeyDescribeLogDirs }
 
+func (m *DescribeLogDirsRequest) fields(c *codec) {
+	c.nullArray("Topics")
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeLogDirsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeLogDirsRequest", version: v}
-	if c.spoken(APIKeyDescribeLogDirs); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeLogDirs, v)
-	w.nullArray()
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeLogDirsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeLogDirsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeLogDirsRequest", version: v}
-	r.body(APIKeyDescribeLogDirs)
-	r.nullArray("Topics")
-	r.tags()
-	return decoded(m, DescribeLogDirsRequest{}, r.end())
+	c := decoder(src, "DescribeLogDirsRequest", m.APIKey(), v)
+	var d DescribeLogDirsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

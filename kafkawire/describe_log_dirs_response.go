@@ -62,121 +62,45 @@ const volumeSizeUnknown = -1
 // APIKey returns [APIKeyDescribeLogDirs].
 func (*DescribeLogDirsResponse) APIKey() APIKey { return APIKeyDescribeLogDirs }
 
-func (m *DescribeLogDirsResponse) check(v Version) error {
-	c := checker{message: "DescribeLogDirsResponse", version: v}
-	c.spoken(APIKeyDescribeLogDirs)
-	for _, dir := range m.Dirs {
-		c.string("LogDir", dir.Path)
-		for _, t := range dir.Topics {
-			c.string("Name", t.Name)
-		}
+func (m *DescribeLogDirsResponse) fields(c *codec) {
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	if c.version >= 3 {
+		c.errorCode(&m.ErrorCode)
 	}
-	return c.err
+	structs(c, "Results", minLogDir, &m.Dirs, func(d *LogDir) {
+		c.errorCode(&d.ErrorCode)
+		c.string("LogDir", &d.Path)
+		topics(c, &d.Topics, func(t *LogDirTopic) { t.fields(c) })
+		if c.version >= 4 {
+			c.unusedInt64("TotalBytes", volumeSizeUnknown)
+			c.unusedInt64("UsableBytes", volumeSizeUnknown)
+		}
+		if c.version >= 5 {
+			c.unusedBool("IsCordoned", false)
+		}
+	})
+}
+
+func (t *LogDirTopic) fields(c *codec) {
+	c.string("Name", &t.Name)
+	sharedStructs(c, "Partitions", minLogDirPartition, &t.Partitions, &c.r.numbers, func(partition *int32) {
+		c.int32("PartitionIndex", partition)
+		c.unusedInt64("PartitionSize", 0)
+		c.unusedInt64("OffsetLag", 0)
+		c.unusedBool("IsFutureKey", false)
+	})
 }
 
 // Encode appends the body; see [Request]. It omits fields that the version lacks.
 func (m *DescribeLogDirsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeLogDirs, v)
-	w.int32(m.ThrottleMillis)
-	if v >= 3 {
-		w.int16(int16(m.ErrorCode))
-	}
-	w.array(len(m.Dirs))
-	for i := range m.Dirs {
-		m.Dirs[i].encode(&w, v)
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (d *LogDir) encode(w *writer, v Version) {
-	w.int16(int16(d.ErrorCode))
-	w.string(d.Path)
-	w.array(len(d.Topics))
-	for i := range d.Topics {
-		d.Topics[i].encode(w)
-	}
-	if v >= 4 {
-		w.int64(volumeSizeUnknown)
-		w.int64(volumeSizeUnknown)
-	}
-	if v >= 5 {
-		w.bool(false)
-	}
-	w.tags()
-}
-
-func (t *LogDirTopic) encode(w *writer) {
-	w.string(t.Name)
-	w.array(len(t.Partitions))
-	for _, partition := range t.Partitions {
-		w.int32(partition)
-		w.int64(0)
-		w.int64(0)
-		w.bool(false)
-		w.tags()
-	}
-	w.tags()
+	c := encoder(dst, "DescribeLogDirsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeLogDirsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeLogDirsResponse", version: v}
-	r.body(APIKeyDescribeLogDirs)
-	d := DescribeLogDirsResponse{ThrottleMillis: r.int32("ThrottleTimeMs")}
-	if v >= 3 {
-		d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	}
-	if n := r.array("Results", minLogDir); n > 0 {
-		d.Dirs = make([]LogDir, n)
-	}
-	r.enter("Results")
-	for i := range d.Dirs {
-		r.at(i)
-		d.Dirs[i].decode(&r, v)
-	}
-	r.leave()
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (d *LogDir) decode(r *reader, v Version) {
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	d.Path = r.string("LogDir")
-	if n := r.topics(); n > 0 {
-		d.Topics = make([]LogDirTopic, n)
-	}
-	r.enter("Topics")
-	for i := range d.Topics {
-		r.at(i)
-		d.Topics[i].decode(r)
-	}
-	r.leave()
-	if v >= 4 {
-		r.int64("TotalBytes")
-		r.int64("UsableBytes")
-	}
-	if v >= 5 {
-		r.bool("IsCordoned")
-	}
-	r.tags()
-}
-
-func (t *LogDirTopic) decode(r *reader) {
-	t.Name = r.string("Name")
-	t.Partitions = r.numbers.array(r, "Partitions", minLogDirPartition)
-	r.enter("Partitions")
-	for i := range t.Partitions {
-		r.at(i)
-		t.Partitions[i] = r.int32("PartitionIndex")
-		r.int64("PartitionSize")
-		r.int64("OffsetLag")
-		r.bool("IsFutureKey")
-		r.tags()
-	}
-	r.leave()
-	r.tags()
+	c := decoder(src, "DescribeLogDirsResponse", m.APIKey(), v)
+	var d DescribeLogDirsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

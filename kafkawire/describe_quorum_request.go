@@ -25,37 +25,23 @@ const (
 // APIKey returns [APIKeyDescribeQuorum].
 func (*DescribeQuorumRequest) APIKey() APIKey { return APIKeyDescribeQuorum }
 
+func (m *DescribeQuorumRequest) fields(c *codec) {
+	c.oneStruct("Topics", func() {
+		c.unusedString("TopicName", quorumTopic)
+		c.oneStruct("Partitions", func() { c.unusedInt32("PartitionIndex", quorumPartition) })
+	})
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeQuorumRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeQuorumRequest", version: v}
-	if c.spoken(APIKeyDescribeQuorum); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeQuorum, v)
-	w.array(1)
-	w.string(quorumTopic)
-	w.array(1)
-	w.int32(quorumPartition)
-	w.tags() // of the partition
-	w.tags() // of the topic
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeQuorumRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeQuorumRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeQuorumRequest", version: v}
-	r.body(APIKeyDescribeQuorum)
-	r.one("Topics")
-	r.enter("Topics")
-	r.string("TopicName")
-	r.one("Partitions")
-	r.enter("Partitions")
-	r.int32("PartitionIndex")
-	r.tags()
-	r.leave()
-	r.tags()
-	r.leave()
-	r.tags()
-	return decoded(m, DescribeQuorumRequest{}, r.end())
+	c := decoder(src, "DescribeQuorumRequest", m.APIKey(), v)
+	var d DescribeQuorumRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -93,190 +93,77 @@ const (
 // APIKey returns [APIKeyDescribeQuorum].
 func (*DescribeQuorumResponse) APIKey() APIKey { return APIKeyDescribeQuorum }
 
-func (m *DescribeQuorumResponse) check(v Version) error {
-	c := checker{message: "DescribeQuorumResponse", version: v}
-	c.spoken(APIKeyDescribeQuorum)
-	c.string("ErrorMessage", m.ErrorMessage)
-	if m.Partition != nil {
-		c.string("ErrorMessage", m.Partition.ErrorMessage)
+func (m *DescribeQuorumResponse) fields(c *codec) {
+	c.errorCode(&m.ErrorCode)
+	if c.version >= 2 {
+		c.nullableString("ErrorMessage", &m.ErrorMessage)
+	} else {
+		c.omittedString("ErrorMessage", m.ErrorMessage)
 	}
-	for _, node := range m.Nodes {
-		for _, l := range node.Listeners {
-			c.string("Name", l.Name)
-			c.string("Host", l.Host)
-		}
+	c.optionalStruct("Topics", m.Partition != nil, func() {
+		c.unusedString("TopicName", quorumTopic)
+		c.optionalStruct("Partitions", true, func() {
+			if c.decoding {
+				m.Partition = new(QuorumPartition)
+			}
+			m.Partition.fields(c)
+		})
+	})
+	// An encoder checks the strings of the nodes even if the version omits them.
+	if c.version >= 2 || c.checking() {
+		structs(c, "Nodes", minQuorumNode, &m.Nodes, func(n *QuorumNode) { n.fields(c) })
 	}
-	return c.err
+}
+
+func (p *QuorumPartition) fields(c *codec) {
+	c.unusedInt32("PartitionIndex", quorumPartition)
+	c.errorCode(&p.ErrorCode)
+	if c.version >= 2 {
+		c.nullableString("ErrorMessage", &p.ErrorMessage)
+	} else {
+		c.omittedString("ErrorMessage", p.ErrorMessage)
+	}
+	c.int32("LeaderId", &p.Leader)
+	c.int32("LeaderEpoch", &p.LeaderEpoch)
+	c.int64("HighWatermark", &p.HighWatermark)
+	structs(c, "CurrentVoters", minQuorumReplica, &p.Voters, func(q *QuorumReplica) { q.fields(c) })
+	structs(c, "Observers", minQuorumReplica, &p.Observers, func(q *QuorumReplica) { q.fields(c) })
+}
+
+func (q *QuorumReplica) fields(c *codec) {
+	c.int32("ReplicaId", &q.NodeID)
+	if c.version >= 2 {
+		c.unusedUUID("ReplicaDirectoryId")
+	}
+	c.int64("LogEndOffset", &q.LogEndOffset)
+	if c.version >= 1 {
+		c.int64("LastFetchTimestamp", &q.LastFetchMillis)
+		c.int64("LastCaughtUpTimestamp", &q.LastCaughtUpMillis)
+	} else if c.decoding {
+		q.LastFetchMillis = -1
+		q.LastCaughtUpMillis = -1
+	}
+}
+
+func (n *QuorumNode) fields(c *codec) {
+	c.int32("NodeId", &n.NodeID)
+	structs(c, "Listeners", minQuorumListener, &n.Listeners, func(l *QuorumListener) {
+		c.string("Name", &l.Name)
+		c.string("Host", &l.Host)
+		c.uint16("Port", &l.Port)
+	})
 }
 
 // Encode appends the body; see [Request]. It omits fields that the version lacks.
 func (m *DescribeQuorumResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeQuorum, v)
-	w.int16(int16(m.ErrorCode))
-	if v >= 2 {
-		w.stringOrNull(m.ErrorMessage)
-	}
-	if m.Partition == nil {
-		w.array(0)
-	} else {
-		w.array(1)
-		w.string(quorumTopic)
-		w.array(1)
-		m.Partition.encode(&w, v)
-		w.tags()
-	}
-	if v >= 2 {
-		w.array(len(m.Nodes))
-		for i := range m.Nodes {
-			m.Nodes[i].encode(&w)
-		}
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (p *QuorumPartition) encode(w *writer, v Version) {
-	w.int32(quorumPartition)
-	w.int16(int16(p.ErrorCode))
-	if v >= 2 {
-		w.stringOrNull(p.ErrorMessage)
-	}
-	w.int32(p.Leader)
-	w.int32(p.LeaderEpoch)
-	w.int64(p.HighWatermark)
-	encodeQuorumReplicas(w, p.Voters, v)
-	encodeQuorumReplicas(w, p.Observers, v)
-	w.tags()
-}
-
-func encodeQuorumReplicas(w *writer, replicas []QuorumReplica, v Version) {
-	w.array(len(replicas))
-	for _, replica := range replicas {
-		w.int32(replica.NodeID)
-		if v >= 2 {
-			w.uuid([16]byte{})
-		}
-		w.int64(replica.LogEndOffset)
-		if v >= 1 {
-			w.int64(replica.LastFetchMillis)
-			w.int64(replica.LastCaughtUpMillis)
-		}
-		w.tags()
-	}
-}
-
-func (n *QuorumNode) encode(w *writer) {
-	w.int32(n.NodeID)
-	w.array(len(n.Listeners))
-	for _, l := range n.Listeners {
-		w.string(l.Name)
-		w.string(l.Host)
-		w.int16(int16(l.Port))
-		w.tags()
-	}
-	w.tags()
+	c := encoder(dst, "DescribeQuorumResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeQuorumResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeQuorumResponse", version: v}
-	r.body(APIKeyDescribeQuorum)
-	d := DescribeQuorumResponse{ErrorCode: ErrorCode(r.int16("ErrorCode"))}
-	if v >= 2 {
-		d.ErrorMessage = r.nullableString("ErrorMessage")
-	}
-	if r.atMostOne("Topics") {
-		r.enter("Topics")
-		d.decodeTopic(&r, v)
-		r.leave()
-	}
-	if v >= 2 {
-		d.decodeNodes(&r)
-	}
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *DescribeQuorumResponse) decodeTopic(r *reader, v Version) {
-	r.string("TopicName")
-	if r.atMostOne("Partitions") {
-		m.Partition = new(QuorumPartition)
-		r.enter("Partitions")
-		m.Partition.decode(r, v)
-		r.leave()
-	}
-	r.tags()
-}
-
-func (p *QuorumPartition) decode(r *reader, v Version) {
-	r.int32("PartitionIndex")
-	p.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	if v >= 2 {
-		p.ErrorMessage = r.nullableString("ErrorMessage")
-	}
-	p.Leader = r.int32("LeaderId")
-	p.LeaderEpoch = r.int32("LeaderEpoch")
-	p.HighWatermark = r.int64("HighWatermark")
-	p.Voters = decodeQuorumReplicas(r, "CurrentVoters", v)
-	p.Observers = decodeQuorumReplicas(r, "Observers", v)
-	r.tags()
-}
-
-func decodeQuorumReplicas(r *reader, field string, v Version) []QuorumReplica {
-	n := r.array(field, minQuorumReplica)
-	if n == 0 {
-		return nil
-	}
-	replicas := make([]QuorumReplica, n)
-	r.enter(field)
-	for i := range replicas {
-		r.at(i)
-		replicas[i].decode(r, v)
-	}
-	r.leave()
-	return replicas
-}
-
-func (q *QuorumReplica) decode(r *reader, v Version) {
-	q.NodeID = r.int32("ReplicaId")
-	if v >= 2 {
-		r.uuid("ReplicaDirectoryId")
-	}
-	q.LogEndOffset = r.int64("LogEndOffset")
-	q.LastFetchMillis, q.LastCaughtUpMillis = -1, -1
-	if v >= 1 {
-		q.LastFetchMillis = r.int64("LastFetchTimestamp")
-		q.LastCaughtUpMillis = r.int64("LastCaughtUpTimestamp")
-	}
-	r.tags()
-}
-
-func (m *DescribeQuorumResponse) decodeNodes(r *reader) {
-	if n := r.array("Nodes", minQuorumNode); n > 0 {
-		m.Nodes = make([]QuorumNode, n)
-	}
-	r.enter("Nodes")
-	for i := range m.Nodes {
-		r.at(i)
-		m.Nodes[i].decode(r)
-	}
-	r.leave()
-}
-
-func (n *QuorumNode) decode(r *reader) {
-	n.NodeID = r.int32("NodeId")
-	if count := r.array("Listeners", minQuorumListener); count > 0 {
-		n.Listeners = make([]QuorumListener, count)
-	}
-	r.enter("Listeners")
-	for i := range n.Listeners {
-		r.at(i)
-		n.Listeners[i] = QuorumListener{Name: r.string("Name"), Host: r.string("Host"), Port: uint16(r.int16("Port"))}
-		r.tags()
-	}
-	r.leave()
-	r.tags()
+	c := decoder(src, "DescribeQuorumResponse", m.APIKey(), v)
+	var d DescribeQuorumResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

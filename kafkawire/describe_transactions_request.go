@@ -17,24 +17,20 @@ type DescribeTransactionsRequest struct {
 // APIKey returns [APIKeyDescribeTransactions].
 func (*DescribeTransactionsRequest) APIKey() APIKey { return APIKeyDescribeTransactions }
 
+func (m *DescribeTransactionsRequest) fields(c *codec) {
+	c.strings("TransactionalIds", &m.TransactionalIDs)
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeTransactionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "DescribeTransactionsRequest", version: v}
-	c.spoken(APIKeyDescribeTransactions)
-	if c.strings("TransactionalIds", m.TransactionalIDs); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyDescribeTransactions, v)
-	w.strings(m.TransactionalIDs)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeTransactionsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeTransactionsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeTransactionsRequest", version: v}
-	r.body(APIKeyDescribeTransactions)
-	d := DescribeTransactionsRequest{TransactionalIDs: r.strings("TransactionalIds", r.array("TransactionalIds", r.minString()))}
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "DescribeTransactionsRequest", m.APIKey(), v)
+	var d DescribeTransactionsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

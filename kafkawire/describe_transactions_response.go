@@ -50,88 +50,36 @@ const minDescribedTransaction = 2 + 1 + 1 + 4 + 8 + 8 + 2 + 1 + 1
 // APIKey returns [APIKeyDescribeTransactions].
 func (*DescribeTransactionsResponse) APIKey() APIKey { return APIKeyDescribeTransactions }
 
-func (m *DescribeTransactionsResponse) check(v Version) error {
-	c := checker{message: "DescribeTransactionsResponse", version: v}
-	c.spoken(APIKeyDescribeTransactions)
-	for i := range m.Transactions {
-		c.string("TransactionalId", m.Transactions[i].ID)
-		c.string("TransactionState", m.Transactions[i].State)
-		c.strings("Topic", m.Transactions[i].Topics.Items())
-	}
-	return c.err
+func (m *DescribeTransactionsResponse) fields(c *codec) {
+	var names blocks[string]
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	structs(c, "TransactionStates", minDescribedTransaction, &m.Transactions, func(t *DescribedTransaction) {
+		c.errorCode(&t.ErrorCode)
+		c.string("TransactionalId", &t.ID)
+		c.string("TransactionState", &t.State)
+		c.int32("TransactionTimeoutMs", &t.TimeoutMillis)
+		c.int64("TransactionStartTimeMs", &t.StartMillis)
+		c.unusedInt64("ProducerId", 0)
+		c.unusedInt16("ProducerEpoch")
+		list := t.Topics.Items()
+		sharedStructs(c, "Topics", minTopic, &list, &names, func(name *string) {
+			c.string("Topic", name)
+			c.unusedInt32s("Partitions")
+		})
+		t.Topics.keep(c, list)
+	})
 }
 
 // Encode appends the body; see [Request].
 func (m *DescribeTransactionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyDescribeTransactions, v)
-	w.int32(m.ThrottleMillis)
-	w.array(len(m.Transactions))
-	for i := range m.Transactions {
-		t := &m.Transactions[i]
-		w.int16(int16(t.ErrorCode))
-		w.string(t.ID)
-		w.string(t.State)
-		w.int32(t.TimeoutMillis)
-		w.int64(t.StartMillis)
-		w.int64(0)
-		w.int16(0)
-		w.array(len(t.Topics.Items()))
-		for _, topic := range t.Topics.Items() {
-			w.string(topic)
-			w.array(0)
-			w.tags()
-		}
-		w.tags()
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "DescribeTransactionsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeTransactionsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "DescribeTransactionsResponse", version: v}
-	r.body(APIKeyDescribeTransactions)
-	d := DescribeTransactionsResponse{ThrottleMillis: r.int32("ThrottleTimeMs")}
-	d.decodeTransactions(&r)
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *DescribeTransactionsResponse) decodeTransactions(r *reader) {
-	n := r.array("TransactionStates", minDescribedTransaction)
-	if n == 0 {
-		return
-	}
-	m.Transactions = make([]DescribedTransaction, n)
-	var topics blocks[string]
-	r.enter("TransactionStates")
-	for i := range m.Transactions {
-		r.at(i)
-		m.Transactions[i].decode(r, &topics)
-	}
-	r.leave()
-}
-
-func (t *DescribedTransaction) decode(r *reader, topics *blocks[string]) {
-	t.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	t.ID = r.string("TransactionalId")
-	t.State = r.string("TransactionState")
-	t.TimeoutMillis = r.int32("TransactionTimeoutMs")
-	t.StartMillis = r.int64("TransactionStartTimeMs")
-	r.int64("ProducerId")
-	r.int16("ProducerEpoch")
-	names := topics.array(r, "Topics", 1+1+1)
-	t.Topics = ListOf(names)
-	r.enter("Topics")
-	for i := range names {
-		r.at(i)
-		names[i] = r.string("Topic")
-		r.view("Partitions", 4*r.array("Partitions", 4), false)
-		r.tags()
-	}
-	r.leave()
-	r.tags()
+	c := decoder(src, "DescribeTransactionsResponse", m.APIKey(), v)
+	var d DescribeTransactionsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

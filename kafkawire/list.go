@@ -19,3 +19,10 @@ func (l List[T]) Items() []T {
 	}
 	return *l.items
 }
+
+// keep stores the items that a decoder has read. An encoder must not change its message.
+func (l *List[T]) keep(c *codec, items []T) {
+	if c.decoding {
+		*l = ListOf(items)
+	}
+}

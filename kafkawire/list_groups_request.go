@@ -21,47 +21,31 @@ type ListGroupsRequest struct {
 // APIKey returns [APIKeyListGroups].
 func (*ListGroupsRequest) APIKey() APIKey { return APIKeyListGroups }
 
-func (m *ListGroupsRequest) check(v Version) error {
-	c := checker{message: "ListGroupsRequest", version: v}
-	c.spoken(APIKeyListGroups)
-	if v < 4 && len(m.States) > 0 {
+func (m *ListGroupsRequest) fields(c *codec) {
+	if c.version < 4 && len(m.States) > 0 {
 		c.refuse("StatesFilter", fmt.Errorf("%w: below v4 a broker lists groups of all states", ErrNotExpressible))
 	}
-	if v < 5 && len(m.Types) > 0 {
+	if c.version < 5 && len(m.Types) > 0 {
 		c.refuse("TypesFilter", fmt.Errorf("%w: below v5 a broker lists groups of all types", ErrNotExpressible))
 	}
-	c.strings("StatesFilter", m.States)
-	c.strings("TypesFilter", m.Types)
-	return c.err
+	if c.version >= 4 {
+		c.strings("StatesFilter", &m.States)
+	}
+	if c.version >= 5 {
+		c.strings("TypesFilter", &m.Types)
+	}
 }
 
 // Encode appends the body; see [Request].
 func (m *ListGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyListGroups, v)
-	if v >= 4 {
-		w.strings(m.States)
-	}
-	if v >= 5 {
-		w.strings(m.Types)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ListGroupsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ListGroupsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListGroupsRequest", version: v}
-	r.body(APIKeyListGroups)
+	c := decoder(src, "ListGroupsRequest", m.APIKey(), v)
 	var d ListGroupsRequest
-	if v >= 4 {
-		d.States = r.strings("StatesFilter", r.array("StatesFilter", r.minString()))
-	}
-	if v >= 5 {
-		d.Types = r.strings("TypesFilter", r.array("TypesFilter", r.minString()))
-	}
-	r.tags()
-	return decoded(m, d, r.end())
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

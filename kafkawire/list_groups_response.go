@@ -1,7 +1,5 @@
 package kafkawire
 
-import "fmt"
-
 // A ListGroupsResponse (key 16, v0 to v5) has the groups that one broker coordinates.
 //
 //	ThrottleTimeMs  int32     v1 and later
@@ -51,91 +49,38 @@ const maxListedGroups = 1_000_000
 // APIKey returns [APIKeyListGroups].
 func (*ListGroupsResponse) APIKey() APIKey { return APIKeyListGroups }
 
-func (m *ListGroupsResponse) check(v Version) error {
-	c := checker{message: "ListGroupsResponse", version: v}
-	c.spoken(APIKeyListGroups)
-	for i := range m.Groups {
-		g := &m.Groups[i]
-		c.string("GroupId", g.ID)
-		c.string("ProtocolType", g.ProtocolType)
-		c.string("GroupState", g.State)
-		c.string("GroupType", g.Type)
+func (m *ListGroupsResponse) fields(c *codec) {
+	if c.version >= 1 {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	}
-	return c.err
+	c.errorCode(&m.ErrorCode)
+	c.atMost("Groups", minListedGroup, maxListedGroups, "%d groups; no broker has more than %d")
+	structs(c, "Groups", minListedGroup, &m.Groups, func(g *ListedGroup) {
+		c.string("GroupId", &g.ID)
+		c.string("ProtocolType", &g.ProtocolType)
+		if c.version >= 4 {
+			c.string("GroupState", &g.State)
+		} else {
+			c.omittedString("GroupState", g.State)
+		}
+		if c.version >= 5 {
+			c.string("GroupType", &g.Type)
+		} else {
+			c.omittedString("GroupType", g.Type)
+		}
+	})
 }
 
 // Encode appends the body; see [Request]. It omits fields that the version lacks.
 func (m *ListGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyListGroups, v)
-	if v >= 1 {
-		w.int32(m.ThrottleMillis)
-	}
-	w.int16(int16(m.ErrorCode))
-	w.array(len(m.Groups))
-	for i := range m.Groups {
-		m.Groups[i].encode(&w, v)
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (g *ListedGroup) encode(w *writer, v Version) {
-	w.string(g.ID)
-	w.string(g.ProtocolType)
-	if v >= 4 {
-		w.string(g.State)
-	}
-	if v >= 5 {
-		w.string(g.Type)
-	}
-	w.tags()
+	c := encoder(dst, "ListGroupsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ListGroupsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListGroupsResponse", version: v}
-	r.body(APIKeyListGroups)
+	c := decoder(src, "ListGroupsResponse", m.APIKey(), v)
 	var d ListGroupsResponse
-	if v >= 1 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	d.decodeGroups(&r, v)
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *ListGroupsResponse) decodeGroups(r *reader, v Version) {
-	start := r.off
-	n := r.array("Groups", minListedGroup)
-	if n > maxListedGroups {
-		r.off = start
-		r.fail("Groups", fmt.Errorf("%w: %d groups; no broker has more than %d", ErrInvalidLength, n, maxListedGroups))
-		return
-	}
-	if n == 0 {
-		return
-	}
-	m.Groups = make([]ListedGroup, n)
-	r.enter("Groups")
-	for i := range m.Groups {
-		r.at(i)
-		m.Groups[i].decode(r, v)
-	}
-	r.leave()
-}
-
-func (g *ListedGroup) decode(r *reader, v Version) {
-	g.ID = r.string("GroupId")
-	g.ProtocolType = r.string("ProtocolType")
-	if v >= 4 {
-		g.State = r.string("GroupState")
-	}
-	if v >= 5 {
-		g.Type = r.string("GroupType")
-	}
-	r.tags()
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

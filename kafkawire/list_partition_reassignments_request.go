@@ -19,25 +19,21 @@ type ListPartitionReassignmentsRequest struct {
 // APIKey returns [APIKeyListPartitionReassignments].
 func (*ListPartitionReassignmentsRequest) APIKey() APIKey { return APIKeyListPartitionReassignments }
 
+func (m *ListPartitionReassignmentsRequest) fields(c *codec) {
+	c.int32("TimeoutMs", &m.TimeoutMillis)
+	c.nullArray("Topics")
+}
+
 // Encode appends the body; see [Request].
 func (m *ListPartitionReassignmentsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "ListPartitionReassignmentsRequest", version: v}
-	if c.spoken(APIKeyListPartitionReassignments); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyListPartitionReassignments, v)
-	w.int32(m.TimeoutMillis)
-	w.nullArray()
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ListPartitionReassignmentsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ListPartitionReassignmentsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListPartitionReassignmentsRequest", version: v}
-	r.body(APIKeyListPartitionReassignments)
-	d := ListPartitionReassignmentsRequest{TimeoutMillis: r.int32("TimeoutMs")}
-	r.nullArray("Topics")
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "ListPartitionReassignmentsRequest", m.APIKey(), v)
+	var d ListPartitionReassignmentsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

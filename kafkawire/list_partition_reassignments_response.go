@@ -47,84 +47,32 @@ const minReassignment = 4 + 1 + 1 + 1 + 1
 // APIKey returns [APIKeyListPartitionReassignments].
 func (*ListPartitionReassignmentsResponse) APIKey() APIKey { return APIKeyListPartitionReassignments }
 
-func (m *ListPartitionReassignmentsResponse) check(v Version) error {
-	c := checker{message: "ListPartitionReassignmentsResponse", version: v}
-	c.spoken(APIKeyListPartitionReassignments)
-	c.string("ErrorMessage", m.ErrorMessage)
-	for i := range m.Topics {
-		c.string("Name", m.Topics[i].Name)
-	}
-	return c.err
+func (m *ListPartitionReassignmentsResponse) fields(c *codec) {
+	var partitions blocks[Reassignment]
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	c.errorCode(&m.ErrorCode)
+	c.nullableString("ErrorMessage", &m.ErrorMessage)
+	topics(c, &m.Topics, func(t *ReassignedTopic) {
+		c.string("Name", &t.Name)
+		sharedStructs(c, "Partitions", minReassignment, &t.Partitions, &partitions, func(p *Reassignment) {
+			c.int32("PartitionIndex", &p.Partition)
+			c.int32s("Replicas", &p.Replicas)
+			c.int32s("AddingReplicas", &p.Adding)
+			c.int32s("RemovingReplicas", &p.Removing)
+		})
+	})
 }
 
 // Encode appends the body; see [Request].
 func (m *ListPartitionReassignmentsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyListPartitionReassignments, v)
-	w.int32(m.ThrottleMillis)
-	w.int16(int16(m.ErrorCode))
-	w.stringOrNull(m.ErrorMessage)
-	w.array(len(m.Topics))
-	for i := range m.Topics {
-		m.Topics[i].encode(&w)
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (t *ReassignedTopic) encode(w *writer) {
-	w.string(t.Name)
-	w.array(len(t.Partitions))
-	for i := range t.Partitions {
-		p := &t.Partitions[i]
-		w.int32(p.Partition)
-		w.int32s(p.Replicas)
-		w.int32s(p.Adding)
-		w.int32s(p.Removing)
-		w.tags()
-	}
-	w.tags()
+	c := encoder(dst, "ListPartitionReassignmentsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ListPartitionReassignmentsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListPartitionReassignmentsResponse", version: v}
-	r.body(APIKeyListPartitionReassignments)
-	d := ListPartitionReassignmentsResponse{
-		ThrottleMillis: r.int32("ThrottleTimeMs"),
-		ErrorCode:      ErrorCode(r.int16("ErrorCode")),
-		ErrorMessage:   r.nullableString("ErrorMessage"),
-	}
-	if n := r.topics(); n > 0 {
-		d.Topics = make([]ReassignedTopic, n)
-	}
-	var partitions blocks[Reassignment]
-	r.enter("Topics")
-	for i := range d.Topics {
-		r.at(i)
-		d.Topics[i].decode(&r, &partitions)
-	}
-	r.leave()
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (t *ReassignedTopic) decode(r *reader, partitions *blocks[Reassignment]) {
-	t.Name = r.string("Name")
-	t.Partitions = partitions.array(r, "Partitions", minReassignment)
-	r.enter("Partitions")
-	for i := range t.Partitions {
-		r.at(i)
-		t.Partitions[i] = Reassignment{
-			Partition: r.int32("PartitionIndex"),
-			Replicas:  r.int32s("Replicas"),
-			Adding:    r.int32s("AddingReplicas"),
-			Removing:  r.int32s("RemovingReplicas"),
-		}
-		r.tags()
-	}
-	r.leave()
-	r.tags()
+	c := decoder(src, "ListPartitionReassignmentsResponse", m.APIKey(), v)
+	var d ListPartitionReassignmentsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

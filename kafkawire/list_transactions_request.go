@@ -15,25 +15,21 @@ type ListTransactionsRequest struct{}
 // APIKey returns [APIKeyListTransactions].
 func (*ListTransactionsRequest) APIKey() APIKey { return APIKeyListTransactions }
 
+func (m *ListTransactionsRequest) fields(c *codec) {
+	c.emptyArray("StateFilters")
+	c.emptyArray("ProducerIdFilters")
+}
+
 // Encode appends the body; see [Request].
 func (m *ListTransactionsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "ListTransactionsRequest", version: v}
-	if c.spoken(APIKeyListTransactions); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyListTransactions, v)
-	w.array(0)
-	w.array(0)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ListTransactionsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. It refuses filters.
 func (m *ListTransactionsRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListTransactionsRequest", version: v}
-	r.body(APIKeyListTransactions)
-	r.none("StateFilters")
-	r.none("ProducerIdFilters")
-	r.tags()
-	return decoded(m, ListTransactionsRequest{}, r.end())
+	c := decoder(src, "ListTransactionsRequest", m.APIKey(), v)
+	var d ListTransactionsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -39,60 +39,27 @@ const minListedTransaction = 1 + 8 + 1 + 1
 // APIKey returns [APIKeyListTransactions].
 func (*ListTransactionsResponse) APIKey() APIKey { return APIKeyListTransactions }
 
-func (m *ListTransactionsResponse) check(v Version) error {
-	c := checker{message: "ListTransactionsResponse", version: v}
-	c.spoken(APIKeyListTransactions)
-	for i := range m.Transactions {
-		c.string("TransactionalId", m.Transactions[i].ID)
-		c.string("TransactionState", m.Transactions[i].State)
-	}
-	return c.err
+func (m *ListTransactionsResponse) fields(c *codec) {
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	c.errorCode(&m.ErrorCode)
+	c.emptyArray("UnknownStateFilters")
+	structs(c, "TransactionStates", minListedTransaction, &m.Transactions, func(t *ListedTransaction) {
+		c.string("TransactionalId", &t.ID)
+		c.unusedInt64("ProducerId", 0)
+		c.string("TransactionState", &t.State)
+	})
 }
 
 // Encode appends the body; see [Request].
 func (m *ListTransactionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyListTransactions, v)
-	w.int32(m.ThrottleMillis)
-	w.int16(int16(m.ErrorCode))
-	w.array(0)
-	w.array(len(m.Transactions))
-	for i := range m.Transactions {
-		w.string(m.Transactions[i].ID)
-		w.int64(0)
-		w.string(m.Transactions[i].State)
-		w.tags()
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ListTransactionsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ListTransactionsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ListTransactionsResponse", version: v}
-	r.body(APIKeyListTransactions)
-	d := ListTransactionsResponse{ThrottleMillis: r.int32("ThrottleTimeMs"), ErrorCode: ErrorCode(r.int16("ErrorCode"))}
-	r.none("UnknownStateFilters")
-	d.decodeTransactions(&r)
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *ListTransactionsResponse) decodeTransactions(r *reader) {
-	n := r.array("TransactionStates", minListedTransaction)
-	if n == 0 {
-		return
-	}
-	m.Transactions = make([]ListedTransaction, n)
-	r.enter("TransactionStates")
-	for i := range m.Transactions {
-		r.at(i)
-		m.Transactions[i].ID = r.string("TransactionalId")
-		r.int64("ProducerId")
-		m.Transactions[i].State = r.string("TransactionState")
-		r.tags()
-	}
-	r.leave()
+	c := decoder(src, "ListTransactionsResponse", m.APIKey(), v)
+	var d ListTransactionsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -3,8 +3,10 @@ package kafkawire
 // DecodeEachTopic fills Brokers and ClusterID only, and calls visit for each topic instead of keeping it. Decoded, all
 // topics of a cluster take many times their bytes. The topic is valid only during the call.
 func (m *MetadataResponse) DecodeEachTopic(src []byte, v Version, visit func(*MetadataTopic)) error {
-	r := reader{src: src, message: "MetadataResponse", version: v}
-	d := decodeMetadataHead(&r, v)
+	c := decoder(src, "MetadataResponse", APIKeyMetadata, v)
+	r := &c.r
+	d := MetadataResponse{ControllerID: NoNode}
+	d.headFields(&c)
 	if v >= 1 {
 		r.int32("ControllerId")
 	}
@@ -14,7 +16,9 @@ func (m *MetadataResponse) DecodeEachTopic(src []byte, v Version, visit func(*Me
 	r.enter("Topics")
 	for i := 0; i < n && r.err == nil; i++ {
 		r.at(i)
-		if topic.decode(&r, v, &partitions); r.err == nil {
+		topic.fields(&c, &partitions)
+		r.tags()
+		if r.err == nil {
 			visit(&topic)
 		}
 	}

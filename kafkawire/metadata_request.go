@@ -34,101 +34,67 @@ type MetadataRequest struct {
 // APIKey returns [APIKeyMetadata].
 func (*MetadataRequest) APIKey() APIKey { return APIKeyMetadata }
 
-func (m *MetadataRequest) check(v Version) error {
-	c := checker{message: "MetadataRequest", version: v}
-	c.spoken(APIKeyMetadata)
+func (m *MetadataRequest) fields(c *codec) {
+	if c.checking() {
+		m.check(c)
+	}
+	m.topicsField(c)
+	if c.version >= 4 {
+		c.bool("AllowAutoTopicCreation", &m.AllowAutoTopicCreation)
+	}
+	if c.version >= 8 && c.version <= 10 {
+		c.bool("IncludeClusterAuthorizedOperations", &m.ClusterOperations)
+	}
+	if c.version >= 8 {
+		c.unusedBool("IncludeTopicAuthorizedOperations", false)
+	}
+}
+
+// check refuses a selection of topics that the version cannot express.
+func (m *MetadataRequest) check(c *codec) {
 	switch {
 	case m.AllTopics && len(m.Topics) > 0:
 		c.refuse("Topics", fmt.Errorf("%w: all topics, and %d by name", ErrNotExpressible, len(m.Topics)))
-	case v == 0 && !m.AllTopics && len(m.Topics) == 0:
+	case c.version == 0 && !m.AllTopics && len(m.Topics) == 0:
 		c.refuse("Topics", fmt.Errorf("%w: v0 has no way to ask for no topic, only for all", ErrNotExpressible))
-	case v < 4 && !m.AllowAutoTopicCreation && len(m.Topics) > 0:
+	case c.version < 4 && !m.AllowAutoTopicCreation && len(m.Topics) > 0:
 		c.refuse("AllowAutoTopicCreation", fmt.Errorf("%w: below v4 the broker may create the topics", ErrNotExpressible))
 	}
-	for _, topic := range m.Topics {
-		c.string("Name", topic)
+}
+
+// topicsField handles Topics. To select all topics, v0 has an empty array and later versions have null.
+func (m *MetadataRequest) topicsField(c *codec) {
+	size := c.r.minString()
+	if c.version >= 9 {
+		size++ // tagged fields
 	}
-	return c.err
+	if c.version >= 10 {
+		size += 16 // TopicId
+	}
+	if c.version >= 1 && c.isNull("Topics", size, &m.AllTopics) {
+		return
+	}
+	structs(c, "Topics", size, &m.Topics, func(name *string) {
+		if c.version >= 10 {
+			c.unusedUUID("TopicId")
+		}
+		c.string("Name", name)
+	})
+	if c.decoding && c.version == 0 {
+		m.AllTopics = m.Topics == nil
+	}
 }
 
 // Encode appends the body; see [Request].
 func (m *MetadataRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyMetadata, v)
-	if m.AllTopics && v >= 1 {
-		w.nullArray()
-	} else {
-		w.array(len(m.Topics))
-	}
-	for _, topic := range m.Topics {
-		if v >= 10 {
-			w.uuid([16]byte{})
-		}
-		w.string(topic)
-		w.tags()
-	}
-	if v >= 4 {
-		w.bool(m.AllowAutoTopicCreation)
-	}
-	if v >= 8 && v <= 10 {
-		w.bool(m.ClusterOperations)
-	}
-	if v >= 8 {
-		w.bool(false)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "MetadataRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *MetadataRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "MetadataRequest", version: v}
-	r.body(APIKeyMetadata)
+	c := decoder(src, "MetadataRequest", m.APIKey(), v)
 	d := MetadataRequest{AllowAutoTopicCreation: true}
-	d.decodeTopics(&r, v)
-	if v >= 4 {
-		d.AllowAutoTopicCreation = r.bool("AllowAutoTopicCreation")
-	}
-	if v >= 8 && v <= 10 {
-		d.ClusterOperations = r.bool("IncludeClusterAuthorizedOperations")
-	}
-	if v >= 8 {
-		r.bool("IncludeTopicAuthorizedOperations")
-	}
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *MetadataRequest) decodeTopics(r *reader, v Version) {
-	size := r.minString()
-	if v >= 9 {
-		size++ // tagged fields
-	}
-	if v >= 10 {
-		size += 16 // TopicId
-	}
-	var n int
-	if v == 0 {
-		n = r.array("Topics", size)
-		m.AllTopics = n == 0
-	} else {
-		n = r.nullableArray("Topics", size)
-		m.AllTopics = n == null
-	}
-	if n <= 0 {
-		return
-	}
-	m.Topics = make([]string, n)
-	r.enter("Topics")
-	for i := range m.Topics {
-		r.at(i)
-		if v >= 10 {
-			r.uuid("TopicId")
-		}
-		m.Topics[i] = r.string("Name")
-		r.tags()
-	}
-	r.leave()
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -1,9 +1,6 @@
 package kafkawire
 
-import (
-	"fmt"
-	"math"
-)
+import "math"
 
 // A MetadataResponse (key 3, v0 to v12) lists the brokers that are alive, and the
 // topics asked for with their partitions.
@@ -106,11 +103,13 @@ func (o ACLOperations) orNotAsked() int32 {
 	return int32(o)
 }
 
-func operations(n int32) ACLOperations {
-	if n == operationsNotAsked {
-		return 0
+// operations handles a set of ACL operations. The empty set is operationsNotAsked on the wire.
+func (c *codec) operations(field string, p *ACLOperations) {
+	bits := p.orNotAsked()
+	c.int32(field, &bits)
+	if c.decoding && bits != operationsNotAsked {
+		*p = ACLOperations(bits)
 	}
-	return ACLOperations(n)
 }
 
 // minMetadataPartition is the fewest bytes a partition takes in any version: that
@@ -125,226 +124,101 @@ const minMetadataTopic = 2 + 2 + 4
 // APIKey returns [APIKeyMetadata].
 func (*MetadataResponse) APIKey() APIKey { return APIKeyMetadata }
 
-func (m *MetadataResponse) check(v Version) error {
-	c := checker{message: "MetadataResponse", version: v}
-	c.spoken(APIKeyMetadata)
-	for i := range m.Brokers {
-		c.string("Host", m.Brokers[i].Host)
-		c.string("Rack", m.Brokers[i].Rack)
-	}
-	c.string("ClusterId", m.ClusterID)
-	for i := range m.Topics {
-		c.string("Name", m.Topics[i].Name)
-	}
-	return c.err
-}
+// maxBrokers is far above any cluster's.
+const maxBrokers = 100_000
 
-// Encode appends the body; see [Request]. What a version has no room for is left
-// out.
-func (m *MetadataResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
+func (m *MetadataResponse) fields(c *codec) {
+	var partitions blocks[MetadataPartition]
+	m.headFields(c)
+	if c.version >= 1 {
+		c.int32("ControllerId", &m.ControllerID)
 	}
-	w := writeBody(dst, APIKeyMetadata, v)
-	if v >= 3 {
-		w.int32(m.ThrottleMillis)
+	structs(c, "Topics", minMetadataTopic, &m.Topics, func(t *MetadataTopic) { t.fields(c, &partitions) })
+	if c.version >= 8 && c.version <= 10 {
+		c.operations("ClusterAuthorizedOperations", &m.ClusterOperations)
 	}
-	w.array(len(m.Brokers))
-	for i := range m.Brokers {
-		m.Brokers[i].encode(&w, v)
-	}
-	if v >= 2 {
-		w.stringOrNull(m.ClusterID)
-	}
-	if v >= 1 {
-		w.int32(m.ControllerID)
-	}
-	w.array(len(m.Topics))
-	for i := range m.Topics {
-		m.Topics[i].encode(&w, v)
-	}
-	if v >= 8 && v <= 10 {
-		w.int32(m.ClusterOperations.orNotAsked())
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (b *MetadataBroker) encode(w *writer, v Version) {
-	w.int32(b.NodeID)
-	w.string(b.Host)
-	w.int32(b.Port)
-	if v >= 1 {
-		w.stringOrNull(b.Rack)
-	}
-	w.tags()
-}
-
-func (t *MetadataTopic) encode(w *writer, v Version) {
-	w.int16(int16(t.ErrorCode))
-	if v >= 12 {
-		w.stringOrNull(t.Name)
-	} else {
-		w.string(t.Name)
-	}
-	if v >= 10 {
-		w.uuid(t.TopicID)
-	}
-	if v >= 1 {
-		w.bool(t.Internal)
-	}
-	w.array(len(t.Partitions))
-	for i := range t.Partitions {
-		t.Partitions[i].encode(w, v)
-	}
-	if v >= 8 {
-		w.int32(operationsNotAsked)
-	}
-	w.tags()
-}
-
-func (p *MetadataPartition) encode(w *writer, v Version) {
-	w.int16(int16(p.ErrorCode))
-	w.int32(p.Partition)
-	w.int32(p.Leader)
-	if v >= 7 {
-		w.int32(p.LeaderEpoch)
-	}
-	w.int32s(p.Replicas)
-	w.int32s(p.ISR)
-	if v >= 5 {
-		w.int32s(p.OfflineReplicas)
-	}
-	w.tags()
-}
-
-// Decode fills the message from a body; see [Request].
-func (m *MetadataResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "MetadataResponse", version: v}
-	d := decodeMetadataHead(&r, v)
-	if v >= 1 {
-		d.ControllerID = r.int32("ControllerId")
-	}
-	d.decodeTopics(&r, v)
-	if v >= 8 && v <= 10 {
-		d.ClusterOperations = operations(r.int32("ClusterAuthorizedOperations"))
-	}
-	r.tags()
-	return decoded(m, d, r.end())
 }
 
 // DecodeBrokers fills Brokers and ClusterID only and leaves the rest of the body unread: v0
 // lists all topics of the cluster, wanted or not.
 func (m *MetadataResponse) DecodeBrokers(src []byte, v Version) error {
-	r := reader{src: src, message: "MetadataResponse", version: v, headOnly: true}
-	d := decodeMetadataHead(&r, v)
-	return decoded(m, d, r.err)
-}
-
-// decodeMetadataHead reads a body from its start to ClusterId.
-func decodeMetadataHead(r *reader, v Version) MetadataResponse {
-	r.body(APIKeyMetadata)
+	c := decoder(src, "MetadataResponse", APIKeyMetadata, v)
+	c.r.headOnly = true
 	d := MetadataResponse{ControllerID: NoNode}
-	if v >= 3 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	d.decodeBrokers(r, v)
-	if v >= 2 {
-		d.ClusterID = r.nullableString("ClusterId")
-	}
-	return d
+	d.headFields(&c)
+	return decoded(m, d, c.r.err)
 }
 
-// maxBrokers is far above any cluster's.
-const maxBrokers = 100_000
-
-func (m *MetadataResponse) decodeBrokers(r *reader, v Version) {
-	start := r.off
-	n := r.array("Brokers", 4+r.minString()+4)
-	if n > maxBrokers {
-		r.off = start
-		r.fail("Brokers", fmt.Errorf("%w: %d brokers; no cluster has more than %d", ErrInvalidLength, n, maxBrokers))
-		return
+// headFields lists the fields from the start to ClusterId.
+func (m *MetadataResponse) headFields(c *codec) {
+	if c.version >= 3 {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	}
-	if n == 0 {
-		return
-	}
-	m.Brokers = make([]MetadataBroker, n)
-	r.enter("Brokers")
-	for i := range m.Brokers {
-		r.at(i)
-		m.Brokers[i].decode(r, v)
-	}
-	r.leave()
-}
-
-func (b *MetadataBroker) decode(r *reader, v Version) {
-	b.NodeID = r.int32("NodeId")
-	b.Host = r.string("Host")
-	b.Port = r.int32("Port")
-	if v >= 1 {
-		b.Rack = r.nullableString("Rack")
-	}
-	r.tags()
-}
-
-func (m *MetadataResponse) decodeTopics(r *reader, v Version) {
-	n := r.array("Topics", minMetadataTopic)
-	if n == 0 {
-		return
-	}
-	m.Topics = make([]MetadataTopic, n)
-	var partitions blocks[MetadataPartition]
-	r.enter("Topics")
-	for i := range m.Topics {
-		r.at(i)
-		m.Topics[i].decode(r, v, &partitions)
-	}
-	r.leave()
-}
-
-func (t *MetadataTopic) decode(r *reader, v Version, partitions *blocks[MetadataPartition]) {
-	t.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	if v >= 12 {
-		t.Name = r.nullableString("Name")
+	size := 4 + c.r.minString() + 4
+	c.atMost("Brokers", size, maxBrokers, "%d brokers; no cluster has more than %d")
+	structs(c, "Brokers", size, &m.Brokers, func(b *MetadataBroker) {
+		c.int32("NodeId", &b.NodeID)
+		c.string("Host", &b.Host)
+		c.int32("Port", &b.Port)
+		if c.version >= 1 {
+			c.nullableString("Rack", &b.Rack)
+		} else {
+			c.omittedString("Rack", b.Rack)
+		}
+	})
+	if c.version >= 2 {
+		c.nullableString("ClusterId", &m.ClusterID)
 	} else {
-		t.Name = r.string("Name")
+		c.omittedString("ClusterId", m.ClusterID)
 	}
-	if v >= 10 {
-		t.TopicID = r.uuid("TopicId")
-	}
-	if v >= 1 {
-		t.Internal = r.bool("IsInternal")
-	}
-	t.decodePartitions(r, v, partitions)
-	if v >= 8 {
-		r.int32("TopicAuthorizedOperations")
-	}
-	r.tags()
 }
 
-func (t *MetadataTopic) decodePartitions(r *reader, v Version, partitions *blocks[MetadataPartition]) {
-	t.Partitions = partitions.array(r, "Partitions", minMetadataPartition)
-	r.enter("Partitions")
-	for i := range t.Partitions {
-		r.at(i)
-		t.Partitions[i].decode(r, v)
+func (t *MetadataTopic) fields(c *codec, partitions *blocks[MetadataPartition]) {
+	c.errorCode(&t.ErrorCode)
+	if c.version >= 12 {
+		c.nullableString("Name", &t.Name)
+	} else {
+		c.string("Name", &t.Name)
 	}
-	r.leave()
+	if c.version >= 10 {
+		c.uuid("TopicId", &t.TopicID)
+	}
+	if c.version >= 1 {
+		c.bool("IsInternal", &t.Internal)
+	}
+	sharedStructs(c, "Partitions", minMetadataPartition, &t.Partitions, partitions, func(p *MetadataPartition) { p.fields(c) })
+	if c.version >= 8 {
+		c.unusedInt32("TopicAuthorizedOperations", operationsNotAsked)
+	}
 }
 
-func (p *MetadataPartition) decode(r *reader, v Version) {
-	p.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	p.Partition = r.int32("PartitionIndex")
-	p.Leader = r.int32("LeaderId")
-	p.LeaderEpoch = -1
-	if v >= 7 {
-		p.LeaderEpoch = r.int32("LeaderEpoch")
+func (p *MetadataPartition) fields(c *codec) {
+	c.errorCode(&p.ErrorCode)
+	c.int32("PartitionIndex", &p.Partition)
+	c.int32("LeaderId", &p.Leader)
+	if c.version >= 7 {
+		c.int32("LeaderEpoch", &p.LeaderEpoch)
+	} else if c.decoding {
+		p.LeaderEpoch = -1
 	}
-	p.Replicas = r.int32s("ReplicaNodes")
-	p.ISR = r.int32s("IsrNodes")
-	if v >= 5 {
-		p.OfflineReplicas = r.int32s("OfflineReplicas")
+	c.int32s("ReplicaNodes", &p.Replicas)
+	c.int32s("IsrNodes", &p.ISR)
+	if c.version >= 5 {
+		c.int32s("OfflineReplicas", &p.OfflineReplicas)
 	}
-	r.tags()
+}
+
+// Encode appends the body; see [Request]. What a version has no room for is left
+// out.
+func (m *MetadataResponse) Encode(dst []byte, v Version) ([]byte, error) {
+	c := encoder(dst, "MetadataResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
+}
+
+// Decode fills the message from a body; see [Request].
+func (m *MetadataResponse) Decode(src []byte, v Version) error {
+	c := decoder(src, "MetadataResponse", m.APIKey(), v)
+	d := MetadataResponse{ControllerID: NoNode}
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

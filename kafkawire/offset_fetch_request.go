@@ -39,82 +39,46 @@ const FirstStableOffsets Version = 7
 // APIKey returns [APIKeyOffsetFetch].
 func (*OffsetFetchRequest) APIKey() APIKey { return APIKeyOffsetFetch }
 
-func (m *OffsetFetchRequest) check(v Version) error {
-	c := checker{message: "OffsetFetchRequest", version: v}
-	c.spoken(APIKeyOffsetFetch)
-	c.string("GroupId", m.GroupID)
-	for _, topic := range m.Topics.Items() {
-		c.string("Name", topic.Name)
+func (m *OffsetFetchRequest) fields(c *codec) {
+	if c.version >= 8 {
+		c.oneStruct("Groups", func() { m.groupFields(c) })
+	} else {
+		m.groupFields(c)
 	}
-	if m.RequireStable && v < FirstStableOffsets {
+	if c.version >= FirstStableOffsets {
+		c.bool("RequireStable", &m.RequireStable)
+	} else if m.RequireStable {
 		c.refuse("RequireStable", ErrNotExpressible)
 	}
-	return c.err
+}
+
+// groupFields lists the fields that v8 moved into the array Groups.
+func (m *OffsetFetchRequest) groupFields(c *codec) {
+	c.string("GroupId", &m.GroupID)
+	if c.isNull("Topics", minTopic, &m.AllTopics) {
+		for _, t := range m.Topics.Items() {
+			c.omittedString("Name", t.Name)
+		}
+		return
+	}
+	list := m.Topics.Items()
+	structs(c, "Topics", minTopic, &list, func(t *OffsetFetchTopic) {
+		c.string("Name", &t.Name)
+		c.int32s("Partitions", &t.Partitions)
+	})
+	m.Topics.keep(c, list)
 }
 
 // Encode appends the body; see [Request].
 func (m *OffsetFetchRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyOffsetFetch, v)
-	if v >= 8 {
-		w.array(1)
-	}
-	w.string(m.GroupID)
-	m.encodeTopics(&w)
-	if v >= 8 {
-		w.tags()
-	}
-	if v >= FirstStableOffsets {
-		w.bool(m.RequireStable)
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (m *OffsetFetchRequest) encodeTopics(w *writer) {
-	if m.AllTopics {
-		w.nullArray()
-		return
-	}
-	w.array(len(m.Topics.Items()))
-	for _, topic := range m.Topics.Items() {
-		w.string(topic.Name)
-		w.int32s(topic.Partitions)
-		w.tags()
-	}
+	c := encoder(dst, "OffsetFetchRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *OffsetFetchRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "OffsetFetchRequest", version: v}
-	r.body(APIKeyOffsetFetch)
-	if v >= 8 {
-		r.one("Groups")
-	}
-	d := OffsetFetchRequest{GroupID: r.string("GroupId")}
-	d.decodeTopics(&r)
-	if v >= 8 {
-		r.tags()
-	}
-	if v >= FirstStableOffsets {
-		d.RequireStable = r.bool("RequireStable")
-	}
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *OffsetFetchRequest) decodeTopics(r *reader) {
-	n := r.nullableArray("Topics", 1+1+1)
-	m.AllTopics = n == null
-	var topics []OffsetFetchTopic
-	r.enter("Topics")
-	for i := 0; i < n && r.err == nil; i++ {
-		r.at(i)
-		topics = append(topics, OffsetFetchTopic{Name: r.string("Name"), Partitions: r.int32s("Partitions")})
-		r.tags()
-	}
-	r.leave()
-	m.Topics = ListOf(topics)
+	c := decoder(src, "OffsetFetchRequest", m.APIKey(), v)
+	var d OffsetFetchRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -59,107 +59,51 @@ const minFetchedOffset = 4 + 8 + 2 + 2
 // APIKey returns [APIKeyOffsetFetch].
 func (*OffsetFetchResponse) APIKey() APIKey { return APIKeyOffsetFetch }
 
-func (m *OffsetFetchResponse) check(v Version) error {
-	c := checker{message: "OffsetFetchResponse", version: v}
-	c.spoken(APIKeyOffsetFetch)
-	c.string("GroupId", m.GroupID)
-	for _, topic := range m.Topics.Items() {
-		c.string("Name", topic.Name)
+func (m *OffsetFetchResponse) fields(c *codec) {
+	if c.version >= 3 {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
 	}
-	return c.err
+	if c.version >= 8 {
+		c.oneStruct("Groups", func() {
+			c.string("GroupId", &m.GroupID)
+			m.groupFields(c)
+		})
+	} else {
+		c.omittedString("GroupId", m.GroupID)
+		m.groupFields(c)
+	}
+}
+
+// groupFields lists the fields that v8 moved into the array Groups.
+func (m *OffsetFetchResponse) groupFields(c *codec) {
+	var offsets blocks[FetchedOffset]
+	list := m.Topics.Items()
+	topics(c, &list, func(t *FetchedTopic) {
+		c.string("Name", &t.Name)
+		sharedStructs(c, "Partitions", minFetchedOffset, &t.Partitions, &offsets, func(p *FetchedOffset) {
+			c.int32("PartitionIndex", &p.Partition)
+			c.int64("CommittedOffset", &p.Offset)
+			if c.version >= 5 {
+				c.unusedInt32("CommittedLeaderEpoch", -1)
+			}
+			c.unusedNullableString("Metadata")
+			c.errorCode(&p.ErrorCode)
+		})
+	})
+	m.Topics.keep(c, list)
+	c.errorCode(&m.ErrorCode)
 }
 
 // Encode appends the body; see [Request].
 func (m *OffsetFetchResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	if err := m.check(v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, APIKeyOffsetFetch, v)
-	if v >= 3 {
-		w.int32(m.ThrottleMillis)
-	}
-	if v >= 8 {
-		w.array(1)
-		w.string(m.GroupID)
-	}
-	w.array(len(m.Topics.Items()))
-	for _, topic := range m.Topics.Items() {
-		topic.encode(&w, v)
-	}
-	w.int16(int16(m.ErrorCode))
-	if v >= 8 {
-		w.tags()
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (t *FetchedTopic) encode(w *writer, v Version) {
-	w.string(t.Name)
-	w.array(len(t.Partitions))
-	for _, p := range t.Partitions {
-		w.int32(p.Partition)
-		w.int64(p.Offset)
-		if v >= 5 {
-			w.int32(-1)
-		}
-		w.nullString()
-		w.int16(int16(p.ErrorCode))
-		w.tags()
-	}
-	w.tags()
+	c := encoder(dst, "OffsetFetchResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *OffsetFetchResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "OffsetFetchResponse", version: v}
-	r.body(APIKeyOffsetFetch)
+	c := decoder(src, "OffsetFetchResponse", m.APIKey(), v)
 	var d OffsetFetchResponse
-	if v >= 3 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	if v >= 8 {
-		r.one("Groups")
-		d.GroupID = r.string("GroupId")
-	}
-	d.decodeTopics(&r)
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	if v >= 8 {
-		r.tags()
-	}
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-func (m *OffsetFetchResponse) decodeTopics(r *reader) {
-	n := r.topics()
-	if n == 0 {
-		return
-	}
-	topics := make([]FetchedTopic, n)
-	m.Topics = ListOf(topics)
-	var offsets blocks[FetchedOffset]
-	r.enter("Topics")
-	for i := range topics {
-		r.at(i)
-		topic := &topics[i]
-		topic.Name = r.string("Name")
-		topic.Partitions = offsets.array(r, "Partitions", minFetchedOffset)
-		for j := range topic.Partitions {
-			topic.Partitions[j].decode(r)
-		}
-		r.tags()
-	}
-	r.leave()
-}
-
-func (p *FetchedOffset) decode(r *reader) {
-	p.Partition = r.int32("PartitionIndex")
-	p.Offset = r.int64("CommittedOffset")
-	if r.version >= 5 {
-		r.int32("CommittedLeaderEpoch")
-	}
-	r.nullableString("Metadata")
-	p.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	r.tags()
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

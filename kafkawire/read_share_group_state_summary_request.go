@@ -27,47 +27,27 @@ type ReadShareGroupStateSummaryRequest struct {
 // APIKey returns [APIKeyReadShareGroupStateSummary].
 func (*ReadShareGroupStateSummaryRequest) APIKey() APIKey { return APIKeyReadShareGroupStateSummary }
 
+func (m *ReadShareGroupStateSummaryRequest) fields(c *codec) {
+	c.string("GroupId", &m.GroupID)
+	c.oneStruct("Topics", func() {
+		c.uuid("TopicId", &m.TopicID)
+		structs(c, "Partitions", 4+4+1, &m.Partitions, func(partition *int32) {
+			c.int32("Partition", partition)
+			c.unusedInt32("LeaderEpoch", 0)
+		})
+	})
+}
+
 // Encode appends the body; see [Request].
 func (m *ReadShareGroupStateSummaryRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "ReadShareGroupStateSummaryRequest", version: v}
-	c.spoken(APIKeyReadShareGroupStateSummary)
-	if c.string("GroupId", m.GroupID); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyReadShareGroupStateSummary, v)
-	w.string(m.GroupID)
-	w.array(1)
-	w.uuid(m.TopicID)
-	w.array(len(m.Partitions))
-	for _, partition := range m.Partitions {
-		w.int32(partition)
-		w.int32(0)
-		w.tags()
-	}
-	w.tags()
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ReadShareGroupStateSummaryRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ReadShareGroupStateSummaryRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ReadShareGroupStateSummaryRequest", version: v}
-	r.body(APIKeyReadShareGroupStateSummary)
-	d := ReadShareGroupStateSummaryRequest{GroupID: r.string("GroupId")}
-	r.one("Topics")
-	d.TopicID = r.uuid("TopicId")
-	if n := r.array("Partitions", 4+4+1); n > 0 {
-		d.Partitions = make([]int32, n)
-	}
-	r.enter("Partitions")
-	for i := range d.Partitions {
-		r.at(i)
-		d.Partitions[i] = r.int32("Partition")
-		r.int32("LeaderEpoch")
-		r.tags()
-	}
-	r.leave()
-	r.tags()
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "ReadShareGroupStateSummaryRequest", m.APIKey(), v)
+	var d ReadShareGroupStateSummaryRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -38,53 +38,31 @@ const minShareStateSummary = 4 + 2 + 1 + 4 + 4 + 8 + 4 + 1
 // APIKey returns [APIKeyReadShareGroupStateSummary].
 func (*ReadShareGroupStateSummaryResponse) APIKey() APIKey { return APIKeyReadShareGroupStateSummary }
 
+func (m *ReadShareGroupStateSummaryResponse) fields(c *codec) {
+	c.oneStruct("Results", func() {
+		c.uuid("TopicId", &m.TopicID)
+		structs(c, "Partitions", minShareStateSummary, &m.Partitions, func(p *ShareStateSummary) {
+			c.int32("Partition", &p.Partition)
+			c.errorCode(&p.ErrorCode)
+			c.unusedNullableString("ErrorMessage")
+			c.unusedInt32("StateEpoch", 0)
+			c.unusedInt32("LeaderEpoch", 0)
+			c.unusedInt64("StartOffset", 0)
+			c.unusedInt32("DeliveryCompleteCount", 0)
+		})
+	})
+}
+
 // Encode appends the body; see [Request].
 func (m *ReadShareGroupStateSummaryResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "ReadShareGroupStateSummaryResponse", version: v}
-	if c.spoken(APIKeyReadShareGroupStateSummary); c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeyReadShareGroupStateSummary, v)
-	w.array(1)
-	w.uuid(m.TopicID)
-	w.array(len(m.Partitions))
-	for _, p := range m.Partitions {
-		w.int32(p.Partition)
-		w.int16(int16(p.ErrorCode))
-		w.nullString()
-		w.int32(0)
-		w.int32(0)
-		w.int64(0)
-		w.int32(0)
-		w.tags()
-	}
-	w.tags()
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ReadShareGroupStateSummaryResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ReadShareGroupStateSummaryResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ReadShareGroupStateSummaryResponse", version: v}
-	r.body(APIKeyReadShareGroupStateSummary)
-	r.one("Results")
-	d := ReadShareGroupStateSummaryResponse{TopicID: r.uuid("TopicId")}
-	if n := r.array("Partitions", minShareStateSummary); n > 0 {
-		d.Partitions = make([]ShareStateSummary, n)
-	}
-	r.enter("Partitions")
-	for i := range d.Partitions {
-		r.at(i)
-		d.Partitions[i] = ShareStateSummary{Partition: r.int32("Partition"), ErrorCode: ErrorCode(r.int16("ErrorCode"))}
-		r.nullableString("ErrorMessage")
-		r.int32("StateEpoch")
-		r.int32("LeaderEpoch")
-		r.int64("StartOffset")
-		r.int32("DeliveryCompleteCount")
-		r.tags()
-	}
-	r.leave()
-	r.tags()
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "ReadShareGroupStateSummaryResponse", m.APIKey(), v)
+	var d ReadShareGroupStateSummaryResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

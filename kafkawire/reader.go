@@ -57,6 +57,14 @@ func (r *reader) fail(field string, err error) {
 	r.src = r.src[:r.off]
 }
 
+// failAt is like fail, for a field that began at start and has been read already.
+func (r *reader) failAt(start int, field string, err error) {
+	if r.err == nil {
+		r.off = start
+		r.fail(field, err)
+	}
+}
+
 func (r *reader) truncated(field string, need int) {
 	r.fail(field, fmt.Errorf("%w: %d bytes needed, %d left", ErrTruncated, need, r.left()))
 }
@@ -78,9 +86,6 @@ func (r *reader) int8(field string) int8 {
 	r.off++
 	return int8(n)
 }
-
-// bool takes any byte but 0 for true, as Kafka does.
-func (r *reader) bool(field string) bool { return r.int8(field) != 0 }
 
 func (r *reader) int16(field string) int16 {
 	if r.left() < 2 {
@@ -183,6 +188,29 @@ func (r *reader) stringLength(field string) int {
 	return r.span(field, start, r.compactLength(field), maxStringLength)
 }
 
+// notNull refuses the length n if it is null, and returns 0 in its place.
+func (r *reader) notNull(field string, n int) int {
+	if n == null {
+		r.fail(field, ErrNull)
+		return 0
+	}
+	return n
+}
+
+// next returns the next n bytes without a copy, and nil for null. The caller has read n as a length.
+func (r *reader) next(n int) []byte {
+	if n == null {
+		return nil
+	}
+	r.off += n
+	return r.src[r.off-n : r.off]
+}
+
+// stringView reads a string that must not be null, without a copy.
+func (r *reader) stringView(field string) []byte {
+	return r.next(r.notNull(field, r.stringLength(field)))
+}
+
 // all returns the one copy of the message.
 func (r *reader) all() string {
 	if r.text == "" {
@@ -214,16 +242,6 @@ func (r *reader) string(field string) string {
 	return r.substring(n)
 }
 
-// optionalString keeps null and "" apart.
-func (r *reader) optionalString(field string) *string {
-	n := r.stringLength(field)
-	if n == null || r.err != nil {
-		return nil
-	}
-	s := r.substring(n)
-	return &s
-}
-
 // bytesLength reads the length of a byte array, which is null or fits the bytes left.
 func (r *reader) bytesLength(field string) int {
 	start := r.off
@@ -231,18 +249,6 @@ func (r *reader) bytesLength(field string) int {
 		return r.span(field, start, int64(r.int32(field)), math.MaxInt32)
 	}
 	return r.span(field, start, r.compactLength(field), math.MaxInt32)
-}
-
-// nullableBytes returns a copy, and nil for null or nothing.
-func (r *reader) nullableBytes(field string) []byte { return r.copied(r.bytesLength(field)) }
-
-// bytes returns a copy, and nil for nothing.
-func (r *reader) bytes(field string) []byte {
-	n := r.bytesLength(field)
-	if n == null {
-		r.fail(field, ErrNull)
-	}
-	return r.copied(n)
 }
 
 func (r *reader) copied(n int) []byte {
@@ -283,6 +289,14 @@ func (r *reader) array(field string, size int) int {
 	return n
 }
 
+// peekArray is like nullableArray, but leaves the length unread.
+func (r *reader) peekArray(field string, size int) int {
+	start := r.off
+	n := r.nullableArray(field, size)
+	r.off = start
+	return n
+}
+
 // enter and leave bracket the elements of an array of structs, at sets which one
 // is being read. It only serves the field names in errors.
 func (r *reader) enter(array string) {
@@ -313,61 +327,6 @@ func (r *reader) strings(field string, n int) []string {
 		list[i] = r.string(field)
 	}
 	return list
-}
-
-// none reads an array that must be empty, because the request selected no element.
-func (r *reader) none(field string) {
-	start := r.off
-	if n := r.array(field, 1); n > 0 {
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: %d elements, but the request selected none", ErrInvalidLength, n))
-	}
-}
-
-// one reads the length of an array that must have a single element.
-func (r *reader) one(field string) {
-	start := r.off
-	if n := r.array(field, 1); n != 1 && r.err == nil {
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: %d elements instead of one", ErrInvalidLength, n))
-	}
-}
-
-// atMostOne reads the length of an array that may have a single element, and reports
-// whether it has one.
-func (r *reader) atMostOne(field string) bool {
-	start := r.off
-	n := r.array(field, 1)
-	if n > 1 {
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: %d elements, but the request selected one", ErrInvalidLength, n))
-	}
-	return n == 1
-}
-
-// nullArray reads an array that must be null. In a request, null selects all elements.
-func (r *reader) nullArray(field string) {
-	start := r.off
-	if n := r.nullableArray(field, 1); n != null && r.err == nil {
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: %d elements instead of null", ErrInvalidLength, n))
-	}
-}
-
-// maxTopics is far above any cluster's number of topics.
-const maxTopics = 1_000_000
-
-// topics reads the length of an array of topics that have only a name and partitions. Such a
-// topic can take 3 bytes in a message and 40 in memory, so the length has a limit of its own.
-func (r *reader) topics() int {
-	start := r.off
-	n := r.array("Topics", 1+1+1)
-	if n > maxTopics {
-		r.off = start
-		r.fail("Topics", fmt.Errorf("%w: %d topics; no cluster has more than %d", ErrInvalidLength, n, maxTopics))
-		return 0
-	}
-	return n
 }
 
 // minString is the fewest bytes a string takes: its length.

@@ -17,24 +17,20 @@ type SaslAuthenticateRequest struct {
 // APIKey returns [APIKeySaslAuthenticate].
 func (*SaslAuthenticateRequest) APIKey() APIKey { return APIKeySaslAuthenticate }
 
+func (m *SaslAuthenticateRequest) fields(c *codec) {
+	c.bytes("AuthBytes", &m.AuthBytes)
+}
+
 // Encode appends the body; see [Request].
 func (m *SaslAuthenticateRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "SaslAuthenticateRequest", version: v}
-	c.spoken(APIKeySaslAuthenticate)
-	if c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeySaslAuthenticate, v)
-	w.bytes(m.AuthBytes)
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "SaslAuthenticateRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *SaslAuthenticateRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "SaslAuthenticateRequest", version: v}
-	r.body(APIKeySaslAuthenticate)
-	d := SaslAuthenticateRequest{AuthBytes: r.bytes("AuthBytes")}
-	r.tags()
-	return decoded(m, d, r.end())
+	c := decoder(src, "SaslAuthenticateRequest", m.APIKey(), v)
+	var d SaslAuthenticateRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

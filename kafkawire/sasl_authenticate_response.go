@@ -27,37 +27,26 @@ type SaslAuthenticateResponse struct {
 // APIKey returns [APIKeySaslAuthenticate].
 func (*SaslAuthenticateResponse) APIKey() APIKey { return APIKeySaslAuthenticate }
 
+func (m *SaslAuthenticateResponse) fields(c *codec) {
+	c.errorCode(&m.ErrorCode)
+	c.lenientString("ErrorMessage", &m.ErrorMessage)
+	c.lenientBytes("AuthBytes", &m.AuthBytes)
+	if c.version >= 1 {
+		c.int64("SessionLifetimeMs", &m.SessionLifetimeMillis)
+	}
+}
+
 // Encode appends the body; see [Request].
 func (m *SaslAuthenticateResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "SaslAuthenticateResponse", version: v}
-	c.spoken(APIKeySaslAuthenticate)
-	c.string("ErrorMessage", m.ErrorMessage)
-	if c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeySaslAuthenticate, v)
-	w.int16(int16(m.ErrorCode))
-	w.string(m.ErrorMessage)
-	w.bytes(m.AuthBytes)
-	if v >= 1 {
-		w.int64(m.SessionLifetimeMillis)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "SaslAuthenticateResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. Null bytes are read as
 // none, so that the error code beside them is not lost.
 func (m *SaslAuthenticateResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "SaslAuthenticateResponse", version: v}
-	r.body(APIKeySaslAuthenticate)
+	c := decoder(src, "SaslAuthenticateResponse", m.APIKey(), v)
 	var d SaslAuthenticateResponse
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	d.ErrorMessage = r.nullableString("ErrorMessage")
-	d.AuthBytes = r.nullableBytes("AuthBytes")
-	if v >= 1 {
-		d.SessionLifetimeMillis = r.int64("SessionLifetimeMs")
-	}
-	r.tags()
-	return decoded(m, d, r.end())
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -16,23 +16,20 @@ type SaslHandshakeRequest struct {
 // APIKey returns [APIKeySaslHandshake].
 func (*SaslHandshakeRequest) APIKey() APIKey { return APIKeySaslHandshake }
 
+func (m *SaslHandshakeRequest) fields(c *codec) {
+	c.string("Mechanism", &m.Mechanism)
+}
+
 // Encode appends the body; see [Request].
 func (m *SaslHandshakeRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "SaslHandshakeRequest", version: v}
-	c.spoken(APIKeySaslHandshake)
-	c.string("Mechanism", m.Mechanism)
-	if c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeySaslHandshake, v)
-	w.string(m.Mechanism)
-	return w.dst, nil
+	c := encoder(dst, "SaslHandshakeRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *SaslHandshakeRequest) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "SaslHandshakeRequest", version: v}
-	r.body(APIKeySaslHandshake)
-	d := SaslHandshakeRequest{Mechanism: r.string("Mechanism")}
-	return decoded(m, d, r.end())
+	c := decoder(src, "SaslHandshakeRequest", m.APIKey(), v)
+	var d SaslHandshakeRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -17,32 +17,22 @@ type SaslHandshakeResponse struct {
 // APIKey returns [APIKeySaslHandshake].
 func (*SaslHandshakeResponse) APIKey() APIKey { return APIKeySaslHandshake }
 
+func (m *SaslHandshakeResponse) fields(c *codec) {
+	c.errorCode(&m.ErrorCode)
+	c.lenientStrings("Mechanisms", &m.Mechanisms)
+}
+
 // Encode appends the body; see [Request].
 func (m *SaslHandshakeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "SaslHandshakeResponse", version: v}
-	c.spoken(APIKeySaslHandshake)
-	for _, mechanism := range m.Mechanisms {
-		c.string("Mechanisms", mechanism)
-	}
-	if c.err != nil {
-		return dst, c.err
-	}
-	w := writeBody(dst, APIKeySaslHandshake, v)
-	w.int16(int16(m.ErrorCode))
-	w.array(len(m.Mechanisms))
-	for _, mechanism := range m.Mechanisms {
-		w.string(mechanism)
-	}
-	return w.dst, nil
+	c := encoder(dst, "SaslHandshakeResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. A null list is read as
 // empty, so that the error code beside it is not lost.
 func (m *SaslHandshakeResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "SaslHandshakeResponse", version: v}
-	r.body(APIKeySaslHandshake)
+	c := decoder(src, "SaslHandshakeResponse", m.APIKey(), v)
 	var d SaslHandshakeResponse
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	d.Mechanisms = r.strings("Mechanisms", r.nullableArray("Mechanisms", r.minString()))
-	return decoded(m, d, r.end())
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }

@@ -1,0 +1,81 @@
+package kafkawire
+
+func (c *codec) string(field string, p *string) {
+	switch {
+	case c.decoding:
+		*p = c.r.substring(c.r.notNull(field, c.r.stringLength(field)))
+	case c.writing:
+		c.w.string(*p)
+	default:
+		c.check.string(field, *p)
+	}
+}
+
+// nullableString reads null as "", and writes "" as null.
+func (c *codec) nullableString(field string, p *string) {
+	if c.writing && *p == "" {
+		c.w.nullString()
+		return
+	}
+	c.lenientString(field, p)
+}
+
+// optionalString keeps null and "" apart.
+func (c *codec) optionalString(field string, p **string) {
+	switch {
+	case c.decoding:
+		if n := c.r.stringLength(field); n != null {
+			*p = new(c.r.substring(n))
+		}
+	case *p != nil:
+		c.string(field, *p)
+	case c.writing:
+		c.w.nullString()
+	}
+}
+
+// omittedString stands for a string that is left out, usually because the version lacks it. An encoder still
+// refuses the string if it is too long.
+func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
+
+func (c *codec) strings(field string, p *[]string) {
+	n := c.length(field, c.r.minString(), len(*p))
+	if c.decoding && n > 0 {
+		*p = make([]string, n)
+	}
+	for i := range *p {
+		c.string(field, &(*p)[i])
+	}
+}
+
+func (c *codec) bytes(field string, p *[]byte) {
+	if c.decoding {
+		*p = c.r.copied(c.r.notNull(field, c.r.bytesLength(field)))
+	} else if c.writing {
+		c.w.bytes(*p)
+	}
+}
+
+// The lenient methods read null as empty, but never write null.
+
+func (c *codec) lenientString(field string, p *string) {
+	if c.decoding {
+		*p = c.r.substring(c.r.stringLength(field))
+		return
+	}
+	c.string(field, p)
+}
+
+func (c *codec) lenientStrings(field string, p *[]string) {
+	if !c.skipNull(field, c.r.minString()) {
+		c.strings(field, p)
+	}
+}
+
+func (c *codec) lenientBytes(field string, p *[]byte) {
+	if c.decoding {
+		*p = c.r.copied(c.r.bytesLength(field))
+		return
+	}
+	c.bytes(field, p)
+}
