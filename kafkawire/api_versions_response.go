@@ -1,7 +1,5 @@
 package kafkawire
 
-import "encoding/binary"
-
 // An APIVersionsResponse (key 18, v0 to v5) lists the APIs that a broker speaks.
 //
 //	ErrorCode       int16
@@ -36,6 +34,9 @@ type APIVersionRange struct {
 	Min, Max Version
 }
 
+// minAPIVersionRange is the smallest size of an element of ApiKeys, in bytes.
+const minAPIVersionRange = 2 + 2 + 2
+
 // Range returns the versions of an API; ok is false where the answer has none.
 func (m *APIVersionsResponse) Range(key APIKey) (versions VersionRange, ok bool) {
 	for _, a := range m.APIs {
@@ -49,66 +50,40 @@ func (m *APIVersionsResponse) Range(key APIKey) (versions VersionRange, ok bool)
 // APIKey returns [APIKeyAPIVersions].
 func (*APIVersionsResponse) APIKey() APIKey { return APIKeyAPIVersions }
 
+func (m *APIVersionsResponse) fields(c *codec) {
+	c.errorCode(&m.ErrorCode)
+	if m.ErrorCode == ErrUnsupportedVersion {
+		c.fallBackToV0()
+	}
+	if !c.skipNull("ApiKeys", minAPIVersionRange) {
+		structs(c, "ApiKeys", minAPIVersionRange, &m.APIs, func(a *APIVersionRange) {
+			c.int16("ApiKey", (*int16)(&a.Key))
+			c.int16("MinVersion", (*int16)(&a.Min))
+			c.int16("MaxVersion", (*int16)(&a.Max))
+		})
+	}
+	throttleLeftOut := c.decoding && c.version < 3 && c.r.left() == 0
+	if c.version >= 1 && !throttleLeftOut {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	}
+}
+
 // Encode appends the body; see [Request].
 func (m *APIVersionsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	c := checker{message: "ApiVersionsResponse", version: v}
-	c.spoken(APIKeyAPIVersions)
-	if c.err != nil {
-		return dst, c.err
-	}
-	if m.ErrorCode == ErrUnsupportedVersion {
-		v = 0
-	}
-	w := writeBody(dst, APIKeyAPIVersions, v)
-	w.int16(int16(m.ErrorCode))
-	w.array(len(m.APIs))
-	for _, a := range m.APIs {
-		w.int16(int16(a.Key))
-		w.int16(int16(a.Min))
-		w.int16(int16(a.Max))
-		w.tags()
-	}
-	if v >= 1 {
-		w.int32(m.ThrottleMillis)
-	}
-	w.tags()
-	return w.dst, nil
+	c := encoder(dst, "ApiVersionsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request]. A null list is read as
 // empty.
 func (m *APIVersionsResponse) Decode(src []byte, v Version) error {
-	r := reader{src: src, message: "ApiVersionsResponse", version: v}
-	r.body(APIKeyAPIVersions)
-	refused := r.err == nil && len(src) >= 2 && ErrorCode(binary.BigEndian.Uint16(src)) == ErrUnsupportedVersion
-	if refused {
-		v, r.flexible = 0, false
-	}
+	c := decoder(src, "ApiVersionsResponse", m.APIKey(), v)
 	var d APIVersionsResponse
-	d.ErrorCode = ErrorCode(r.int16("ErrorCode"))
-	if n := r.nullableArray("ApiKeys", 6); n > 0 {
-		d.APIs = make([]APIVersionRange, n)
-		r.enter("ApiKeys")
-		for i := range d.APIs {
-			r.at(i)
-			d.APIs[i].decode(&r)
-		}
-		r.leave()
-	}
-	if v >= 3 || v >= 1 && r.left() > 0 {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	r.tags()
-	err := r.end()
-	if refused && err != nil { // the code alone tells the client to try v0
+	d.fields(&c)
+	err := c.end()
+	if err != nil && d.ErrorCode == ErrUnsupportedVersion {
+		// The error code alone tells the client to try v0.
 		return decoded(m, APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, nil)
 	}
 	return decoded(m, d, err)
-}
-
-func (a *APIVersionRange) decode(r *reader) {
-	a.Key = APIKey(r.int16("ApiKey"))
-	a.Min = Version(r.int16("MinVersion"))
-	a.Max = Version(r.int16("MaxVersion"))
-	r.tags()
 }

@@ -50,6 +50,13 @@ func (c *codec) end() error {
 // checking reports whether this is the first walk of an encoder.
 func (c *codec) checking() bool { return !c.decoding && !c.writing }
 
+// fallBackToV0 gives the rest of the message the layout of v0, which must not be flexible.
+func (c *codec) fallBackToV0() {
+	c.version = 0
+	c.r.flexible = false
+	c.w.flexible = false
+}
+
 // refuse makes an encoder fail. A decoder ignores it.
 func (c *codec) refuse(field string, err error) { c.check.refuse(field, err) }
 
