@@ -60,6 +60,19 @@ func (c *codec) fallBackToV0() {
 // refuse makes an encoder fail. A decoder ignores it.
 func (c *codec) refuse(field string, err error) { c.check.refuse(field, err) }
 
+// nullableStruct handles a struct that may be null. An encoder writes the struct if it is present.
+func (c *codec) nullableStruct(field string, present bool, fields func()) {
+	marker := int8(null)
+	if present {
+		marker = 1
+	}
+	c.int8(field, &marker)
+	if marker >= 0 {
+		fields()
+		c.tags()
+	}
+}
+
 // tags ends a struct.
 func (c *codec) tags() {
 	if c.decoding {

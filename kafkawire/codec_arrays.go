@@ -45,6 +45,15 @@ func elements[T any](c *codec, field string, list []T, fields func(*T)) {
 	c.r.leave()
 }
 
+// summedStructs handles an array of structs that the message does not keep as a list. A decoder calls fields
+// for each struct that it finds, and an encoder calls it n times.
+func (c *codec) summedStructs(field string, size, n int, fields func()) {
+	for left := c.length(field, size, n); left > 0 && c.r.err == nil; left-- {
+		fields()
+		c.tags()
+	}
+}
+
 const (
 	// minTopic is the smallest size of a topic that has only a name and partitions, in bytes.
 	minTopic = 1 + 1 + 1

@@ -31,3 +31,11 @@ func (c *codec) unusedInt32s(field string) {
 		c.unusedInt32(field, 0)
 	}
 }
+
+func (c *codec) unusedStrings(field string) {
+	for range c.length(field, c.r.minString(), 0) {
+		c.unusedString(field, "")
+	}
+}
+
+func (c *codec) unusedStructs(field string, fields func()) { c.summedStructs(field, 1, 0, fields) }

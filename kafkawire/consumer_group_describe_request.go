@@ -17,16 +17,21 @@ type ConsumerGroupDescribeRequest struct {
 // APIKey returns [APIKeyConsumerGroupDescribe].
 func (*ConsumerGroupDescribeRequest) APIKey() APIKey { return APIKeyConsumerGroupDescribe }
 
+func (m *ConsumerGroupDescribeRequest) fields(c *codec) {
+	c.strings("GroupIds", &m.GroupIDs)
+	c.unusedBool("IncludeAuthorizedOperations", false)
+}
+
 // Encode appends the body; see [Request].
 func (m *ConsumerGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	return consumerGroupDescribeRequest.encode(dst, m.GroupIDs, v)
+	c := encoder(dst, "ConsumerGroupDescribeRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ConsumerGroupDescribeRequest) Decode(src []byte, v Version) error {
-	return consumerGroupDescribeRequest.decode(&m.GroupIDs, src, v)
+	c := decoder(src, "ConsumerGroupDescribeRequest", m.APIKey(), v)
+	var d ConsumerGroupDescribeRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var consumerGroupDescribeRequest = groupIDsCodec{key: APIKeyConsumerGroupDescribe, message: "ConsumerGroupDescribeRequest", ids: "GroupIds", options: layout{
-	{name: "IncludeAuthorizedOperations", kind: kindInt8},
-}}

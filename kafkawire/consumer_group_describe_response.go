@@ -1,11 +1,9 @@
 package kafkawire
 
-import "math"
-
 // A ConsumerGroupDescribeResponse (key 69, v0 and v1) has each group of the request.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in consumerGroupDescribeResponse
+//	Groups          []Group  laid out in the method named fields
 //	tagged fields
 //
 // Response header v1.
@@ -20,37 +18,47 @@ type ConsumerGroupDescribeResponse struct {
 // APIKey returns [APIKeyConsumerGroupDescribe].
 func (*ConsumerGroupDescribeResponse) APIKey() APIKey { return APIKeyConsumerGroupDescribe }
 
+func (m *ConsumerGroupDescribeResponse) fields(c *codec) {
+	var s summer
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+		c.errorCode(&g.ErrorCode)
+		c.unusedNullableString("ErrorMessage")
+		c.string("GroupId", &g.ID)
+		c.string("GroupState", &g.State)
+		c.unusedInt32("GroupEpoch", 0)
+		c.int32("AssignmentEpoch", &s.Epoch)
+		c.unusedString("AssignorName", "")
+		s.members(c, g, func(member *GroupMember) {
+			c.string("MemberId", &member.MemberID)
+			c.nullableString("InstanceId", &member.InstanceID)
+			c.unusedNullableString("RackId")
+			c.int32("MemberEpoch", &s.member.Epoch)
+			c.string("ClientId", &member.ClientID)
+			c.string("ClientHost", &member.ClientHost)
+			s.topicNames(c, "SubscribedTopicNames")
+			s.pattern(c, "SubscribedTopicRegex")
+			s.assignment(c, &s.member.Partitions) // Assignment
+			s.assignment(c, &s.member.Target)     // TargetAssignment
+			if c.version >= 1 {
+				c.unusedInt8("MemberType", -1)
+			}
+		})
+		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
+	})
+}
+
 // Encode appends the body; see [Request]. It omits fields that the version lacks, and
 // writes as empty the fields that [DescribedGroup] lacks.
 func (m *ConsumerGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	return consumerGroupDescribeResponse.encode(dst, describedGroups(*m), v)
+	c := encoder(dst, "ConsumerGroupDescribeResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ConsumerGroupDescribeResponse) Decode(src []byte, v Version) error {
-	return consumerGroupDescribeResponse.decode((*describedGroups)(m), src, v)
+	c := decoder(src, "ConsumerGroupDescribeResponse", m.APIKey(), v)
+	var d ConsumerGroupDescribeResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var consumerGroupDescribeResponse = groupsCodec{key: APIKeyConsumerGroupDescribe, message: "ConsumerGroupDescribeResponse", group: layout{
-	{name: "ErrorCode", kind: keepErrorCode},
-	{name: "ErrorMessage", kind: kindNullableString},
-	{name: "GroupId", kind: keepID},
-	{name: "GroupState", kind: keepState},
-	{name: "GroupEpoch", kind: kindInt32},
-	{name: "AssignmentEpoch", kind: sumAssignmentEpoch},
-	{name: "AssignorName", kind: kindString},
-	{name: "Members", kind: keepMembers, of: layout{
-		{name: "MemberId", kind: keepMemberID},
-		{name: "InstanceId", kind: keepInstanceID},
-		{name: "RackId", kind: kindNullableString},
-		{name: "MemberEpoch", kind: sumMemberEpoch},
-		{name: "ClientId", kind: keepClientID},
-		{name: "ClientHost", kind: keepClientHost},
-		{name: "SubscribedTopicNames", kind: sumTopics},
-		{name: "SubscribedTopicRegex", kind: sumPattern},
-		{name: "Assignment", kind: sumAssignment},
-		{name: "TargetAssignment", kind: sumTarget},
-		{name: "MemberType", kind: kindInt8, since: 1, empty: -1},
-	}},
-	{name: "AuthorizedOperations", kind: kindInt32, empty: math.MinInt32},
-}}

@@ -17,16 +17,23 @@ type DescribeGroupsRequest struct {
 // APIKey returns [APIKeyDescribeGroups].
 func (*DescribeGroupsRequest) APIKey() APIKey { return APIKeyDescribeGroups }
 
+func (m *DescribeGroupsRequest) fields(c *codec) {
+	c.strings("Groups", &m.GroupIDs)
+	if c.version >= 3 {
+		c.unusedBool("IncludeAuthorizedOperations", false)
+	}
+}
+
 // Encode appends the body; see [Request].
 func (m *DescribeGroupsRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	return describeGroupsRequest.encode(dst, m.GroupIDs, v)
+	c := encoder(dst, "DescribeGroupsRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeGroupsRequest) Decode(src []byte, v Version) error {
-	return describeGroupsRequest.decode(&m.GroupIDs, src, v)
+	c := decoder(src, "DescribeGroupsRequest", m.APIKey(), v)
+	var d DescribeGroupsRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var describeGroupsRequest = groupIDsCodec{key: APIKeyDescribeGroups, message: "DescribeGroupsRequest", ids: "Groups", options: layout{
-	{name: "IncludeAuthorizedOperations", kind: kindInt8, since: 3},
-}}

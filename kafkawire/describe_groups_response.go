@@ -1,11 +1,9 @@
 package kafkawire
 
-import "math"
-
 // A DescribeGroupsResponse (key 15, v0 to v6) has each group of the request.
 //
 //	ThrottleTimeMs  int32    v1 and later
-//	Groups          []Group  laid out in describeGroupsResponse
+//	Groups          []Group  laid out in the method named fields
 //	tagged fields            v5 and later
 //
 // Response header v0 for v0 to v4, v1 for v5 and later.
@@ -20,31 +18,48 @@ type DescribeGroupsResponse struct {
 // APIKey returns [APIKeyDescribeGroups].
 func (*DescribeGroupsResponse) APIKey() APIKey { return APIKeyDescribeGroups }
 
+func (m *DescribeGroupsResponse) fields(c *codec) {
+	var s summer
+	if c.version >= 1 {
+		c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	}
+	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+		c.errorCode(&g.ErrorCode)
+		if c.version >= 6 {
+			c.unusedNullableString("ErrorMessage")
+		}
+		c.string("GroupId", &g.ID)
+		c.string("GroupState", &g.State)
+		c.string("ProtocolType", &g.ProtocolType)
+		s.unreadable = g.ProtocolType != "consumer"
+		c.unusedString("ProtocolData", "")
+		s.members(c, g, func(member *GroupMember) {
+			c.string("MemberId", &member.MemberID)
+			if c.version >= 4 {
+				c.nullableString("GroupInstanceId", &member.InstanceID)
+			}
+			c.string("ClientId", &member.ClientID)
+			c.string("ClientHost", &member.ClientHost)
+			s.classicSubscription(c, "MemberMetadata")
+			s.classicAssignment(c, "MemberAssignment")
+		})
+		if c.version >= 3 {
+			c.unusedInt32("AuthorizedOperations", operationsNotAsked)
+		}
+	})
+}
+
 // Encode appends the body; see [Request]. It omits fields that the version lacks, and
 // writes as empty the fields that [DescribedGroup] lacks.
 func (m *DescribeGroupsResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	return describeGroupsResponse.encode(dst, describedGroups(*m), v)
+	c := encoder(dst, "DescribeGroupsResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *DescribeGroupsResponse) Decode(src []byte, v Version) error {
-	return describeGroupsResponse.decode((*describedGroups)(m), src, v)
+	c := decoder(src, "DescribeGroupsResponse", m.APIKey(), v)
+	var d DescribeGroupsResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var describeGroupsResponse = groupsCodec{key: APIKeyDescribeGroups, message: "DescribeGroupsResponse", throttleSince: 1, group: layout{
-	{name: "ErrorCode", kind: keepErrorCode},
-	{name: "ErrorMessage", kind: kindNullableString, since: 6},
-	{name: "GroupId", kind: keepID},
-	{name: "GroupState", kind: keepState},
-	{name: "ProtocolType", kind: keepProtocolType},
-	{name: "ProtocolData", kind: kindString},
-	{name: "Members", kind: keepMembers, of: layout{
-		{name: "MemberId", kind: keepMemberID},
-		{name: "GroupInstanceId", kind: keepInstanceID, since: 4},
-		{name: "ClientId", kind: keepClientID},
-		{name: "ClientHost", kind: keepClientHost},
-		{name: "MemberMetadata", kind: sumClassicSubscription},
-		{name: "MemberAssignment", kind: sumClassicAssignment},
-	}},
-	{name: "AuthorizedOperations", kind: kindInt32, since: 3, empty: math.MinInt32},
-}}

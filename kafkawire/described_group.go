@@ -1,10 +1,5 @@
 package kafkawire
 
-import (
-	"cmp"
-	"strings"
-)
-
 // A DescribedGroup is one group in a [DescribeGroupsResponse], [ConsumerGroupDescribeResponse],
 // [ShareGroupDescribeResponse] or [StreamsGroupDescribeResponse].
 type DescribedGroup struct {
@@ -37,197 +32,54 @@ const (
 	minGroupMember    = 1 + 1 + 1 + 1 + 1 + 1 + 1
 )
 
-// describedGroups has the fields of each of the four responses.
-type describedGroups struct {
-	ThrottleMillis int32
-	Groups         []DescribedGroup
-}
-
-// A groupsCodec encodes and decodes one of the four responses.
-type groupsCodec struct {
-	key           APIKey
-	message       string
-	throttleSince Version // the first version with ThrottleTimeMs
-	group         layout
-}
-
-func (c *groupsCodec) check(groups []DescribedGroup, v Version) error {
-	check := checker{message: c.message, version: v}
-	check.spoken(c.key)
-	for i := range groups {
-		g := &groups[i]
-		check.string("GroupId", g.ID)
-		check.string("GroupState", g.State)
-		check.string("ProtocolType", g.ProtocolType)
-		if a := g.Assignment; a != nil {
-			check.strings("SubscribedTopicNames", a.names())
-			check.string("SubscribedTopicRegex", a.Pattern)
+// groups handles the array Groups of the four responses. During each call of fields, s has the assignment of
+// that group.
+func (s *summer) groups(c *codec, list *[]DescribedGroup, fields func(*DescribedGroup)) {
+	// One copy of the whole message would include the members' metadata and assignments, which can be large.
+	c.r.sparse = true
+	structs(c, "Groups", minDescribedGroup, list, func(g *DescribedGroup) {
+		if c.checking() {
+			g.check(&c.check)
 		}
-		for _, m := range g.Members {
-			check.string("MemberId", m.MemberID)
-			check.string("InstanceId", m.InstanceID)
-			check.string("ClientId", m.ClientID)
-			check.string("ClientHost", m.ClientHost)
+		s.start(g.Assignment)
+		fields(g)
+		if c.decoding {
+			g.Assignment = s.result()
 		}
-	}
-	return check.err
+	})
 }
 
-func (c *groupsCodec) encode(dst []byte, m describedGroups, v Version) ([]byte, error) {
-	if err := c.check(m.Groups, v); err != nil {
-		return dst, err
-	}
-	w := writeBody(dst, c.key, v)
-	if v >= c.throttleSince {
-		w.int32(m.ThrottleMillis)
-	}
-	w.array(len(m.Groups))
-	for i := range m.Groups {
-		m.Groups[i].encode(&w, c.group, v)
-	}
-	w.tags()
-	return w.dst, nil
-}
-
-func (g *DescribedGroup) encode(w *writer, l layout, v Version) {
-	a := cmp.Or(g.Assignment, &GroupAssignment{})
-	for i := range l {
-		switch f := &l[i]; {
-		case v < f.since:
-		case f.kind == sumAssignmentEpoch:
-			w.int32(a.Epoch)
-		case f.kind == sumTopology:
-			a.writeTopology(w, v)
-		case f.kind == keepErrorCode:
-			w.int16(int16(g.ErrorCode))
-		case f.kind == keepID:
-			w.string(g.ID)
-		case f.kind == keepState:
-			w.string(g.State)
-		case f.kind == keepProtocolType:
-			w.string(g.ProtocolType)
-		case f.kind == keepMembers:
-			w.array(len(g.Members))
-			for j := range g.Members {
-				g.encodeMember(w, j, f.of, v)
-			}
-		default:
-			w.empty(f, v)
+// members handles the array Members of a group. During each call of fields, s.member has the sums of that member.
+func (s *summer) members(c *codec, g *DescribedGroup, fields func(*GroupMember)) {
+	i := 0
+	sharedStructs(c, "Members", minGroupMember, &g.Members, &s.memberLists, func(member *GroupMember) {
+		if c.decoding && i == 0 {
+			s.Members = make([]MemberAssignment, len(g.Members))
 		}
-	}
-	w.tags()
-}
-
-func (g *DescribedGroup) encodeMember(w *writer, n int, l layout, v Version) {
-	m := &g.Members[n]
-	for i := range l {
-		switch f := &l[i]; {
-		case v < f.since:
-		case f.kind == keepMemberID:
-			w.string(m.MemberID)
-		case f.kind == keepInstanceID:
-			w.stringOrNull(m.InstanceID)
-		case f.kind == keepClientID:
-			w.string(m.ClientID)
-		case f.kind == keepClientHost:
-			w.string(m.ClientHost)
-		case f.kind >= sumMemberEpoch:
-			g.Assignment.writeField(w, f.kind, n, v)
-		default:
-			w.empty(f, v)
+		s.startMember(i)
+		fields(member)
+		if c.decoding {
+			s.Members[i] = s.member
 		}
-	}
-	w.tags()
+		i++
+	})
 }
 
-func (c *groupsCodec) decode(m *describedGroups, src []byte, v Version) error {
-	r := groupsReader{reader: reader{src: src, message: c.message, version: v}}
-	r.body(c.key)
-	var d describedGroups
-	if v >= c.throttleSince {
-		d.ThrottleMillis = r.int32("ThrottleTimeMs")
-	}
-	if n := r.array("Groups", minDescribedGroup); n > 0 {
-		d.Groups = make([]DescribedGroup, n)
-	}
-	r.enter("Groups")
-	for i := range d.Groups {
-		r.at(i)
-		d.Groups[i].decode(&r, c.group)
-	}
-	r.leave()
-	r.tags()
-	return decoded(m, d, r.end())
-}
-
-// A groupsReader copies only the strings that it keeps. One copy of the whole message
-// would include the members' metadata and assignments, which can be large.
-type groupsReader struct {
-	reader
-	kept    strings.Builder
-	members blocks[GroupMember]
-	sum     summer
-}
-
-func (r *groupsReader) keep(f *field) string {
-	b := r.view(f.name, r.stringLength(f.name), f.kind == keepInstanceID)
-	start := r.kept.Len()
-	r.kept.Grow(len(b)) // doubles the buffer if it is full
-	r.kept.Write(b)
-	return r.kept.String()[start:]
-}
-
-func (g *DescribedGroup) decode(r *groupsReader, l layout) {
-	for i := range l {
-		switch f := &l[i]; {
-		case r.version < f.since:
-		case f.kind == keepErrorCode:
-			g.ErrorCode = ErrorCode(r.int16(f.name))
-		case f.kind == keepID:
-			g.ID = r.keep(f)
-		case f.kind == keepState:
-			g.State = r.keep(f)
-		case f.kind == keepProtocolType:
-			g.ProtocolType = r.keep(f)
-			r.sum.unreadable = g.ProtocolType != "consumer"
-		case f.kind == sumAssignmentEpoch:
-			r.sum.Epoch = r.int32(f.name)
-		case f.kind == sumTopology:
-			r.sum.readTopology(&r.reader)
-		case f.kind == keepMembers:
-			g.Members = r.members.array(&r.reader, f.name, minGroupMember)
-			r.sum.Members = make([]MemberAssignment, len(g.Members))
-			r.enter(f.name)
-			for j := range g.Members {
-				r.at(j)
-				g.Members[j].decode(r, f.of, &r.sum.Members[j])
-			}
-			r.leave()
-		default:
-			r.skip(f)
+// check makes all four responses refuse the same strings, although each response omits some of them.
+func (g *DescribedGroup) check(c *checker) {
+	c.string("GroupId", g.ID)
+	c.string("GroupState", g.State)
+	c.string("ProtocolType", g.ProtocolType)
+	if a := g.Assignment; a != nil {
+		for _, topic := range a.Topics {
+			c.string("SubscribedTopicNames", topic.Name)
 		}
+		c.string("SubscribedTopicRegex", a.Pattern)
 	}
-	r.tags()
-	g.Assignment = r.sum.finish()
-}
-
-func (m *GroupMember) decode(r *groupsReader, l layout, sum *MemberAssignment) {
-	for i := range l {
-		switch f := &l[i]; {
-		case r.version < f.since:
-		case f.kind == keepMemberID:
-			m.MemberID = r.keep(f)
-		case f.kind == keepInstanceID:
-			m.InstanceID = r.keep(f)
-		case f.kind == keepClientID:
-			m.ClientID = r.keep(f)
-		case f.kind == keepClientHost:
-			m.ClientHost = r.keep(f)
-		case f.kind >= sumMemberEpoch:
-			r.sum.readField(&r.reader, f, sum)
-		default:
-			r.skip(f)
-		}
+	for _, m := range g.Members {
+		c.string("MemberId", m.MemberID)
+		c.string("InstanceId", m.InstanceID)
+		c.string("ClientId", m.ClientID)
+		c.string("ClientHost", m.ClientHost)
 	}
-	r.tags()
 }

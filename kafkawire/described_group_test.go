@@ -13,6 +13,12 @@ import (
 
 var groupAPIs = []APIKey{APIKeyDescribeGroups, APIKeyConsumerGroupDescribe, APIKeyShareGroupDescribe, APIKeyStreamsGroupDescribe}
 
+// describedGroups has the fields of each of the four responses.
+type describedGroups struct {
+	ThrottleMillis int32
+	Groups         []DescribedGroup
+}
+
 // groupsResponse returns the API's response, without the fields that the version lacks.
 func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 	classic := key == APIKeyDescribeGroups

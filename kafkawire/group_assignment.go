@@ -1,9 +1,6 @@
 package kafkawire
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // A GroupAssignment sums up what the members of a [DescribedGroup] subscribe to, and what they have got. The lists
 // themselves grow with members times topics, so a decoder does not keep them. An encoder makes up lists with these sums.
@@ -42,12 +39,44 @@ type GroupTopic struct {
 
 const maxGroupTopics = 100
 
-// A summer builds the GroupAssignment of one group after the other.
+// A summer holds the GroupAssignment of one group after the other. While decoding, its methods add up the lists
+// that they read. While encoding, they make up lists with these sums.
 type summer struct {
 	GroupAssignment
 
-	unreadable bool           // a member of a classic group lacks a valid subscription or assignment
-	positions  map[string]int // in Topics
+	member      MemberAssignment // has the sums of the current member
+	unreadable  bool             // a member of a classic group lacks a valid subscription or assignment
+	positions   map[string]int   // in Topics
+	memberLists blocks[GroupMember]
+}
+
+// start begins a group with the assignment a, which is nil while decoding.
+func (s *summer) start(a *GroupAssignment) {
+	s.GroupAssignment = GroupAssignment{}
+	if a != nil {
+		s.GroupAssignment = *a
+	}
+	s.unreadable = false
+	clear(s.positions)
+}
+
+// startMember begins member i. If the assignment has too few members, an encoder writes the remaining ones
+// without a subscription or partitions.
+func (s *summer) startMember(i int) {
+	if i < len(s.Members) {
+		s.member = s.Members[i]
+		return
+	}
+	s.GroupAssignment = GroupAssignment{}
+	s.member = MemberAssignment{}
+}
+
+// result returns the decoded assignment, or nil if the response does not show it.
+func (s *summer) result() *GroupAssignment {
+	if len(s.Members) == 0 || s.unreadable {
+		return nil
+	}
+	return new(s.GroupAssignment)
 }
 
 // topic adds a topic if it is new. It returns nil if the list is full.
@@ -68,216 +97,68 @@ func (s *summer) topic(name []byte) *GroupTopic {
 	return &s.Topics[len(s.Topics)-1]
 }
 
-// finish returns nil if the response does not show the assignment.
-func (s *summer) finish() *GroupAssignment {
-	var result *GroupAssignment
-	if len(s.Members) > 0 && !s.unreadable {
-		result = new(s.GroupAssignment)
+// firstTopic returns the topic to which an encoder gives all partitions.
+func (s *summer) firstTopic() string {
+	if len(s.Topics) == 0 {
+		return ""
 	}
-	clear(s.positions)
-	*s = summer{positions: s.positions}
-	return result
+	return s.Topics[0].Name
 }
 
-// readField reads a field of a member.
-func (s *summer) readField(r *reader, f *field, m *MemberAssignment) {
-	switch f.kind {
-	case sumMemberEpoch:
-		m.Epoch = r.int32(f.name)
-	case sumTopics:
-		s.readTopics(r, f.name)
-	case sumPattern:
-		if pattern := r.view(f.name, r.stringLength(f.name), true); s.Pattern == "" {
-			s.Pattern = string(pattern)
+// topicNames handles an array of topic names.
+func (s *summer) topicNames(c *codec, field string) {
+	for i := range c.length(field, c.r.minString(), len(s.Topics)) {
+		if c.decoding {
+			s.topic(c.r.stringView(field))
+		} else {
+			c.string(field, &s.Topics[i].Name)
 		}
-	case sumAssignment:
-		m.Partitions = s.readAssignment(r)
-	case sumTarget:
-		m.Target = s.readAssignment(r)
-	case sumTasks:
-		m.Partitions = readTasks(r)
-	case sumTargetTasks:
-		m.Target = readTasks(r)
-	case sumClassicSubscription:
-		s.readClassicSubscription(r.view(f.name, r.bytesLength(f.name), false))
-	case sumClassicAssignment:
-		m.Partitions = s.readClassicAssignment(r.view(f.name, r.bytesLength(f.name), false))
-	default: // not a sum of a member
 	}
 }
 
-// readTopics reads an array of names.
-func (s *summer) readTopics(r *reader, field string) {
-	for range r.array(field, r.minString()) {
-		s.topic(r.view(field, r.stringLength(field), false))
-	}
-}
-
-// readPartitions reads an array of topics with their partitions, and returns the number of partitions.
-func (s *summer) readPartitions(r *reader, withIDs bool) (count int32) {
-	for range r.array("TopicPartitions", 1+1+1) {
-		if withIDs {
-			r.uuid("TopicId")
-		}
-		topic := s.topic(r.view("TopicName", r.stringLength("TopicName"), false))
-		for range r.array("Partitions", 4) {
-			count++
-			if p := r.int32("Partitions"); topic != nil {
-				topic.Partitions = max(topic.Partitions, min(p, math.MaxInt32-1)+1)
-			}
-		}
-		r.tags()
-	}
-	return count
-}
-
-// readAssignment reads the struct Assignment of a consumer group or a share group.
-func (s *summer) readAssignment(r *reader) int32 {
-	count := s.readPartitions(r, true)
-	r.tags()
-	return count
-}
-
-// readClassicSubscription reads the start of a ConsumerProtocolSubscription, which is the same in all its versions.
-// A client has written it, so an error does not spoil the response.
-func (s *summer) readClassicSubscription(src []byte) {
-	if s.unreadable || len(src) == 0 {
-		s.unreadable = true
+// pattern handles the regular expression that a member subscribes to. A decoder keeps only the first one.
+func (s *summer) pattern(c *codec, field string) {
+	if c.decoding && s.Pattern != "" {
+		c.unusedNullableString(field)
 		return
 	}
-	r := reader{src: src}
-	r.int16("Version")
-	s.readTopics(&r, "Topics")
-	s.unreadable = r.err != nil
+	c.nullableString(field, &s.Pattern)
 }
 
-// readClassicAssignment is readClassicSubscription for a ConsumerProtocolAssignment. It is empty if the leader of the
-// group has left the member out.
-func (s *summer) readClassicAssignment(src []byte) int32 {
-	if s.unreadable || len(src) == 0 {
-		return 0
-	}
-	r := reader{src: src}
-	r.int16("Version")
-	count := s.readPartitions(&r, false)
-	s.unreadable = r.err != nil
-	return count
+// assignment handles the struct Assignment of a consumer group or a share group, which has count partitions.
+func (s *summer) assignment(c *codec, count *int32) {
+	c.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
+		c.unusedUUID("TopicId")
+		s.topicPartitions(c, count)
+	})
+	c.tags()
 }
 
-// readTopology reads the source topics of a streams group.
-func (s *summer) readTopology(r *reader) {
-	if r.int8("Topology") < 0 {
-		return
-	}
-	r.int32("Epoch")
-	for range r.nullableArray("Subtopologies", 1) {
-		r.view("SubtopologyId", r.stringLength("SubtopologyId"), false)
-		s.readTopics(r, "SourceTopics")
-		r.skipStructs(streamsAfterSources, 1)
-	}
-	r.tags()
-}
-
-// readTasks reads the struct Assignment of a streams group, and returns the number of active tasks.
-func readTasks(r *reader) (count int32) {
-	for range r.array("ActiveTasks", 1+1+1) {
-		r.view("SubtopologyId", r.stringLength("SubtopologyId"), false)
-		n := r.array("Partitions", 4)
-		r.view("Partitions", 4*n, false)
-		r.tags()
-		count += int32(n)
-	}
-	r.skipStructs(streamsAfterActiveTasks, 1)
-	return count
-}
-
-func (a *GroupAssignment) names() []string {
-	names := make([]string, len(a.Topics))
-	for i, topic := range a.Topics {
-		names[i] = topic.Name
-	}
-	return names
-}
-
-// writeField writes a field of member n. It is empty if a is nil or lacks the member.
-func (a *GroupAssignment) writeField(w *writer, kind fieldKind, n int, v Version) {
-	var m MemberAssignment
-	known := a != nil && n < len(a.Members)
-	if known {
-		m = a.Members[n]
+// topicPartitions handles the name and the partitions of one topic in an assignment.
+func (s *summer) topicPartitions(c *codec, count *int32) {
+	var topic *GroupTopic
+	if c.decoding {
+		topic = s.topic(c.r.stringView("TopicName"))
 	} else {
-		a = &GroupAssignment{}
+		c.unusedString("TopicName", s.firstTopic())
 	}
-	count := m.Partitions
-	if kind == sumTarget || kind == sumTargetTasks {
-		count = m.Target
-	}
-	switch {
-	case kind == sumMemberEpoch:
-		w.int32(m.Epoch)
-	case kind == sumTopics:
-		w.strings(a.names())
-	case kind == sumPattern:
-		w.stringOrNull(a.Pattern)
-	case kind == sumAssignment, kind == sumTarget:
-		a.writePartitions(w, count, true)
-		w.tags()
-	case kind == sumTasks, kind == sumTargetTasks:
-		a.writePartitions(w, count, false)
-		w.emptyStruct(streamsAfterActiveTasks, v)
-	case !known:
-		w.bytes(nil)
-	case kind == sumClassicSubscription:
-		w.bytes(a.classicSubscription())
-	default:
-		w.bytes(a.classicAssignment(count))
+	end := countPartitions(c, count)
+	if topic != nil {
+		topic.Partitions = max(topic.Partitions, end)
 	}
 }
 
-// writePartitions writes the first count partitions of the first topic.
-func (a *GroupAssignment) writePartitions(w *writer, count int32, withIDs bool) {
-	if count <= 0 {
-		w.array(0)
-		return
+// countPartitions handles an array of partitions, and returns one more than the highest of them. A decoder adds
+// their number to count, and an encoder writes the first count partitions.
+func countPartitions(c *codec, count *int32) (end int32) {
+	n := c.length("Partitions", 4, int(*count))
+	if c.decoding {
+		*count += int32(n)
 	}
-	w.array(1)
-	if withIDs {
-		w.uuid([16]byte{})
+	for i := range n {
+		partition := int32(i)
+		c.int32("Partitions", &partition)
+		end = max(end, min(partition, math.MaxInt32-1)+1)
 	}
-	w.string(slices.Concat(a.names(), []string{""})[0])
-	w.array(int(count))
-	for p := range count {
-		w.int32(p)
-	}
-	w.tags()
-}
-
-func (a *GroupAssignment) classicSubscription() []byte {
-	var w writer
-	w.int16(0)
-	w.strings(a.names())
-	w.nullArray() // UserData
-	return w.dst
-}
-
-func (a *GroupAssignment) classicAssignment(count int32) []byte {
-	var w writer
-	w.int16(0)
-	a.writePartitions(&w, count, false)
-	w.nullArray() // UserData
-	return w.dst
-}
-
-func (a *GroupAssignment) writeTopology(w *writer, v Version) {
-	if len(a.Topics) == 0 {
-		w.int8(null)
-		return
-	}
-	w.int8(1)
-	w.int32(0)
-	w.array(1)
-	w.string("0")
-	w.strings(a.names())
-	w.emptyStruct(streamsAfterSources, v)
-	w.tags()
+	return end
 }

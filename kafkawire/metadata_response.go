@@ -143,7 +143,7 @@ func (m *MetadataResponse) fields(c *codec) {
 // lists all topics of the cluster, wanted or not.
 func (m *MetadataResponse) DecodeBrokers(src []byte, v Version) error {
 	c := decoder(src, "MetadataResponse", APIKeyMetadata, v)
-	c.r.headOnly = true
+	c.r.sparse = true
 	d := MetadataResponse{ControllerID: NoNode}
 	d.headFields(&c)
 	return decoded(m, d, c.r.err)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"strings"
 )
 
 // maxStringLength is the longest string, in bytes, that Kafka reads or writes in
@@ -19,7 +20,8 @@ type reader struct {
 	text     string // a copy of src, made for the first string; all strings are parts of it
 	off      int
 	flexible bool
-	headOnly bool          // most of src stays unread, so each string is a copy of its own, and text stays empty
+	sparse   bool // most of src is not kept, so strings are copied into kept, and text stays empty
+	kept     strings.Builder
 	numbers  blocks[int32] // holds all lists of numbers
 
 	message string
@@ -211,24 +213,27 @@ func (r *reader) stringView(field string) []byte {
 	return r.next(r.notNull(field, r.stringLength(field)))
 }
 
-// all returns the one copy of the message.
-func (r *reader) all() string {
-	if r.text == "" {
-		r.text = string(r.src)
-	}
-	return r.text
-}
-
-// substring returns the next n bytes, as a part of the one copy of the message unless headOnly is set.
+// substring returns the next n bytes, as a part of the one copy of the message unless sparse is set.
 func (r *reader) substring(n int) string {
 	if n <= 0 {
 		return ""
 	}
-	r.off += n
-	if r.headOnly {
-		return string(r.src[r.off-n : r.off])
+	if r.sparse {
+		return r.keep(r.next(n))
 	}
-	return r.all()[r.off-n : r.off]
+	if r.text == "" {
+		r.text = string(r.src)
+	}
+	r.off += n
+	return r.text[r.off-n : r.off]
+}
+
+// keep copies b into a buffer that the strings of the message share.
+func (r *reader) keep(b []byte) string {
+	start := r.kept.Len()
+	r.kept.Grow(len(b)) // doubles the buffer if it is full
+	r.kept.Write(b)
+	return r.kept.String()[start:]
 }
 
 // nullableString reads null as "".

@@ -17,16 +17,21 @@ type ShareGroupDescribeRequest struct {
 // APIKey returns [APIKeyShareGroupDescribe].
 func (*ShareGroupDescribeRequest) APIKey() APIKey { return APIKeyShareGroupDescribe }
 
+func (m *ShareGroupDescribeRequest) fields(c *codec) {
+	c.strings("GroupIds", &m.GroupIDs)
+	c.unusedBool("IncludeAuthorizedOperations", false)
+}
+
 // Encode appends the body; see [Request].
 func (m *ShareGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	return shareGroupDescribeRequest.encode(dst, m.GroupIDs, v)
+	c := encoder(dst, "ShareGroupDescribeRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ShareGroupDescribeRequest) Decode(src []byte, v Version) error {
-	return shareGroupDescribeRequest.decode(&m.GroupIDs, src, v)
+	c := decoder(src, "ShareGroupDescribeRequest", m.APIKey(), v)
+	var d ShareGroupDescribeRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var shareGroupDescribeRequest = groupIDsCodec{key: APIKeyShareGroupDescribe, message: "ShareGroupDescribeRequest", ids: "GroupIds", options: layout{
-	{name: "IncludeAuthorizedOperations", kind: kindInt8},
-}}

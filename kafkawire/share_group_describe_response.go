@@ -1,11 +1,9 @@
 package kafkawire
 
-import "math"
-
 // A ShareGroupDescribeResponse (key 77, v0 and v1) has each group of the request.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in shareGroupDescribeResponse
+//	Groups          []Group  laid out in the method named fields
 //	tagged fields
 //
 // Response header v1.
@@ -20,33 +18,41 @@ type ShareGroupDescribeResponse struct {
 // APIKey returns [APIKeyShareGroupDescribe].
 func (*ShareGroupDescribeResponse) APIKey() APIKey { return APIKeyShareGroupDescribe }
 
+func (m *ShareGroupDescribeResponse) fields(c *codec) {
+	var s summer
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+		c.errorCode(&g.ErrorCode)
+		c.unusedNullableString("ErrorMessage")
+		c.string("GroupId", &g.ID)
+		c.string("GroupState", &g.State)
+		c.unusedInt32("GroupEpoch", 0)
+		c.int32("AssignmentEpoch", &s.Epoch)
+		c.unusedString("AssignorName", "")
+		s.members(c, g, func(member *GroupMember) {
+			c.string("MemberId", &member.MemberID)
+			c.unusedNullableString("RackId")
+			c.int32("MemberEpoch", &s.member.Epoch)
+			c.string("ClientId", &member.ClientID)
+			c.string("ClientHost", &member.ClientHost)
+			s.topicNames(c, "SubscribedTopicNames")
+			s.assignment(c, &s.member.Partitions)
+		})
+		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
+	})
+}
+
 // Encode appends the body; see [Request]. It omits fields that the version lacks, and
 // writes as empty the fields that [DescribedGroup] lacks.
 func (m *ShareGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	return shareGroupDescribeResponse.encode(dst, describedGroups(*m), v)
+	c := encoder(dst, "ShareGroupDescribeResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *ShareGroupDescribeResponse) Decode(src []byte, v Version) error {
-	return shareGroupDescribeResponse.decode((*describedGroups)(m), src, v)
+	c := decoder(src, "ShareGroupDescribeResponse", m.APIKey(), v)
+	var d ShareGroupDescribeResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var shareGroupDescribeResponse = groupsCodec{key: APIKeyShareGroupDescribe, message: "ShareGroupDescribeResponse", group: layout{
-	{name: "ErrorCode", kind: keepErrorCode},
-	{name: "ErrorMessage", kind: kindNullableString},
-	{name: "GroupId", kind: keepID},
-	{name: "GroupState", kind: keepState},
-	{name: "GroupEpoch", kind: kindInt32},
-	{name: "AssignmentEpoch", kind: sumAssignmentEpoch},
-	{name: "AssignorName", kind: kindString},
-	{name: "Members", kind: keepMembers, of: layout{
-		{name: "MemberId", kind: keepMemberID},
-		{name: "RackId", kind: kindNullableString},
-		{name: "MemberEpoch", kind: sumMemberEpoch},
-		{name: "ClientId", kind: keepClientID},
-		{name: "ClientHost", kind: keepClientHost},
-		{name: "SubscribedTopicNames", kind: sumTopics},
-		{name: "Assignment", kind: sumAssignment},
-	}},
-	{name: "AuthorizedOperations", kind: kindInt32, empty: math.MinInt32},
-}}

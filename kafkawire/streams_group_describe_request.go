@@ -18,17 +18,24 @@ type StreamsGroupDescribeRequest struct {
 // APIKey returns [APIKeyStreamsGroupDescribe].
 func (*StreamsGroupDescribeRequest) APIKey() APIKey { return APIKeyStreamsGroupDescribe }
 
+func (m *StreamsGroupDescribeRequest) fields(c *codec) {
+	c.strings("GroupIds", &m.GroupIDs)
+	c.unusedBool("IncludeAuthorizedOperations", false)
+	if c.version >= 1 {
+		c.unusedBool("IncludeTopologyDescription", false)
+	}
+}
+
 // Encode appends the body; see [Request].
 func (m *StreamsGroupDescribeRequest) Encode(dst []byte, v Version) ([]byte, error) {
-	return streamsGroupDescribeRequest.encode(dst, m.GroupIDs, v)
+	c := encoder(dst, "StreamsGroupDescribeRequest", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *StreamsGroupDescribeRequest) Decode(src []byte, v Version) error {
-	return streamsGroupDescribeRequest.decode(&m.GroupIDs, src, v)
+	c := decoder(src, "StreamsGroupDescribeRequest", m.APIKey(), v)
+	var d StreamsGroupDescribeRequest
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
-
-var streamsGroupDescribeRequest = groupIDsCodec{key: APIKeyStreamsGroupDescribe, message: "StreamsGroupDescribeRequest", ids: "GroupIds", options: layout{
-	{name: "IncludeAuthorizedOperations", kind: kindInt8},
-	{name: "IncludeTopologyDescription", kind: kindInt8, since: 1},
-}}

@@ -1,11 +1,9 @@
 package kafkawire
 
-import "math"
-
 // A StreamsGroupDescribeResponse (key 89, v0 and v1) has each group of the request.
 //
 //	ThrottleTimeMs  int32
-//	Groups          []Group  laid out in streamsGroupDescribeResponse
+//	Groups          []Group  laid out in the method named fields
 //	tagged fields
 //
 // Response header v1.
@@ -20,103 +18,138 @@ type StreamsGroupDescribeResponse struct {
 // APIKey returns [APIKeyStreamsGroupDescribe].
 func (*StreamsGroupDescribeResponse) APIKey() APIKey { return APIKeyStreamsGroupDescribe }
 
+func (m *StreamsGroupDescribeResponse) fields(c *codec) {
+	var s summer
+	c.int32("ThrottleTimeMs", &m.ThrottleMillis)
+	s.groups(c, &m.Groups, func(g *DescribedGroup) {
+		c.errorCode(&g.ErrorCode)
+		c.unusedNullableString("ErrorMessage")
+		c.string("GroupId", &g.ID)
+		c.string("GroupState", &g.State)
+		c.unusedInt32("GroupEpoch", 0)
+		c.int32("AssignmentEpoch", &s.Epoch)
+		c.nullableStruct("Topology", len(s.Topics) > 0, func() { streamsTopology(c, &s) })
+		s.members(c, g, func(member *GroupMember) { streamsMember(c, &s, member) })
+		c.unusedInt32("AuthorizedOperations", operationsNotAsked)
+		if c.version >= 1 {
+			c.nullableStruct("TopologyDescription", false, func() { streamsDescription(c) })
+			c.unusedInt8("TopologyDescriptionStatus", 0)
+			c.unusedNullableString("AssignorName")
+		}
+	})
+}
+
 // Encode appends the body; see [Request]. It omits fields that the version lacks, and
 // writes as empty the fields that [DescribedGroup] lacks.
 func (m *StreamsGroupDescribeResponse) Encode(dst []byte, v Version) ([]byte, error) {
-	return streamsGroupDescribeResponse.encode(dst, describedGroups(*m), v)
+	c := encoder(dst, "StreamsGroupDescribeResponse", m.APIKey(), v)
+	return c.encode(func() { m.fields(&c) })
 }
 
 // Decode fills the message from a body; see [Request].
 func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
-	return streamsGroupDescribeResponse.decode((*describedGroups)(m), src, v)
+	c := decoder(src, "StreamsGroupDescribeResponse", m.APIKey(), v)
+	var d StreamsGroupDescribeResponse
+	d.fields(&c)
+	return decoded(m, d, c.end())
 }
 
-var streamsGroupDescribeResponse = groupsCodec{key: APIKeyStreamsGroupDescribe, message: "StreamsGroupDescribeResponse", group: layout{
-	{name: "ErrorCode", kind: keepErrorCode},
-	{name: "ErrorMessage", kind: kindNullableString},
-	{name: "GroupId", kind: keepID},
-	{name: "GroupState", kind: keepState},
-	{name: "GroupEpoch", kind: kindInt32},
-	{name: "AssignmentEpoch", kind: sumAssignmentEpoch},
-	{name: "Topology", kind: sumTopology},
-	{name: "Members", kind: keepMembers, of: layout{
-		{name: "MemberId", kind: keepMemberID},
-		{name: "MemberEpoch", kind: sumMemberEpoch},
-		{name: "InstanceId", kind: keepInstanceID},
-		{name: "RackId", kind: kindNullableString},
-		{name: "ClientId", kind: keepClientID},
-		{name: "ClientHost", kind: keepClientHost},
-		{name: "TopologyEpoch", kind: kindInt32},
-		{name: "ProcessId", kind: kindString},
-		{name: "UserEndpoint", kind: kindNullableStruct, of: layout{
-			{name: "Host", kind: kindString},
-			{name: "Port", kind: kindInt16},
-		}},
-		{name: "ClientTags", kind: kindStructs, of: streamsKeyValue},
-		{name: "TaskOffsets", kind: kindStructs, of: streamsTaskOffset},
-		{name: "TaskEndOffsets", kind: kindStructs, of: streamsTaskOffset},
-		{name: "Assignment", kind: sumTasks},
-		{name: "TargetAssignment", kind: sumTargetTasks},
-		{name: "IsClassic", kind: kindInt8},
-	}},
-	{name: "AuthorizedOperations", kind: kindInt32, empty: math.MinInt32},
-	{name: "TopologyDescription", kind: kindNullableStruct, since: 1, of: streamsDescription},
-	{name: "TopologyDescriptionStatus", kind: kindInt8, since: 1},
-	{name: "AssignorName", kind: kindNullableString, since: 1},
-}}
-
-// streamsAfterSources is the rest of a subtopology.
-var streamsAfterSources = layout{
-	{name: "RepartitionSinkTopics", kind: kindStrings},
-	{name: "StateChangelogTopics", kind: kindStructs, of: streamsTopic},
-	{name: "RepartitionSourceTopics", kind: kindStructs, of: streamsTopic},
+// streamsTopology keeps only the source topics. An encoder puts them all into one subtopology.
+func streamsTopology(c *codec, s *summer) {
+	c.unusedInt32("Epoch", 0)
+	if c.skipNull("Subtopologies", 1) {
+		return
+	}
+	c.summedStructs("Subtopologies", 1, 1, func() {
+		c.unusedString("SubtopologyId", "0")
+		s.topicNames(c, "SourceTopics")
+		c.unusedStrings("RepartitionSinkTopics")
+		streamsTopics(c, "StateChangelogTopics")
+		streamsTopics(c, "RepartitionSourceTopics")
+	})
 }
 
-var streamsTopic = layout{
-	{name: "Name", kind: kindString},
-	{name: "Partitions", kind: kindInt32},
-	{name: "ReplicationFactor", kind: kindInt16},
-	{name: "TopicConfigs", kind: kindStructs, of: streamsKeyValue},
+func streamsMember(c *codec, s *summer, member *GroupMember) {
+	c.string("MemberId", &member.MemberID)
+	c.int32("MemberEpoch", &s.member.Epoch)
+	c.nullableString("InstanceId", &member.InstanceID)
+	c.unusedNullableString("RackId")
+	c.string("ClientId", &member.ClientID)
+	c.string("ClientHost", &member.ClientHost)
+	c.unusedInt32("TopologyEpoch", 0)
+	c.unusedString("ProcessId", "")
+	c.nullableStruct("UserEndpoint", false, func() {
+		c.unusedString("Host", "")
+		c.unusedInt16("Port")
+	})
+	streamsKeyValues(c, "ClientTags")
+	streamsTaskOffsets(c, "TaskOffsets")
+	streamsTaskOffsets(c, "TaskEndOffsets")
+	streamsAssignment(c, s, &s.member.Partitions) // Assignment
+	streamsAssignment(c, s, &s.member.Target)     // TargetAssignment
+	c.unusedBool("IsClassic", false)
 }
 
-var streamsKeyValue = layout{
-	{name: "Key", kind: kindString},
-	{name: "Value", kind: kindString},
+// streamsAssignment handles the struct Assignment, of which it keeps the number of active tasks in count.
+func streamsAssignment(c *codec, s *summer, count *int32) {
+	c.summedStructs("ActiveTasks", minTopic, oneIf(*count > 0), func() {
+		c.unusedString("SubtopologyId", s.firstTopic())
+		countPartitions(c, count)
+	})
+	streamsTasks(c, "StandbyTasks")
+	streamsTasks(c, "WarmupTasks")
+	c.tags()
 }
 
-var streamsTaskOffset = layout{
-	{name: "SubtopologyId", kind: kindString},
-	{name: "Partition", kind: kindInt32},
-	{name: "Offset", kind: kindInt64},
+func streamsTopics(c *codec, field string) {
+	c.unusedStructs(field, func() {
+		c.unusedString("Name", "")
+		c.unusedInt32("Partitions", 0)
+		c.unusedInt16("ReplicationFactor")
+		streamsKeyValues(c, "TopicConfigs")
+	})
 }
 
-// streamsAfterActiveTasks is the rest of an assignment.
-var streamsAfterActiveTasks = layout{
-	{name: "StandbyTasks", kind: kindStructs, of: streamsTasks},
-	{name: "WarmupTasks", kind: kindStructs, of: streamsTasks},
+func streamsKeyValues(c *codec, field string) {
+	c.unusedStructs(field, func() {
+		c.unusedString("Key", "")
+		c.unusedString("Value", "")
+	})
 }
 
-var streamsTasks = layout{
-	{name: "SubtopologyId", kind: kindString},
-	{name: "Partitions", kind: kindInt32s},
+func streamsTaskOffsets(c *codec, field string) {
+	c.unusedStructs(field, func() {
+		c.unusedString("SubtopologyId", "")
+		c.unusedInt32("Partition", 0)
+		c.unusedInt64("Offset", 0)
+	})
 }
 
-var streamsDescription = layout{
-	{name: "Subtopologies", kind: kindStructs, of: layout{
-		{name: "SubtopologyId", kind: kindString},
-		{name: "Nodes", kind: kindStructs, of: streamsNode},
-	}},
-	{name: "GlobalStores", kind: kindStructs, of: layout{
-		{name: "Source", kind: kindStruct, of: streamsNode},
-		{name: "Processor", kind: kindStruct, of: streamsNode},
-	}},
+func streamsTasks(c *codec, field string) {
+	c.unusedStructs(field, func() {
+		c.unusedString("SubtopologyId", "")
+		c.unusedInt32s("Partitions")
+	})
 }
 
-var streamsNode = layout{
-	{name: "Name", kind: kindString},
-	{name: "NodeType", kind: kindInt8},
-	{name: "SourceTopics", kind: kindStrings},
-	{name: "SinkTopic", kind: kindNullableString},
-	{name: "Stores", kind: kindStrings},
-	{name: "Successors", kind: kindStrings},
+func streamsDescription(c *codec) {
+	c.unusedStructs("Subtopologies", func() {
+		c.unusedString("SubtopologyId", "")
+		c.unusedStructs("Nodes", func() { streamsNode(c) })
+	})
+	c.unusedStructs("GlobalStores", func() {
+		streamsNode(c) // Source
+		c.tags()
+		streamsNode(c) // Processor
+		c.tags()
+	})
+}
+
+func streamsNode(c *codec) {
+	c.unusedString("Name", "")
+	c.unusedInt8("NodeType", 0)
+	c.unusedStrings("SourceTopics")
+	c.unusedNullableString("SinkTopic")
+	c.unusedStrings("Stores")
+	c.unusedStrings("Successors")
 }

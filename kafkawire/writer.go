@@ -32,12 +32,6 @@ func (c *checker) string(field, s string) {
 	}
 }
 
-func (c *checker) strings(field string, list []string) {
-	for _, s := range list {
-		c.string(field, s)
-	}
-}
-
 // A writer appends the fields of a message that was checked: it cannot fail.
 type writer struct {
 	dst      []byte
@@ -83,15 +77,6 @@ func (w *writer) nullString() {
 	w.int16(null)
 }
 
-// stringOrNull writes null for "", as brokers do for what they were not told.
-func (w *writer) stringOrNull(s string) {
-	if s == "" {
-		w.nullString()
-		return
-	}
-	w.string(s)
-}
-
 func (w *writer) bytes(b []byte) {
 	w.array(len(b))
 	w.dst = append(w.dst, b...)
@@ -107,13 +92,6 @@ func (w *writer) array(n int) {
 }
 
 func (w *writer) nullArray() { w.array(null) }
-
-func (w *writer) strings(list []string) {
-	w.array(len(list))
-	for _, s := range list {
-		w.string(s)
-	}
-}
 
 func (w *writer) int32s(list []int32) {
 	w.array(len(list))
