@@ -1,5 +1,9 @@
 package kafkawire
 
+import "encoding/binary"
+
+// The methods for wider numbers read the bytes themselves, which saves a call for each field of a large response.
+
 // bool reads any byte but 0 as true, as Kafka does.
 func (c *codec) bool(field string, p *bool) {
 	if c.decoding {
@@ -18,8 +22,8 @@ func (c *codec) int8(field string, p *int8) {
 }
 
 func (c *codec) int16(field string, p *int16) {
-	if c.decoding {
-		*p = c.r.int16(field)
+	if c.decoding && c.r.has(field, 2) {
+		*p = int16(binary.BigEndian.Uint16(c.r.next(2)))
 	} else if c.writing {
 		c.w.int16(*p)
 	}
@@ -34,24 +38,24 @@ func (c *codec) uint16(field string, p *uint16) {
 }
 
 func (c *codec) int32(field string, p *int32) {
-	if c.decoding {
-		*p = c.r.int32(field)
+	if c.decoding && c.r.has(field, 4) {
+		*p = int32(binary.BigEndian.Uint32(c.r.next(4)))
 	} else if c.writing {
 		c.w.int32(*p)
 	}
 }
 
 func (c *codec) int64(field string, p *int64) {
-	if c.decoding {
-		*p = c.r.int64(field)
+	if c.decoding && c.r.has(field, 8) {
+		*p = int64(binary.BigEndian.Uint64(c.r.next(8)))
 	} else if c.writing {
 		c.w.int64(*p)
 	}
 }
 
 func (c *codec) uuid(field string, p *[16]byte) {
-	if c.decoding {
-		*p = c.r.uuid(field)
+	if c.decoding && c.r.has(field, 16) {
+		*p = [16]byte(c.r.next(16))
 	} else if c.writing {
 		c.w.uuid(*p)
 	}

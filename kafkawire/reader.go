@@ -39,8 +39,9 @@ type element struct {
 
 // body prepares for the body of a message. Every decoder begins with it.
 func (r *reader) body(key APIKey) {
-	r.flexible = key.flexible(r.version)
-	if !key.speaks(r.version) {
+	a := key.api()
+	r.flexible = r.version >= a.flexible
+	if !a.versions.Contains(r.version) {
 		r.fail("", fmt.Errorf("%w: %v is read in versions %v", ErrVersion, key, Supported(key)))
 	}
 }
@@ -67,6 +68,15 @@ func (r *reader) failAt(start int, field string, err error) {
 	}
 }
 
+// has reports whether n bytes are left, and fails if they are not.
+func (r *reader) has(field string, n int) bool {
+	if n <= len(r.src)-r.off {
+		return true
+	}
+	r.truncated(field, n)
+	return false
+}
+
 func (r *reader) truncated(field string, need int) {
 	r.fail(field, fmt.Errorf("%w: %d bytes needed, %d left", ErrTruncated, need, r.left()))
 }
@@ -80,52 +90,24 @@ func (r *reader) end() error {
 }
 
 func (r *reader) int8(field string) int8 {
-	if r.left() < 1 {
-		r.truncated(field, 1)
+	if !r.has(field, 1) {
 		return 0
 	}
-	n := r.src[r.off]
-	r.off++
-	return int8(n)
+	return int8(r.next(1)[0])
 }
 
 func (r *reader) int16(field string) int16 {
-	if r.left() < 2 {
-		r.truncated(field, 2)
+	if !r.has(field, 2) {
 		return 0
 	}
-	n := binary.BigEndian.Uint16(r.src[r.off:])
-	r.off += 2
-	return int16(n)
+	return int16(binary.BigEndian.Uint16(r.next(2)))
 }
 
 func (r *reader) int32(field string) int32 {
-	if r.left() < 4 {
-		r.truncated(field, 4)
+	if !r.has(field, 4) {
 		return 0
 	}
-	n := binary.BigEndian.Uint32(r.src[r.off:])
-	r.off += 4
-	return int32(n)
-}
-
-func (r *reader) int64(field string) int64 {
-	if r.left() < 8 {
-		r.truncated(field, 8)
-		return 0
-	}
-	n := binary.BigEndian.Uint64(r.src[r.off:])
-	r.off += 8
-	return int64(n)
-}
-
-func (r *reader) uuid(field string) (id [16]byte) {
-	if r.left() < len(id) {
-		r.truncated(field, len(id))
-		return id
-	}
-	r.off += copy(id[:], r.src[r.off:])
-	return id
+	return int32(binary.BigEndian.Uint32(r.next(4)))
 }
 
 // uvarint reads at most five bytes, which hold 32 bits and no more.
@@ -164,6 +146,20 @@ const null = -1
 // compactLength reads the n+1 of flexible versions; 0 is null.
 func (r *reader) compactLength(field string) int64 { return int64(r.uvarint(field)) - 1 }
 
+// shortLength is the fast path for nearly all lengths in flexible versions. It reads the length only if that takes
+// a single byte, and so many elements of the given size fit the bytes left.
+func (r *reader) shortLength(size int) (n int, ok bool) {
+	if !r.flexible || r.off >= len(r.src) {
+		return 0, false
+	}
+	n = int(r.src[r.off]) - 1
+	if n >= 0x7f || n*size >= r.left() {
+		return 0, false
+	}
+	r.off++
+	return n, true
+}
+
 // span checks a length against what may be and what is left, and returns it.
 // start is where the length itself stood, for the error.
 func (r *reader) span(field string, start int, n, limit int64) int {
@@ -183,6 +179,9 @@ func (r *reader) span(field string, start int, n, limit int64) int {
 
 // stringLength reads the length of a string, which is null or fits the bytes left.
 func (r *reader) stringLength(field string) int {
+	if n, ok := r.shortLength(1); ok {
+		return n
+	}
 	start := r.off
 	if !r.flexible {
 		return r.span(field, start, int64(r.int16(field)), maxStringLength)
@@ -268,6 +267,9 @@ func (r *reader) copied(n int) []byte {
 // at least size bytes: a count that cannot fit what is left is refused here, so
 // that callers may allocate by it.
 func (r *reader) nullableArray(field string, size int) int {
+	if n, ok := r.shortLength(size); ok {
+		return n
+	}
 	start := r.off
 	var n int64
 	if r.flexible {
@@ -316,8 +318,9 @@ func (r *reader) leave() { r.depth-- }
 // int32s reads an array of numbers; none is nil.
 func (r *reader) int32s(field string) []int32 {
 	list := r.numbers.array(r, field, 4)
+	src := r.next(4 * len(list))
 	for i := range list {
-		list[i] = r.int32(field)
+		list[i] = int32(binary.BigEndian.Uint32(src[4*i:]))
 	}
 	return list
 }
@@ -346,6 +349,10 @@ func (r *reader) minString() int {
 // none of those known today says anything that the project needs.
 func (r *reader) tags() {
 	if !r.flexible {
+		return
+	}
+	if r.off < len(r.src) && r.src[r.off] == 0 {
+		r.off++
 		return
 	}
 	for n := r.uvarint("tagged fields"); n > 0 && r.err == nil; n-- {
