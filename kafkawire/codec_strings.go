@@ -3,7 +3,7 @@ package kafkawire
 func (c *codec) string(field string, p *string) {
 	switch {
 	case c.decoding:
-		*p = c.r.substring(c.r.notNull(field, c.r.stringLength(field)))
+		*p = c.r.string(field)
 	case c.writing:
 		c.w.string(*p)
 	default:
@@ -40,8 +40,9 @@ func (c *codec) omittedString(field, s string) { c.check.string(field, s) }
 
 func (c *codec) strings(field string, p *[]string) {
 	n := c.length(field, c.r.minString(), len(*p))
-	if c.decoding && n > 0 {
-		*p = make([]string, n)
+	if c.decoding {
+		*p = c.r.strings(field, n)
+		return
 	}
 	for i := range *p {
 		c.string(field, &(*p)[i])
@@ -60,7 +61,7 @@ func (c *codec) bytes(field string, p *[]byte) {
 
 func (c *codec) lenientString(field string, p *string) {
 	if c.decoding {
-		*p = c.r.substring(c.r.stringLength(field))
+		*p = c.r.nullableString(field)
 		return
 	}
 	c.string(field, p)

@@ -165,12 +165,9 @@ func (r *reader) shortLength(size int) (n int, ok bool) {
 func (r *reader) span(field string, start int, n, limit int64) int {
 	switch {
 	case n < null || n > limit:
-		r.off = start
-		r.fail(field, fmt.Errorf("%w %d", ErrInvalidLength, n))
+		r.failAt(start, field, fmt.Errorf("%w %d", ErrInvalidLength, n))
 	case n > int64(r.left()):
-		left := r.left()
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: length is %d, %d bytes left", ErrTruncated, n, left))
+		r.failAt(start, field, fmt.Errorf("%w: length is %d, %d bytes left", ErrTruncated, n, r.left()))
 	default:
 		return int(n)
 	}
@@ -198,7 +195,7 @@ func (r *reader) notNull(field string, n int) int {
 	return n
 }
 
-// next returns the next n bytes without a copy, and nil for null. The caller has read n as a length.
+// next returns the next n bytes without a copy, and nil for null. The caller knows that n bytes are left.
 func (r *reader) next(n int) []byte {
 	if n == null {
 		return nil
@@ -239,11 +236,7 @@ func (r *reader) keep(b []byte) string {
 func (r *reader) nullableString(field string) string { return r.substring(r.stringLength(field)) }
 
 func (r *reader) string(field string) string {
-	n := r.stringLength(field)
-	if n == null {
-		r.fail(field, ErrNull)
-	}
-	return r.substring(n)
+	return r.substring(r.notNull(field, r.stringLength(field)))
 }
 
 // bytesLength reads the length of a byte array, which is null or fits the bytes left.
@@ -259,8 +252,7 @@ func (r *reader) copied(n int) []byte {
 	if n <= 0 {
 		return nil
 	}
-	r.off += n
-	return append([]byte(nil), r.src[r.off-n:r.off]...)
+	return append([]byte(nil), r.next(n)...)
 }
 
 // nullableArray reads how many elements an array has, or null. An element takes
@@ -278,9 +270,7 @@ func (r *reader) nullableArray(field string, size int) int {
 		n = int64(r.int32(field))
 	}
 	if n > 0 && n > int64(r.left()/size) {
-		left := r.left()
-		r.off = start
-		r.fail(field, fmt.Errorf("%w: %d elements of at least %d bytes, %d bytes left", ErrTruncated, n, size, left))
+		r.failAt(start, field, fmt.Errorf("%w: %d elements of at least %d bytes, %d bytes left", ErrTruncated, n, size, r.left()))
 		return 0
 	}
 	return r.span(field, start, n, math.MaxInt32)
@@ -288,12 +278,7 @@ func (r *reader) nullableArray(field string, size int) int {
 
 // array is nullableArray where null is not allowed.
 func (r *reader) array(field string, size int) int {
-	n := r.nullableArray(field, size)
-	if n == null {
-		r.fail(field, ErrNull)
-		return 0
-	}
-	return n
+	return r.notNull(field, r.nullableArray(field, size))
 }
 
 // peekArray is like nullableArray, but leaves the length unread.
