@@ -34,6 +34,9 @@ type FindCoordinatorRequest struct {
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorRequest) APIKey() APIKey { return APIKeyFindCoordinator }
 
+// This request has no method named fields, and uses the checker, the writer and the reader directly. Every lookup
+// encodes it, and the codec would need 60 % more instructions for one key and 35 % more for 500 keys.
+
 func (m *FindCoordinatorRequest) check(v Version) error {
 	c := checker{message: "FindCoordinatorRequest", version: v}
 	c.spoken(APIKeyFindCoordinator)

@@ -66,6 +66,9 @@ const minCoordinator = 1 + 4 + 1 + 4 + 2 + 1 + 1
 // APIKey returns [APIKeyFindCoordinator].
 func (*FindCoordinatorResponse) APIKey() APIKey { return APIKeyFindCoordinator }
 
+// This response has no method named fields, and uses the checker, the writer and the reader directly. Every lookup
+// decodes it, and the codec would take about 10 % longer for a response with one coordinator.
+
 func (m *FindCoordinatorResponse) check(v Version) error {
 	c := checker{message: "FindCoordinatorResponse", version: v}
 	c.spoken(APIKeyFindCoordinator)
