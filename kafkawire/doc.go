@@ -35,6 +35,10 @@
 // a broker drops the whole connection, with everybody's requests in flight, for
 // one request that it cannot parse.
 //
+// The messages are written by hand. Each lists its fields once, in an unexported
+// method that both Encode and Decode call, so the two directions cannot disagree.
+// The exception is FindCoordinator, which is faster with code for each direction.
+//
 // [protocol guide]: https://kafka.apache.org/protocol
 package kafkawire
 
@@ -45,13 +49,20 @@ package kafkawire
 // of a message, in which lengths are uvarints of n+1 and every struct ends in
 // tagged fields. See header.go; ApiVersions is the exception, as always.
 //
+// A message lists its body in a method named fields, with one call of the codec
+// for each field (see codec.go and the other codec_*.go files). Only the headers
+// and FindCoordinator have separate code for each direction, because every lookup
+// needs them and the codec would slow them down. For a new version of
+// FindCoordinator, steps 2.3 to 2.5 therefore concern check(), Encode() and Decode().
+//
 // To add a version of a message:
 // 1. Raise its range (and flexible, if it becomes so) in the table of api.go
 // 2. In <message>_request.go and <message>_response.go
 //   2.1. Amend the layout in the doc comment
 //   2.2. Add the field to the struct; say from which version on, and its default
-//   2.3. Refuse in check() what older versions cannot carry and must not lose
-//   2.4. Write it in Encode() and read it in Decode(), at its place
+//   2.3. List it in fields(), at its place and under a condition on c.version
+//   2.4. Call c.refuse there for what older versions cannot carry and must not lose
+//   2.5. For a field that we do not need, skip 2.2 and use a method of codec_unused.go
 // 3. In the tests: the sample in messages_test.go, which has something in every
 //    field; differential_test.go (both sides of the comparison with kmsg),
 //    golden_test.go where known bytes exist
@@ -61,12 +72,13 @@ package kafkawire
 // To add an API:
 // 1. Add an APIKey<name> constant and a row in the table of api.go
 // 2. Write <name>_request.go and <name>_response.go, each with a [Request] or
-//    [Response] whose doc comment names versions, layout, headers and source
+//    [Response] whose doc comment names versions, layout, headers and source.
+//    Give it a method named fields, and Encode and Decode like those of SaslHandshake
 // 3. In the tests: a row and a sample in messages_test.go bring it under the
 //    tests of bad input, a line each in fuzz_test.go under the fuzzer; then as above
 //
-// The four APIs that describe groups skip most fields. Each has its layout as a table
-// (see layout.go), so a new field that we do not need is one row there.
+// The four responses that describe groups keep only sums of the members' subscriptions
+// and assignments. Their fields methods leave those lists to group_assignment.go.
 //
 // To add an error code: a row at the end of the table in error_code.go, and in
 // testdata/error_codes.tsv; a constant only where code acts on it.
