@@ -61,6 +61,10 @@ func TestRefusals(t *testing.T) {
 		"group to describe":     {&DescribeGroupsRequest{GroupIDs: []string{"a", long}}, []Version{0, 6}, ErrTooLong, ""},
 		"described group":       {&ShareGroupDescribeResponse{Groups: []DescribedGroup{{ID: long}}}, []Version{0, 1}, ErrTooLong, ""},
 		"member's host":         {&DescribeGroupsResponse{Groups: []DescribedGroup{{Members: []GroupMember{{ClientHost: long}}}}}, []Version{0, 6}, ErrTooLong, ""},
+		"omitted key":           {&FindCoordinatorResponse{Coordinators: []Coordinator{{Key: long}}}, []Version{0, 3}, ErrTooLong, ""},
+		"omitted rack":          {&MetadataResponse{Brokers: []MetadataBroker{{Rack: long}}}, []Version{0}, ErrTooLong, ""},
+		"omitted voter":         {&DescribeQuorumResponse{Nodes: []QuorumNode{{Listeners: []QuorumListener{{Host: long}}}}}, []Version{0, 1}, ErrTooLong, ""},
+		"omitted instance id":   {&ShareGroupDescribeResponse{Groups: []DescribedGroup{{Members: []GroupMember{{InstanceID: long}}}}}, []Version{1}, ErrTooLong, ""},
 		"topic's name":          {&MetadataResponse{Topics: []MetadataTopic{{Name: long}}}, []Version{0, 12}, ErrTooLong, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
