@@ -772,6 +772,7 @@ func FuzzFindCoordinatorAgainstKmsg(f *testing.F) {
 }
 
 func FuzzAPIVersionsAgainstKmsg(f *testing.F) {
+	f.Add(true, int16(4), []byte{0, 35, 0, 0, 0, 1, 0, 18, 0, 0, 0, 0, 3}) // UNSUPPORTED_VERSION with a trailing byte
 	fuzzAgainstKmsg(f, messageNamed(f, "ApiVersionsRequest"), messageNamed(f, "ApiVersionsResponse"))
 }
 
@@ -814,7 +815,8 @@ func overflowed(err error) bool {
 
 func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	layout := v
-	if m.name == "ApiVersionsResponse" && len(src) >= 2 && src[0] == 0 && src[1] == 35 {
+	unsupported := m.name == "ApiVersionsResponse" && len(src) >= 2 && src[0] == 0 && src[1] == 35
+	if unsupported {
 		layout = 0 // franz-go looks at the code before it asks kmsg, too
 	}
 	theirs := newKmsg(m)
@@ -823,6 +825,10 @@ func checkAgainstKmsg(t *testing.T, m message, v Version, src []byte) {
 	ours := m.new()
 	err := ours.Decode(src, v)
 	switch {
+	case unsupported && theirErr == nil && len(theirs.AppendTo(nil)) < len(src):
+		// kmsg ignores trailing bytes. We distrust the rest of such a response, and keep only its error code.
+		require.NoError(t, err)
+		require.Equal(t, &APIVersionsResponse{ErrorCode: ErrUnsupportedVersion}, ours)
 	case err == nil && theirErr == nil:
 		require.Equal(t, fromKmsg(theirs, layout), ours)
 	case err == nil:

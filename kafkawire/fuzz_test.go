@@ -110,12 +110,20 @@ func checkMessage(t *testing.T, m message, v Version, src []byte) {
 // it was given. The runtime counts small allocations late, and those of the test
 // itself too, hence the margin: it is meant to catch an allocation by a length
 // that was not checked, which is of megabytes.
+//
+// The counter covers the whole process, including the fuzzer's own goroutines. A
+// decoder allocates the same amount each time, so only a repeated excess is its fault.
 func checkAllocation(t testing.TB, bytes int, decode func()) {
-	before := allocated()
-	decode()
-	if grown := allocated() - before; grown > uint64(1<<20+16*bytes) {
-		t.Errorf("decoding %d bytes allocated %d", bytes, grown)
+	var grown uint64
+	for range 3 {
+		before := allocated()
+		decode()
+		grown = allocated() - before
+		if grown <= uint64(1<<20+16*bytes) {
+			return
+		}
 	}
+	t.Errorf("decoding %d bytes allocated %d", bytes, grown)
 }
 
 func allocated() uint64 {
