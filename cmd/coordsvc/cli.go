@@ -13,6 +13,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
@@ -29,6 +30,7 @@ type invocation struct {
 	ctx     context.Context //nolint:containedctx // has the lifetime of the command
 	program string
 	environ []string
+	network app.Network       // for the questions and for serve
 	app     *kong.Application // the commands and their flags
 }
 
@@ -75,11 +77,11 @@ type command interface {
 }
 
 // run runs the program and returns its exit code. args begins with the program's name.
-func run(ctx context.Context, args []string, std streams, environ []string) int {
-	inv := &invocation{streams: std, ctx: ctx, program: args[0], environ: environ}
+func run(ctx context.Context, args []string, std streams, environ []string, network app.Network) int {
+	inv := &invocation{streams: std, ctx: ctx, program: args[0], environ: environ, network: network}
 	printed := false // by --help or --version
 	c := newCLI(args[1:]...)
-	app, err := kong.New(c,
+	parser, err := kong.New(c,
 		kong.Name("coordsvc"),
 		kong.Description(description),
 		kong.Writers(std.out, std.err),
@@ -92,7 +94,7 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 	if err != nil {
 		panic("coordsvc: the command line is malformed: " + err.Error())
 	}
-	inv.app = app.Model
+	inv.app = parser.Model
 	for i, arg := range args {
 		if !utf8.ValidString(arg) {
 			return inv.fail(failf(exitUsage, "argument %d, %q, is not UTF-8: Kafka's ids are UTF-8 text", i, arg))
@@ -100,20 +102,20 @@ func run(ctx context.Context, args []string, std streams, environ []string) int 
 	}
 	words := args[1:]
 	if slices.Equal(words, []string{"help", "settings"}) {
-		printSettingsHelp(std.out, app.Model)
+		printSettingsHelp(std.out, parser.Model)
 		return exitOK
 	}
 	if len(words) > 0 && words[0] == "help" {
 		words = append(slices.Clone(words[1:]), "--help")
 	}
-	words, err = joinBooleans(app.Model, translate(app.Model, words))
+	words, err = joinBooleans(parser.Model, translate(parser.Model, words))
 	if err != nil {
 		return inv.fail(err)
 	}
 	if len(words) == 0 {
 		return inv.fail(failf(exitUsage, "a command is missing; try coordsvc demo, or see coordsvc --help"))
 	}
-	parsed, err := app.Parse(argumentsLast(app.Model, words))
+	parsed, err := parser.Parse(argumentsLast(parser.Model, words))
 	if printed {
 		return exitOK
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+
+	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")
@@ -44,7 +46,7 @@ type call struct {
 func (c call) run(t *testing.T) outcome {
 	t.Helper()
 	var out, stderr bytes.Buffer
-	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env)
+	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env, app.Network{})
 	return outcome{code, out.String(), stderr.String()}
 }
 

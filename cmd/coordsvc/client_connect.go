@@ -137,7 +137,7 @@ func (c *lookupSettings) fit(loaded *config.Loaded) error {
 // connect returns the client for one cluster. The caller must close it.
 func (t target) connect(inv *invocation) (client, error) {
 	if t.isService() {
-		service, err := remote.New(t.terminal, t.Lookup.DefaultTimeout, "coordsvc/"+thisBuild().Version)
+		service, err := remote.New(t.terminal, t.Lookup.DefaultTimeout, "coordsvc/"+thisBuild().Version, inv.network.Dial)
 		if err != nil {
 			return nil, wrongSettings(err)
 		}
@@ -149,7 +149,7 @@ func (t target) connect(inv *invocation) (client, error) {
 		return nil, err
 	}
 	t.warnIfExposed(inv, t.Kafka.SASL.OAuth.TokenEndpointURL)
-	direct, err := app.Connect(t.Loaded, thisBuild().Build, logger)
+	direct, err := app.Connect(t.Loaded, thisBuild().Build, inv.network, logger)
 	if err != nil {
 		return nil, err
 	}

@@ -24,6 +24,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -162,7 +163,7 @@ func TestLookupIsInterruptedAtOnce(t *testing.T) {
 	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { cancel() }) // and no answer
 	var out, stderr bytes.Buffer
 	began := time.Now()
-	code := run(ctx, []string{"coordsvc", "lookup", "--kafka-brokers", kafkatest.Addrs(stub)[0], "--timeout=30s", "k"}, streams{strings.NewReader(""), &out, &stderr}, nil)
+	code := run(ctx, []string{"coordsvc", "lookup", "--kafka-brokers", kafkatest.Addrs(stub)[0], "--timeout=30s", "k"}, streams{strings.NewReader(""), &out, &stderr}, nil, app.Network{})
 	require.Equal(t, exitInterrupted, code)
 	require.Less(t, time.Since(began), 5*time.Second)
 	require.Empty(t, out.String())
@@ -183,7 +184,7 @@ func start(t *testing.T, args ...string) *background {
 	ctx, b.stop = context.WithCancel(t.Context())
 	t.Cleanup(b.stop)
 	go func() {
-		b.code <- run(ctx, append([]string{"coordsvc"}, args...), streams{strings.NewReader(""), &b.out, &b.err}, nil)
+		b.code <- run(ctx, append([]string{"coordsvc"}, args...), streams{strings.NewReader(""), &b.out, &b.err}, nil, app.Network{})
 	}()
 	return b
 }

@@ -26,5 +26,5 @@ func (c *serveCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.err)
+	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, inv.err)
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 // exitCodes has commands for each scene of package democluster. The numbers are written out,
@@ -65,7 +67,7 @@ func TestCtrlCEndsEveryQuestion(t *testing.T) {
 	cancel()
 	for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m", "is-whole"} {
 		args := append(wordsOf("coordsvc "+command), s.brokers)
-		require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil), command)
+		require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil, app.Network{}), command)
 	}
 }
 

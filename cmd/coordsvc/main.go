@@ -11,6 +11,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 // sameSignal is the time in which a second signal belongs to the first. timeout(1) and closing
@@ -35,7 +37,7 @@ func main() {
 		}
 		end(<-signals)
 	}()
-	os.Exit(run(ctx, os.Args, streams{os.Stdin, os.Stdout, os.Stderr}, os.Environ()))
+	os.Exit(run(ctx, os.Args, streams{os.Stdin, os.Stdout, os.Stderr}, os.Environ(), app.Network{}))
 }
 
 // end ends the process by the signal itself, so that the parent process sees the signal. If the

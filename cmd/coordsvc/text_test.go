@@ -24,6 +24,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	gateway "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/console"
 )
 
@@ -132,7 +133,7 @@ func (c *textCheck) command(words []string, server string) {
 	defer end()
 	out := &endingBuffer{end: end}
 	stderr := &endingBuffer{end: end}
-	run(ctx, append([]string{"coordsvc"}, words...), streams{strings.NewReader(""), out, stderr}, []string{"COORDSVC_SERVER=" + server})
+	run(ctx, append([]string{"coordsvc"}, words...), streams{strings.NewReader(""), out, stderr}, []string{"COORDSVC_SERVER=" + server}, app.Network{})
 	line := strings.Join(words, " ")
 	c.forPeople(line, stderr.text.String())
 	switch {

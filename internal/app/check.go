@@ -11,7 +11,7 @@ import (
 // Check returns the error that Open would return for the settings and their files, and the warnings
 // that Open would log about the policy. It opens no port and no connection.
 func Check(loaded *config.Loaded, build Build) (warnings []string, err error) {
-	built, err := buildService(loaded, build, slog.New(policyWarnings{slog.DiscardHandler, &warnings}))
+	built, err := buildService(loaded, build, Network{}, slog.New(policyWarnings{slog.DiscardHandler, &warnings}))
 	if err == nil {
 		built.Close()
 	}

@@ -15,13 +15,14 @@ type Direct struct {
 	instance *instance
 	loaded   *config.Loaded
 	build    Build
+	network  Network
 	base     *slog.Logger // without the name of the cluster
 	memory   int64        // limits.max-calls-memory
 }
 
 // Connect starts to connect to the cluster. The caller must call Close.
-func Connect(loaded *config.Loaded, build Build, logger *slog.Logger) (*Direct, error) {
-	i, err := newInstance(loaded, build, nil, logger)
+func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.Logger) (*Direct, error) {
+	i, err := newInstance(loaded, build, network, nil, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +32,7 @@ func Connect(loaded *config.Loaded, build Build, logger *slog.Logger) (*Direct, 
 	i.start()
 	clusters := service.NewClusters(1)
 	clusters.Add("", i.CoordinatorService)
-	return &Direct{Clusters: clusters, instance: i, loaded: loaded, build: build, base: logger, memory: memory}, nil
+	return &Direct{Clusters: clusters, instance: i, loaded: loaded, build: build, network: network, base: logger, memory: memory}, nil
 }
 
 // Close closes all connections.

@@ -36,7 +36,7 @@ func (d *Direct) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersReque
 	if len(given.Kafka.Brokers) == 0 || time.Now().After(deadline) {
 		return list, nil
 	}
-	rest, err := Connect(&given, d.build, d.base)
+	rest, err := Connect(&given, d.build, d.network, d.base)
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,7 @@ func readFilesWithin(t *testing.T, limit time.Duration, settings string) error {
 	loaded, err := config.Load(config.Sources{File: writeIn(t, t.TempDir(), "coordsvc.yaml", settings), Require: []string{"kafka.brokers"}})
 	if err == nil {
 		var built *Service
-		if built, err = buildService(loaded, Build{}, slog.New(slog.DiscardHandler)); err == nil {
+		if built, err = buildService(loaded, Build{}, Network{}, slog.New(slog.DiscardHandler)); err == nil {
 			built.Close()
 		}
 	}

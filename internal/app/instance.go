@@ -29,7 +29,7 @@ type instance struct {
 
 // newInstance creates an instance, which connects to Kafka after start. seen is nil for commands
 // without metrics and traces.
-func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *slog.Logger) (*instance, error) {
+func newInstance(loaded *config.Loaded, build Build, network Network, seen *observation, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
 	var settingNames func(string) string
 	if loaded.Cluster != "" {
@@ -67,6 +67,7 @@ func newInstance(loaded *config.Loaded, build Build, seen *observation, logger *
 		MaxListBytes:            int(settings.Kafka.MaxListBytes),
 		OneHandler:              seen == nil, // a command
 		SettingNames:            settingNames,
+		Dial:                    network.Dial,
 		LookupHost:              net.DefaultResolver.LookupHost,
 		Logger:                  logger,
 	})

@@ -28,7 +28,7 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 			loaded := &config.Loaded{Cluster: "eu"}
 			loaded.Kafka.Brokers, loaded.Kafka.DiscoverBrokers, loaded.Lookup.DefaultTimeout = []string{stub.Addr()}, true, 300*time.Millisecond
 			var log bytes.Buffer
-			direct, err := Connect(loaded, Build{}, slog.New(slog.NewTextHandler(&log, nil)))
+			direct, err := Connect(loaded, Build{}, Network{}, slog.New(slog.NewTextHandler(&log, nil)))
 			require.NoError(t, err)
 			var lookupErr error
 			require.Eventually(t, func() bool { // on a busy machine, a call may end before the broker has reacted

@@ -9,7 +9,7 @@ import (
 
 // Serve runs the service until ctx ends and the calls in flight have finished. It changes the
 // garbage collection of the whole process.
-func Serve(ctx context.Context, loaded *config.Loaded, build Build, log io.Writer) error {
+func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Network, log io.Writer) error {
 	logger, end, err := newServiceLogger(ctx, log, loaded.Log)
 	if err != nil {
 		return err
@@ -25,7 +25,7 @@ func Serve(ctx context.Context, loaded *config.Loaded, build Build, log io.Write
 	if limit := setMemoryLimit(); limit > 0 {
 		logger.Info("keeping the heap below 90% of the container's memory limit; set GOMEMLIMIT to change this", "bytes", limit)
 	}
-	open, err := Open(loaded, build, logger)
+	open, err := openOn(loaded, build, network, logger)
 	if err != nil {
 		return err
 	}

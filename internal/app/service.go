@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"log/slog"
+	"net"
 	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/auth"
@@ -14,6 +15,13 @@ import (
 
 // Build names the version of the program, for brokers, metrics and traces.
 type Build = telemetry.Build
+
+// A Network opens connections and ports. The zero value uses real sockets. Tests set the fields to a network in
+// memory, so that they can run in simulated time.
+type Network struct {
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	Listen func(network, address string) (net.Listener, error)
+}
 
 // Service has all parts of the service. It answers calls during Run.
 type Service struct {
@@ -29,7 +37,7 @@ type Service struct {
 }
 
 // buildService builds the service, without a connection or a port.
-func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
+func buildService(loaded *config.Loaded, build Build, network Network, logger *slog.Logger) (*Service, error) {
 	all := loaded.Clusters()
 	seen, logger, err := observe(&loaded.Settings, build, all[len(all)-1].Cluster != "", logger)
 	if err != nil {
@@ -38,9 +46,10 @@ func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Ser
 	built := &Service{Clusters: service.NewClusters(loaded.Limits.MaxCallsInFlight), seen: seen, logger: logger}
 	cfg := serverConfig(&loaded.Settings)
 	cfg.Clusters = built.Clusters
+	cfg.Listen = network.Listen
 	var services []*service.CoordinatorService
 	for _, cluster := range all {
-		i, err := newInstance(cluster, build, seen, logger)
+		i, err := newInstance(cluster, build, network, seen, logger)
 		if err != nil {
 			built.Close()
 			return nil, err
@@ -64,10 +73,15 @@ func buildService(loaded *config.Loaded, build Build, logger *slog.Logger) (*Ser
 
 // Open builds the service, opens its ports and connects to Kafka.
 func Open(loaded *config.Loaded, build Build, logger *slog.Logger) (*Service, error) {
+	return openOn(loaded, build, Network{}, logger)
+}
+
+// openOn is Open on the given network.
+func openOn(loaded *config.Loaded, build Build, network Network, logger *slog.Logger) (*Service, error) {
 	for _, warning := range loaded.Warnings {
 		logger.Warn(warning)
 	}
-	built, err := buildService(loaded, build, logger)
+	built, err := buildService(loaded, build, network, logger)
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ type Client struct {
 
 // New reads the files of the settings, and does not connect yet. timeout is that of the requests.
 // An error is a mistake in the settings. The caller must call Close.
-func New(settings *config.Terminal, timeout time.Duration, userAgent string) (*Client, error) {
+func New(settings *config.Terminal, timeout time.Duration, userAgent string, dial DialFunc) (*Client, error) {
 	base, err := parseURL(settings.Server)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func New(settings *config.Terminal, timeout time.Duration, userAgent string) (*C
 	if err != nil {
 		return nil, err
 	}
-	c.http = c.newHTTPClient(secure)
+	c.http = c.newHTTPClient(secure, dial)
 	return c, nil
 }
 

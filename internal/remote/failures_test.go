@@ -53,7 +53,7 @@ func TestFailuresOfAProxy(t *testing.T) {
 		t.Run(c.says, func(t *testing.T) {
 			kafkatest.SetProxy(t, c.variable, c.scheme+"://ada:s3cret@"+c.address)
 			scheme := strings.TrimSuffix(strings.ToLower(c.variable), "_proxy")
-			client, err := New(&config.Terminal{Server: config.Choice{Value: kafkatest.BehindProxy(t, scheme)}}, time.Second, "test")
+			client, err := New(&config.Terminal{Server: config.Choice{Value: kafkatest.BehindProxy(t, scheme)}}, time.Second, "test", nil)
 			require.NoError(t, err)
 			defer client.Close()
 			_, err = client.ListClusters(t.Context(), &coordsvcv1.ListClustersRequest{})

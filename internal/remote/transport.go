@@ -19,9 +19,14 @@ const (
 	maxRedirects = 5
 )
 
-func (c *Client) newHTTPClient(secure *tls.Config) *http.Client {
+// A DialFunc opens a connection to the service or to its proxy. Nil means a [net.Dialer].
+type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
+func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 	step := max(c.timeout, responseSlack)
-	dialer := net.Dialer{Timeout: step}
+	if dial == nil {
+		dial = (&net.Dialer{Timeout: step}).DialContext
+	}
 	if secure != nil {
 		own := append(secure.Certificates, tls.Certificate{})[0] // an empty one means none
 		secure.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -34,7 +39,7 @@ func (c *Client) newHTTPClient(secure *tls.Config) *http.Client {
 		TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + responseSlack,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: step, PingTimeout: step}, // watch must not keep a dead connection
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dialer.DialContext(ctx, network, address)
+			conn, err := dial(ctx, network, address)
 			if err != nil {
 				return nil, err
 			}

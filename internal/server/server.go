@@ -27,6 +27,9 @@ type Config struct {
 	// host:port. Port 0 selects a free port, which Server.GRPCAddr and its siblings return.
 	GRPCAddress, HTTPAddress, AdminAddress string
 
+	// Listen opens each of these ports. Nil means net.Listen.
+	Listen func(network, address string) (net.Listener, error)
+
 	// MaxTimeout limits the deadline of every call. The service has a default for callers
 	// without a deadline.
 	MaxTimeout time.Duration
@@ -256,6 +259,10 @@ func New(cfg Config, svc coordsvcv1.CoordinatorServiceServer, ready func() bool,
 
 // Listen opens the three ports, or none of them if one fails.
 func (s *Server) Listen() error {
+	listen := s.cfg.Listen
+	if listen == nil {
+		listen = net.Listen
+	}
 	ports := []struct {
 		name, setting, address string
 		listener               *net.Listener
@@ -265,7 +272,7 @@ func (s *Server) Listen() error {
 		{"admin", "admin.address", s.cfg.AdminAddress, &s.adminListener},
 	}
 	for i, p := range ports {
-		l, err := net.Listen("tcp", p.address)
+		l, err := listen("tcp", p.address)
 		if err != nil {
 			for _, opened := range ports[:i] {
 				_ = (*opened.listener).Close()
