@@ -13,8 +13,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
-
-	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")
@@ -31,22 +29,23 @@ type outcome struct {
 	out, err string
 }
 
-// coordsvc runs a command to its end.
+// coordsvc runs a command to its end, on real sockets.
 func coordsvc(t *testing.T, args ...string) outcome {
 	t.Helper()
 	return call{args: args}.run(t)
 }
 
 type call struct {
-	args  []string
-	stdin string
-	env   []string
+	network network // real sockets by default
+	args    []string
+	stdin   string
+	env     []string
 }
 
 func (c call) run(t *testing.T) outcome {
 	t.Helper()
 	var out, stderr bytes.Buffer
-	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env, app.Network{})
+	code := run(t.Context(), append([]string{"coordsvc"}, c.args...), streams{strings.NewReader(c.stdin), &out, &stderr}, c.env, c.network.Network)
 	return outcome{code, out.String(), stderr.String()}
 }
 

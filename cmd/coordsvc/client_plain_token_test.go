@@ -47,7 +47,7 @@ func TestWhenAPlainTokenGetsAWarning(t *testing.T) {
 }
 
 func TestPlainTokenThroughAProxy(t *testing.T) {
-	proxy := fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
+	proxy := realSockets.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"whole":true}`) })
 	kafkatest.SetProxy(t, "HTTP_PROXY", proxy)
 	server := kafkatest.BehindProxy(t, "http")
 	route := "unencrypted to " + strings.TrimPrefix(server, "http://") + " (through the proxy " + proxy + " in HTTP_PROXY)"

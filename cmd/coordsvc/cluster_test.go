@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -177,14 +176,14 @@ type background struct {
 	code     chan int
 }
 
-func start(t *testing.T, args ...string) *background {
+func (n network) start(t *testing.T, args ...string) *background {
 	t.Helper()
 	b := &background{code: make(chan int, 1)}
 	var ctx context.Context
 	ctx, b.stop = context.WithCancel(t.Context())
 	t.Cleanup(b.stop)
 	go func() {
-		b.code <- run(ctx, append([]string{"coordsvc"}, args...), streams{strings.NewReader(""), &b.out, &b.err}, nil, app.Network{})
+		b.code <- run(ctx, append([]string{"coordsvc"}, args...), streams{strings.NewReader(""), &b.out, &b.err}, nil, n.Network)
 	}()
 	return b
 }
@@ -213,20 +212,9 @@ func (b *background) end(t *testing.T) int {
 	}
 }
 
-func get(t *testing.T, url string) (int, string) {
-	t.Helper()
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := client.Get(url)
-	require.NoError(t, err)
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	require.NoError(t, err)
-	return response.StatusCode, string(text)
-}
-
 func TestServe(t *testing.T) {
 	brokers := strings.Join(kafkatest.Fake(t, 3).ListenAddrs(), ",")
-	b := start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
+	b := realSockets.start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
 		"--shutdown-drain-delay=0s", "--log-format=json")
 	grpcAddress := b.waitFor(t, `"protocol":"gRPC","address":"([^"]+)"`)[1]
 	rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
@@ -236,7 +224,7 @@ func TestServe(t *testing.T) {
 		return coordsvc(t, "healthcheck", "--ready", "--admin-address", admin).code == exitOK
 	}, 10*time.Second, 10*time.Millisecond)
 
-	status, body := get(t, "http://"+rest+"/v1/coordinators?keys=orders&keys=payments")
+	status, body := realSockets.get(t, "http://"+rest+"/v1/coordinators?keys=orders&keys=payments")
 	require.Equal(t, http.StatusOK, status)
 	lookup := coordsvc(t, "lookup", "--kafka-brokers", brokers, "-o", "json", "orders", "payments")
 	require.Equal(t, withoutBroker(t, lookup.out), withoutBroker(t, body), "lookup prints what REST answers")
@@ -319,7 +307,7 @@ func TestServeOnATakenPort(t *testing.T) {
 
 // The service starts while Kafka is down.
 func TestServeWithoutKafka(t *testing.T) {
-	b := start(t, "serve", "--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+	b := realSockets.start(t, "serve", "--kafka-brokers=127.0.0.1:1", "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 	admin := b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 	require.Equal(t, exitOK, coordsvc(t, "healthcheck", "--admin-address", admin).code)
 	require.Equal(t, exitFailed, coordsvc(t, "healthcheck", "--ready", "--admin-address", admin).code)
@@ -335,7 +323,7 @@ func TestDemo(t *testing.T) {
 	} // else something else has the port, which is as good
 	file := filepath.Join(t.TempDir(), "coordsvc.yaml") // of a real service, whose cluster needs more to connect to
 	require.NoError(t, os.WriteFile(file, []byte("kafka: {brokers: ['a:1'], tls: {enabled: true}, sasl: {mechanism: PLAIN}}\nlookup: {max-keys: 2}\n"), 0o600))
-	b := start(t, "demo", "--config", file, "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
+	b := realSockets.start(t, "demo", "--config", file, "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	b.waitFor(t, "Press Ctrl-C")
 	printed := b.out.String()
 	require.Contains(t, printed, "REST does not use its default port, because 127.0.0.1:8080 is in use.")
@@ -350,13 +338,13 @@ func TestDemo(t *testing.T) {
 	}
 	docs := regexp.MustCompile(`in a browser: (http://\S+/docs)\n`).FindStringSubmatch(printed)
 	require.NotNil(t, docs, printed)
-	status, page := get(t, docs[1])
+	status, page := realSockets.get(t, docs[1])
 	require.Equal(t, http.StatusOK, status)
 	require.Contains(t, page, "<html")
 	console := regexp.MustCompile(`http://\S+/console`).FindString(printed)
-	_, page = get(t, console+"/brokers")
+	_, page = realSockets.get(t, console+"/brokers")
 	require.Contains(t, page, "of 120 groups")
-	_, page = get(t, console+"/explain?key=orders")
+	_, page = realSockets.get(t, console+"/explain?key=orders")
 	require.Contains(t, page, "__consumer_offsets-31")
 	require.Equal(t, exitOK, b.end(t))
 	require.Empty(t, b.err.String())
@@ -449,9 +437,9 @@ func TestCertificatesAreSeen(t *testing.T) {
 		}
 		args = append(args, "--"+setting+"-enabled")
 	}
-	b := start(t, args...)
+	b := realSockets.start(t, args...)
 	admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
-	_, metrics := get(t, "http://"+admin+"/metrics")
+	_, metrics := realSockets.get(t, "http://"+admin+"/metrics")
 	for name, days := range map[string]int{"server": 3, "kafka": 5} {
 		found := regexp.MustCompile(`coordsvc_certificate_not_after_seconds\{certificate="` + name + `"\} (\S+)`).FindStringSubmatch(metrics)
 		require.NotNil(t, found, name)
@@ -464,23 +452,23 @@ func TestCertificatesAreSeen(t *testing.T) {
 // What serve shows of itself on the admin port; spans that cannot be delivered do not hold up its end.
 func TestServeIsSeen(t *testing.T) {
 	brokers := strings.Join(kafkatest.Fake(t, 3).ListenAddrs(), ",")
-	b := start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
+	b := realSockets.start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
 		"--shutdown-drain-delay=0s", "--log-format=json", "--tracing-endpoint=http://127.0.0.1:1", "--tracing-sample-ratio=1", "--admin-pprof")
 	rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
 	admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
 	require.Eventually(t, func() bool {
-		status, _ := get(t, "http://"+rest+"/v1/coordinators/GROUP/orders")
+		status, _ := realSockets.get(t, "http://"+rest+"/v1/coordinators/GROUP/orders")
 		return status == http.StatusOK
 	}, 10*time.Second, 10*time.Millisecond)
 
-	_, metrics := get(t, "http://"+admin+"/metrics")
+	_, metrics := realSockets.get(t, "http://"+admin+"/metrics")
 	require.Regexp(t, `coordsvc_keys_total\{key_type="GROUP",outcome="FOUND"\} [1-9]`, metrics)
 	require.Contains(t, metrics, `coordsvc_ready 1`)
 	require.Contains(t, metrics, `coordsvc_build_info{commit="`)
-	_, settings := get(t, "http://"+admin+"/configz")
+	_, settings := realSockets.get(t, "http://"+admin+"/configz")
 	require.Contains(t, settings, `"setting": "tracing.endpoint"`)
 	require.Contains(t, settings, `"value": "http://127.0.0.1:1"`)
-	status, _ := get(t, "http://"+admin+"/debug/pprof/heap")
+	status, _ := realSockets.get(t, "http://"+admin+"/debug/pprof/heap")
 	require.Equal(t, http.StatusOK, status)
 	b.waitFor(t, `"trace_id":"`)
 

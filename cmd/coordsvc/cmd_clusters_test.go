@@ -50,7 +50,7 @@ func TestClustersAtTheTerminal(t *testing.T) {
 func TestServeClusters(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(strings.TrimPrefix(twoClusters(t)[0], "XDG_CONFIG_HOME="), "coordsvc", "config.yaml")
-	b := start(t, "serve", "--config", file, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
+	b := realSockets.start(t, "serve", "--config", file, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
 		"--shutdown-drain-delay=0s", "--log-format=json")
 	rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
 	admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
@@ -69,7 +69,7 @@ func TestServeClusters(t *testing.T) {
 		{admin + "/metrics", http.StatusOK, `coordsvc_brokers{cluster="gone",reachable="false"} 1`},
 		{admin + "/configz", http.StatusOK, `"clusters.gone.client-id"`},
 	} {
-		status, body := get(t, "http://"+c.url)
+		status, body := realSockets.get(t, "http://"+c.url)
 		require.Equal(t, c.status, status, "%s: %s", c.url, body)
 		require.Contains(t, body, c.says, c.url)
 	}

@@ -94,61 +94,69 @@ func play(t *testing.T, step byte) (*coordsvcv1.OkToStopResponse, error) {
 
 func TestWrongQuestionsAboutStops(t *testing.T) {
 	t.Parallel()
-	s := startStage(t, "staging")
-	for command, want := range map[string]string{
-		"ok-to-stop":                              `name a broker by its id or host, or give --rack`,
-		`ok-to-stop ""`:                           `the argument "" names no broker`,
-		"ok-to-stop 4294967298":                   `4294967298 is not a node id`,
-		"ok-to-stop 2147483645":                   `2147483645 in client logs means broker 2`,
-		"ok-to-stop kafka-9":                      `no running broker has the host "kafka-9"; the nodes are 127.0.0.1:\d+ \(1\), .* and .* \(3\)`,
-		"ok-to-stop 127.0.0.1":                    `the host "127.0.0.1" has several nodes: .*\(1\).*; give their ids, or host:port`,
-		"ok-to-stop --rack=d":                     `--rack: no running broker is in the rack "d"\. Choose a, b or c`,
-		"ok-to-stop 2 --ignore-topic=^a.*$":       `--ignore-topic: .* is not a topic name or a pattern`,
-		"ok-to-stop 2 --wait=10s":                 `--wait 10s is shorter than --stable-for 30s`,
-		"is-whole --wait=1m --stable-for=-1s":     `--stable-for is -1s`,
-		"ok-to-stop 2 --stable-for=5s":            `--stable-for needs --wait`,
-		"ok-to-stop " + strings.Repeat("1,", 257): `exceeds the limit of 256 entries`,
-	} {
-		got := s.run(t, wordsOf(command)...)
-		require.Equal(t, exitUsage, got.code, "%s: %v", command, got)
-		require.Regexp(t, "^coordsvc: "+want, got.err, command)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		for command, want := range map[string]string{
+			"ok-to-stop":                              `name a broker by its id or host, or give --rack`,
+			`ok-to-stop ""`:                           `the argument "" names no broker`,
+			"ok-to-stop 4294967298":                   `4294967298 is not a node id`,
+			"ok-to-stop 2147483645":                   `2147483645 in client logs means broker 2`,
+			"ok-to-stop kafka-9":                      `no running broker has the host "kafka-9"; the nodes are 127.0.0.1:\d+ \(1\), .* and .* \(3\)`,
+			"ok-to-stop 127.0.0.1":                    `the host "127.0.0.1" has several nodes: .*\(1\).*; give their ids, or host:port`,
+			"ok-to-stop --rack=d":                     `--rack: no running broker is in the rack "d"\. Choose a, b or c`,
+			"ok-to-stop 2 --ignore-topic=^a.*$":       `--ignore-topic: .* is not a topic name or a pattern`,
+			"ok-to-stop 2 --wait=10s":                 `--wait 10s is shorter than --stable-for 30s`,
+			"is-whole --wait=1m --stable-for=-1s":     `--stable-for is -1s`,
+			"ok-to-stop 2 --stable-for=5s":            `--stable-for needs --wait`,
+			"ok-to-stop " + strings.Repeat("1,", 257): `exceeds the limit of 256 entries`,
+		} {
+			got := s.run(t, wordsOf(command)...)
+			require.Equal(t, exitUsage, got.code, "%s: %v", command, got)
+			require.Regexp(t, "^coordsvc: "+want, got.err, command)
+		}
+	})
 }
 
 func TestBrokersByHostAndRack(t *testing.T) {
 	t.Parallel()
-	s := startStage(t, "staging")
-	second := strings.Split(s.brokers, ",")[1]
-	for command, want := range map[string]string{
-		"ok-to-stop " + second:  "It is safe to stop broker 2 in cluster coordsvc-demo:",
-		"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
-		"ok-to-stop 1,2,":       "It is not safe to stop brokers 1 and 2 together in",
-		"ok-to-stop --rack a,c": "It is not safe to stop brokers 1 and 3 together in",
-		"is-whole " + second:    "Cluster coordsvc-demo is healthy: all 3 brokers are up",
-		"is-whole 7 kafka-8":    "Cluster coordsvc-demo is not healthy, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
-	} {
-		require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		second := strings.Split(s.brokers, ",")[1]
+		for command, want := range map[string]string{
+			"ok-to-stop " + second:  "It is safe to stop broker 2 in cluster coordsvc-demo:",
+			"ok-to-stop --rack B":   "It is safe to stop broker 2 in",
+			"ok-to-stop 1,2,":       "It is not safe to stop brokers 1 and 2 together in",
+			"ok-to-stop --rack a,c": "It is not safe to stop brokers 1 and 3 together in",
+			"is-whole " + second:    "Cluster coordsvc-demo is healthy: all 3 brokers are up",
+			"is-whole 7 kafka-8":    "Cluster coordsvc-demo is not healthy, because broker 7 is down.\n  - No running broker has the host \"kafka-8\".",
+		} {
+			require.Contains(t, s.run(t, wordsOf(command)...).out, want, command)
+		}
+	})
 }
 
 func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
 	t.Parallel()
-	got := startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")
-	require.Equal(t, exitFailed, got.code, got)
-	require.Contains(t, got.err, "Waiting will not help")
-	require.Contains(t, got.out, "--ignore-topic scratch")
-	require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
+	simulate(t, func(t *testing.T, n network) {
+		got := n.startStage(t, "scratch").run(t, "ok-to-stop", "2", "--wait", "1h")
+		require.Equal(t, exitFailed, got.code, got)
+		require.Contains(t, got.err, "Waiting will not help")
+		require.Contains(t, got.out, "--ignore-topic scratch")
+		require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
+	})
 }
 
 func TestWaitOutlastsTheStartOfTheOnlyOtherBroker(t *testing.T) {
 	t.Parallel()
-	args := []string{"ok-to-stop", "2", "--wait", "100ms", "--stable-for", "0s"}
-	got := startStage(t, "starting").run(t, args...)
-	require.Equal(t, exitUsage, got.code, got)
-	require.Greater(t, strings.Count(got.err, "wait until another broker is back"), 1, "as progress, and at the end")
+	simulate(t, func(t *testing.T, n network) {
+		args := []string{"ok-to-stop", "2", "--wait", "100ms", "--stable-for", "0s"}
+		got := n.startStage(t, "starting").run(t, args...)
+		require.Equal(t, exitUsage, got.code, got)
+		require.Greater(t, strings.Count(got.err, "wait until another broker is back"), 1, "as progress, and at the end")
 
-	got = startStage(t, "staging").run(t, "ok-to-stop", "1,2,3", "--wait", "1h")
-	require.Equal(t, exitUsage, got.code, got)
+		got = n.startStage(t, "staging").run(t, "ok-to-stop", "1,2,3", "--wait", "1h")
+		require.Equal(t, exitUsage, got.code, got)
+	})
 }
 
 func exitCode(err error) int {
@@ -185,10 +193,12 @@ func TestStopTable(t *testing.T) {
 
 func TestUncheckedFactsAreRepeatedOnlyForTheirWarning(t *testing.T) {
 	t.Parallel()
-	got := startStage(t, "no-quorum-api").run(t, "is-whole")
-	require.Equal(t, 1, strings.Count(got.out+got.err, "DescribeQuorum"), got)
+	simulate(t, func(t *testing.T, n network) {
+		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")
+		require.Equal(t, 1, strings.Count(got.out+got.err, "DescribeQuorum"), got)
 
-	got = startStage(t, "hidden-topic").run(t, "ok-to-stop", "2")
-	require.Contains(t, got.out, "1 topic hidden by ACLs")
-	require.Contains(t, got.err, "would then lock out other clients")
+		got = n.startStage(t, "hidden-topic").run(t, "ok-to-stop", "2")
+		require.Contains(t, got.out, "1 topic hidden by ACLs")
+		require.Contains(t, got.err, "would then lock out other clients")
+	})
 }

@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/coordsvc/coordsvc/internal/app"
 )
 
 // exitCodes has commands for each scene of package democluster. The numbers are written out,
@@ -46,29 +44,33 @@ func TestExitCodes(t *testing.T) {
 	for scene, commands := range exitCodes {
 		t.Run(scene, func(t *testing.T) {
 			t.Parallel()
-			s := startStage(t, scene)
-			s.serve(t)
-			for command, want := range commands {
-				got := s.run(t, wordsOf(command)...)
-				require.Equal(t, want, got.code, "%s: %v", command, got)
-				require.NotRegexp(t, `node_ids|not_seen|acquire:`, got.out+got.err, command)
-				if !strings.HasPrefix(command, "config") {
-					got = s.ask(t, wordsOf(command)...)
-					require.Equal(t, want, got.code, "%s with --server: %v", command, got)
+			simulate(t, func(t *testing.T, n network) {
+				s := n.startStage(t, scene)
+				s.serve(t)
+				for command, want := range commands {
+					got := s.run(t, wordsOf(command)...)
+					require.Equal(t, want, got.code, "%s: %v", command, got)
+					require.NotRegexp(t, `node_ids|not_seen|acquire:`, got.out+got.err, command)
+					if !strings.HasPrefix(command, "config") {
+						got = s.ask(t, wordsOf(command)...)
+						require.Equal(t, want, got.code, "%s with --server: %v", command, got)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestCtrlCEndsEveryQuestion(t *testing.T) {
-	s := startStage(t, "gone")
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m", "is-whole"} {
-		args := append(wordsOf("coordsvc "+command), s.brokers)
-		require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil, app.Network{}), command)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "gone")
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		for _, command := range []string{"lookup k", "explain k", "watch k", "brokers", "clusters", "partitions", "keys", "ok-to-stop 2", "ok-to-stop 2 --wait=1m", "is-whole"} {
+			args := append(wordsOf("coordsvc "+command), s.brokers)
+			require.Equal(t, 130, run(ctx, args, streams{strings.NewReader(""), io.Discard, io.Discard}, nil, n.Network), command)
+		}
+	})
 }
 
 // A new command, or a new exit code in its help, needs a row in exitCodes.

@@ -12,8 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/internal/text/shell"
 )
 
@@ -32,33 +30,35 @@ func TestHelpOfAQuestionFitsAScreen(t *testing.T) {
 
 func TestListsAndFilters(t *testing.T) {
 	t.Parallel()
-	s := startStage(t, "healing")
-	for command, want := range map[string]string{
-		"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
-		"brokers -o name":                  `^1\n2\n3\n$`,
-		"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
-		"partitions --problems -b 2":       `^No partition matches`,
-		"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
-		"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,
-		"keys --broker 2147483645":         `means broker 2`,
-		"partitions -b 2147483645":         `means broker 2`,
-		"is-whole 2147483645":              `means broker 2`,
-		"ok-to-stop 2147483645":            `means broker 2`,
-		"watch --wait=1500ms -o json a b":  `^({"time":"[^"]+","key":"[ab]","coordinator":.*}\n){2}$`,
-	} {
-		got := s.run(t, wordsOf(command)...)
-		require.Regexp(t, want, got.out+got.err, command)
-	}
-	s = startStage(t, "staging")
-	names := s.run(t, "keys", "-b", "2", "-o", "name").out
-	got := call{args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
-	require.Equal(t, exitOK, got.code, got.err)
-	require.Equal(t, 9, strings.Count(got.out, "Broker 2 is the coordinator for"))
-	require.True(t, json.Valid([]byte(coordsvc(t, "version", "-o", "json").out)))
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "healing")
+		for command, want := range map[string]string{
+			"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
+			"brokers -o name":                  `^1\n2\n3\n$`,
+			"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
+			"partitions --problems -b 2":       `^No partition matches`,
+			"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
+			"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,
+			"keys --broker 2147483645":         `means broker 2`,
+			"partitions -b 2147483645":         `means broker 2`,
+			"is-whole 2147483645":              `means broker 2`,
+			"ok-to-stop 2147483645":            `means broker 2`,
+			"watch --wait=1500ms -o json a b":  `^({"time":"[^"]+","key":"[ab]","coordinator":.*}\n){2}$`,
+		} {
+			got := s.run(t, wordsOf(command)...)
+			require.Regexp(t, want, got.out+got.err, command)
+		}
+		s = n.startStage(t, "staging")
+		names := s.run(t, "keys", "-b", "2", "-o", "name").out
+		got := call{network: n, args: []string{"explain", s.brokers, "-"}, stdin: names}.run(t)
+		require.Equal(t, exitOK, got.code, got.err)
+		require.Equal(t, 9, strings.Count(got.out, "Broker 2 is the coordinator for"))
+		require.True(t, json.Valid([]byte(n.coordsvc(t, "version", "-o", "json").out)))
+	})
 }
 
 func TestKeysSendsItsFilters(t *testing.T) {
-	server := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"keys":[{"key":"%s %s"}]}`, r.URL.Query()["contains"], r.URL.Query()["states"])
 	})
 	require.Equal(t, outcome{0, "[a&b] [Empty Dead]\n", ""}, coordsvc(t, "keys", "--contains=a&b", "--state=Empty,Dead", "-o", "name", "--server", server))
@@ -93,7 +93,7 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
 		{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
 	} {
-		got := coordsvc(t, append(wordsOf(c.command), "--server", responding(t, http.StatusOK, c.body))...)
+		got := coordsvc(t, append(wordsOf(c.command), "--server", realSockets.responding(t, http.StatusOK, c.body))...)
 		require.Equal(t, c.code, got.code, "%s: %v", c.command, got)
 		require.Regexp(t, c.want, got.out+got.err)
 	}
@@ -119,18 +119,13 @@ func TestCommandsArePrintedUndamaged(t *testing.T) {
 	require.Empty(t, out.String())
 }
 
+// This test needs real sockets, because the demo reopens the port of a broker itself.
 func TestOutagesOfTheDemo(t *testing.T) {
-	t.Parallel()
-	layout := democluster.Scene("staging")
-	layout.Listen = kafkatest.ListenReserved(t)
-	cluster, err := democluster.Start(layout)
-	require.NoError(t, err)
-	defer cluster.Close()
-	s := stage{brokers: "--kafka-brokers=" + strings.Join(cluster.Addrs(), ",")}
+	s := realSockets.startStage(t, "staging")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	findings := []string{"SERVING", "UNREACHABLE", "NO_LEADER", "COMMITS_FAIL", "SERVING", "UNREACHABLE"}
-	require.NoError(t, playOutages(ctx, io.Discard, cluster, func(time.Duration) <-chan time.Time {
+	require.NoError(t, playOutages(ctx, io.Discard, s.cluster, func(time.Duration) <-chan time.Time {
 		require.Contains(t, s.run(t, "explain", "-o", "json", "billing-daily").out, `"finding":"`+findings[0]+`"`)
 		if findings = findings[1:]; len(findings) == 0 {
 			cancel()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net"
@@ -21,7 +22,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // An outage is a state in which Metadata misleads, with the right answers.
@@ -127,14 +127,18 @@ func TestOutages(t *testing.T) {
 	for _, o := range outages {
 		t.Run(o.state, func(t *testing.T) {
 			t.Parallel()
-			s := startOutage(t, o.scene)
-			if o.state == forgetful {
-				require.Equal(t, exitOK, s.ask(t, "is-whole").code) // it opens connections
-				s.forgets = true
-			}
-			for _, answer := range o.answers {
-				t.Run(answer.command, func(t *testing.T) { s.check(t, answer) })
-			}
+			simulate(t, func(t *testing.T, n network) {
+				s := n.startOutage(t, o.scene)
+				if o.state == forgetful {
+					require.Equal(t, exitOK, s.ask(t, "is-whole").code) // it opens connections
+					s.forgets = true
+				}
+				for _, answer := range o.answers {
+					t.Log(answer.command)
+					s.check(t, answer)
+				}
+				require.Equal(t, s.forgets, s.firewall.dropped.Load(), "the firewall has dropped a response")
+			})
 		})
 	}
 }
@@ -150,12 +154,11 @@ type outageStage struct {
 }
 
 // startOutage gives coordsvc only the address of the first broker that responds.
-func startOutage(t *testing.T, scene string) *outageStage {
-	s := &outageStage{cutOff: scene == "cut-off"}
+func (n network) startOutage(t *testing.T, scene string) *outageStage {
+	s := &outageStage{stage: stage{network: n}, cutOff: scene == "cut-off"}
 	layout := democluster.Scene(scene)
 	layout.Listen = func(int32) (net.Listener, error) {
-		listener, err := net.Listen("tcp", kafkatest.ReserveAddr(t))
-		return forgetfulListener{listener, &s.firewall}, err
+		return forgetfulListener{n.listen(t), &s.firewall}, nil
 	}
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
@@ -164,10 +167,12 @@ func startOutage(t *testing.T, scene string) *outageStage {
 	if slices.Contains(layout.Crashed, 1) {
 		s.brokers = "--kafka-brokers=" + cluster.Addrs()[1]
 	}
-	b := start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
+	b := n.start(t, "serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s")
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
-	s.grpc, err = grpc.NewClient(b.waitFor(t, `protocol=gRPC address=(\S+)`)[1], grpc.WithTransportCredentials(insecure.NewCredentials()))
+	target := "passthrough:///" + b.waitFor(t, `protocol=gRPC address=(\S+)`)[1]
+	dial := func(ctx context.Context, address string) (net.Conn, error) { return n.Dial(ctx, "tcp", address) }
+	s.grpc, err = grpc.NewClient(target, grpc.WithContextDialer(dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	t.Cleanup(func() { s.grpc.Close() })
 	return s
@@ -175,7 +180,8 @@ func startOutage(t *testing.T, scene string) *outageStage {
 
 // A firewall makes the brokers deaf on connections that have been idle. Like a real one, it leaves busy ones alone.
 type firewall struct {
-	forgottenUntil atomic.Int64 // connections whose last response is older are deaf; in nanoseconds
+	forgottenUntil atomic.Int64 // connections without a response after this time are deaf; in nanoseconds
+	dropped        atomic.Bool  // a response was lost on such a connection
 }
 
 // forgetIdle forgets the connections that stay idle from now on for a second. That is the longest time for which the
@@ -205,7 +211,8 @@ type forgetfulConn struct {
 }
 
 func (c *forgetfulConn) Write(p []byte) (int, error) {
-	if c.usedAt.UnixNano() < c.firewall.forgottenUntil.Load() {
+	if c.usedAt.UnixNano() <= c.firewall.forgottenUntil.Load() {
+		c.firewall.dropped.Store(true)
 		return len(p), nil
 	}
 	c.usedAt = time.Now()

@@ -15,9 +15,9 @@ import (
 )
 
 // serveLayout returns a stage with a service, for a cluster that is not a scene.
-func serveLayout(t *testing.T, layout democluster.Layout) *stage {
+func (n network) serveLayout(t *testing.T, layout democluster.Layout) *stage {
 	t.Helper()
-	s := startLayout(t, layout)
+	s := n.startLayout(t, layout)
 	s.serve(t)
 	return s
 }
@@ -75,10 +75,13 @@ func TestScenesOfExplain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := serveLayout(t, scene.layout)
-			for _, row := range scene.rows {
-				t.Run(row.command, func(t *testing.T) { s.compareWithoutFlag(t, row) })
-			}
+			simulate(t, func(t *testing.T, n network) {
+				s := n.serveLayout(t, scene.layout)
+				for _, row := range scene.rows {
+					t.Log(row.command)
+					s.compareWithoutFlag(t, row)
+				}
+			})
 		})
 	}
 }
@@ -96,46 +99,51 @@ func (s *stage) compareWithoutFlag(t *testing.T, row sceneRow) {
 
 func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	t.Parallel()
-	risky := serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, OneReplica: true})
-	shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"is the coordinator for orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
-	shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
+	simulate(t, func(t *testing.T, n network) {
+		risky := n.serveLayout(t, democluster.Layout{Brokers: 3, Groups: []string{"orders"}, TransactionalIDs: []string{"ledger"}, OneReplica: true})
+		shows(t, "a warning", risky.page(t, "explain?key=orders"), []string{"is the coordinator for orders", "Warning: The partition has only one replica", "192.0.2.1 6 partitions"})
+		shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
-	outage := serveLayout(t, democluster.Scene("outage"))
-	want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "--election-type unclean --topic __consumer_offsets --partition 43"}
-	shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
-	shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
+		outage := n.serveLayout(t, democluster.Scene("outage"))
+		want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+		shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
+		shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
+	})
 }
 
 // A dead address refuses at once, while the other brokers take a moment. That is no outage of the whole cluster.
 func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	t.Parallel()
-	held := make(chan struct{})
-	release := sync.OnceFunc(func() { close(held) })
-	defer release()
-	layout := democluster.Scene("outage")
-	layout.Alter = func(int32, kafkawire.Response) { <-held }
-	s := startLayout(t, layout)
-	s.serve(t, "--kafka-dial-timeout=1m", "--lookup-default-timeout=30s")
-	require.Eventually(t, func() bool {
-		_, clusters := get(t, s.url+"/v1/clusters")
-		return strings.Contains(clusters, "BROKER_UNREACHABLE")
-	}, time.Minute, 5*time.Millisecond)
+	simulate(t, func(t *testing.T, n network) {
+		held := make(chan struct{})
+		release := sync.OnceFunc(func() { close(held) })
+		defer release()
+		layout := democluster.Scene("outage")
+		layout.Alter = func(int32, kafkawire.Response) { <-held }
+		s := n.startLayout(t, layout)
+		s.serve(t, "--kafka-dial-timeout=1m", "--lookup-default-timeout=30s")
+		require.Eventually(t, func() bool {
+			_, clusters := n.get(t, s.url+"/v1/clusters")
+			return strings.Contains(clusters, "BROKER_UNREACHABLE")
+		}, time.Minute, 5*time.Millisecond)
 
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := client.Get(s.url + "/console/explain?key=billing-daily") // returns with the top of the page
-	require.NoError(t, err)
-	defer response.Body.Close()
-	release()
-	page, err := io.ReadAll(response.Body)
-	require.NoError(t, err)
-	require.Equal(t, http.StatusOK, response.StatusCode)
-	require.Contains(t, string(page), "Try to recover its data first")
+		response, err := n.httpClient().Get(s.url + "/console/explain?key=billing-daily") // returns with the top of the page
+		require.NoError(t, err)
+		defer response.Body.Close()
+		release()
+		page, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		require.Equal(t, http.StatusOK, response.StatusCode)
+		require.Contains(t, string(page), "Try to recover its data first")
+	})
 }
 
 func TestExplainSaysOnceSinceWhenATransactionIsOpen(t *testing.T) {
 	t.Parallel()
-	s := serveLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger"}, OpenSince: map[string]time.Time{"ledger": time.Now()}})
-	for _, text := range []string{s.run(t, "explain", "-t", "transaction", "ledger").out, s.page(t, "explain?keyType=TRANSACTION&key=ledger")} {
-		require.Equal(t, 1, strings.Count(strings.ToLower(text), "open since"), text)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		s := n.serveLayout(t, democluster.Layout{Brokers: 3, TransactionalIDs: []string{"ledger"}, OpenSince: map[string]time.Time{"ledger": time.Now()}})
+		for _, text := range []string{s.run(t, "explain", "-t", "transaction", "ledger").out, s.page(t, "explain?keyType=TRANSACTION&key=ledger")} {
+			require.Equal(t, 1, strings.Count(strings.ToLower(text), "open since"), text)
+		}
+	})
 }

@@ -223,15 +223,26 @@ Start broker 1.
 // TestScenes asks the API, the terminal with and without --server, and the console the same question.
 func TestScenes(t *testing.T) {
 	t.Parallel()
-	for name, rows := range scenes {
+	for name := range scenes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := startStage(t, name)
-			s.serve(t)
-			for _, row := range rows {
-				t.Run(row.command, func(t *testing.T) { s.compare(t, row) })
-			}
+			simulate(t, func(t *testing.T, n network) { n.playScene(t, name) })
 		})
+	}
+}
+
+// The other scenes never reach the operating system's network. No timeout decides the answers of this scene.
+func TestSceneOnRealSockets(t *testing.T) {
+	realSockets.playScene(t, "redpanda")
+}
+
+func (n network) playScene(t *testing.T, name string) {
+	require.NotEmpty(t, scenes[name])
+	s := n.startStage(t, name)
+	s.serve(t)
+	for _, row := range scenes[name] {
+		t.Log(row.command) // names the row of a failure, because simulated time allows no subtests
+		s.compare(t, row)
 	}
 }
 

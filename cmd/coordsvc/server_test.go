@@ -19,35 +19,37 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
-func fakeServer(t *testing.T, handle http.HandlerFunc) string {
+func (n network) fakeServer(t *testing.T, handle http.HandlerFunc) string {
 	t.Helper()
-	server := httptest.NewServer(handle)
+	server := &httptest.Server{Listener: n.listen(t), Config: &http.Server{Handler: handle}}
+	server.Start()
 	t.Cleanup(server.Close)
 	return server.URL
 }
 
-func responding(t *testing.T, code int, body string) string {
+func (n network) responding(t *testing.T, code int, body string) string {
 	t.Helper()
-	return fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
+	return n.fakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(code)
 		fmt.Fprint(w, body)
 	})
 }
 
-func proxyTo(t *testing.T, address string) http.Handler {
+func (n network) proxyTo(t *testing.T, address string) http.Handler {
 	t.Helper()
 	target, err := url.Parse(address)
 	require.NoError(t, err)
-	proxy, transport := httputil.NewSingleHostReverseProxy(target), new(http.Transport)
+	transport := &http.Transport{DialContext: n.Dial}
+	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.Transport = transport
 	t.Cleanup(transport.CloseIdleConnections)
 	return proxy
 }
 
 // startService returns the host:port of REST and gRPC.
-func startService(t *testing.T, flags ...string) (rest, grpc string) {
+func (n network) startService(t *testing.T, flags ...string) (rest, grpc string) {
 	t.Helper()
-	b := start(t, append([]string{"serve", startStage(t, "staging").brokers,
+	b := n.start(t, append([]string{"serve", n.startStage(t, "staging").brokers,
 		"--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s"}, flags...)...)
 	t.Cleanup(func() { b.end(t) })
 	return b.waitFor(t, `protocol=REST address=(\S+)`)[1], b.waitFor(t, `protocol=gRPC address=(\S+)`)[1]
@@ -61,109 +63,114 @@ func refusalBody(reason, field string) string {
 
 func TestBadInputForAService(t *testing.T) {
 	t.Parallel()
-	ca := kafkatest.NewAuthority(t, "platform")
-	own, client := ca.Issue("coordsvc", "127.0.0.1"), ca.Issue("operator")
-	caFile := consoletest.File(t, string(ca.PEM))
-	withTLS := []string{"--tls-enabled", "--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM))}
-	secure, secureGRPC := startService(t, append(withTLS, "--auth-token-file", consoletest.File(t, "billing:"+consoletest.Billing),
-		"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
-	mutual, _ := startService(t, append(withTLS, "--tls-client-auth=require", "--tls-client-ca-file", caFile)...)
-	plain, plainGRPC := startService(t)
-	elsewhere := fakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
-	old := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case "/v1/brokers":
-			fmt.Fprint(w, "{}")
-		case "/v1/brokers:okToStop":
-			http.Error(w, refusalBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
-		default:
-			http.Error(w, refusalBody("NOT_FOUND", ""), http.StatusNotFound)
-		}
-	})
-	trusted := " --ca-file=" + caFile + " --server=https://"
-	for _, c := range []struct {
-		args, token string
-		code        int
-		says        string
-	}{
-		{"lookup billing-1" + trusted + secure, consoletest.Billing, 0, ""},
-		{"lookup billing-1 --token-file=" + consoletest.File(t, consoletest.Billing+"\n") + trusted + secure, "wrong", 0, ""},
-		{"brokers --cert-file=" + consoletest.File(t, string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
-		{"brokers" + trusted + mutual, "", 3, "--cert-file"},
-		{"watch k" + trusted + secure, "", 3, "needs a token; set COORDSVC_TOKEN"},
-		{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid for this service"},
-		{"keys" + trusted + secure, "billing:" + consoletest.Billing, 2, "give only the token"},
-		{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the token file"},
-		{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
-		{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
-		{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
-		{"keys --server=http://" + secure, "", 3, "write https://"},
-		{"keys --server=https://" + plain, "", 3, "write http:// only if the service runs without TLS"},
-		{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},
-		{"keys" + trusted + secureGRPC, "", 3, "is a gRPC port"},
-		{"keys --server=http://" + plain + "/v1", "", 3, "without /v1 or /console"},
-		{"keys --cluster=eu --server=http://" + plain, "", 2, `--cluster or the current cluster: there is no cluster "eu"`},
-		{"keys -b 7 --server=http://" + plain, "", 2, "coordsvc: --broker: broker 7"},
-		{"keys -p 70 --server=http://" + plain, "", 2, "coordsvc: --partition: "},
-		{"keys --server=" + plain, "", 2, "is not a URL"},
-		{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},
-		{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give only one of them"},
-		{"keys --server=http://" + kafkatest.ReserveAddr(t), "", 3, "cannot reach the service"},
-		{"keys --server=" + responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
-		{"keys --server=" + responding(t, 502, "<html>"), "", 3, "check that the service is running"},
-		{"keys --server=" + responding(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
-		{"lookup k --server=" + responding(t, 200, `{}`), "", 3, "wrong number of results"},
-		{"keys --server=" + fakeServer(t, http.RedirectHandler(elsewhere, http.StatusTemporaryRedirect).ServeHTTP), consoletest.Billing, 3, "redirects to " + elsewhere},
-		{"ok-to-stop 2 --strict --server=" + old, "", 2, "--strict: the service at " + old + " is too old for this option"},
-		{"is-whole --server=" + old, "", 2, "too old for this command"},
-	} {
-		t.Run(c.says, func(t *testing.T) {
-			got := call{args: strings.Fields(c.args), env: []string{"COORDSVC_TOKEN=" + c.token}}.run(t)
+	simulate(t, func(t *testing.T, n network) {
+		ca := kafkatest.NewAuthority(t, "platform")
+		own, client := ca.Issue("coordsvc", "127.0.0.1"), ca.Issue("operator")
+		caFile := consoletest.File(t, string(ca.PEM))
+		withTLS := []string{"--tls-enabled", "--tls-cert-file", consoletest.File(t, string(own.CertPEM)), "--tls-key-file", consoletest.File(t, string(own.KeyPEM))}
+		secure, secureGRPC := n.startService(t, append(withTLS, "--auth-token-file", consoletest.File(t, "billing:"+consoletest.Billing),
+			"--auth-policy-file", consoletest.File(t, `rules: [{callers: ["token:billing"], prefixes: [billing-]}]`))...)
+		mutual, _ := n.startService(t, append(withTLS, "--tls-client-auth=require", "--tls-client-ca-file", caFile)...)
+		plain, plainGRPC := n.startService(t)
+		elsewhere := n.fakeServer(t, func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") })
+		old := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+			switch r.URL.Path {
+			case "/v1/brokers":
+				fmt.Fprint(w, "{}")
+			case "/v1/brokers:okToStop":
+				http.Error(w, refusalBody("UNKNOWN_FIELD", "strict"), http.StatusBadRequest)
+			default:
+				http.Error(w, refusalBody("NOT_FOUND", ""), http.StatusNotFound)
+			}
+		})
+		trusted := " --ca-file=" + caFile + " --server=https://"
+		for _, c := range []struct {
+			args, token string
+			code        int
+			says        string
+		}{
+			{"lookup billing-1" + trusted + secure, consoletest.Billing, 0, ""},
+			{"lookup billing-1 --token-file=" + consoletest.File(t, consoletest.Billing+"\n") + trusted + secure, "wrong", 0, ""},
+			{"brokers --cert-file=" + consoletest.File(t, string(client.CertPEM)+string(client.KeyPEM)) + trusted + mutual, "", 0, ""},
+			{"brokers" + trusted + mutual, "", 3, "--cert-file"},
+			{"watch k" + trusted + secure, "", 3, "needs a token; set COORDSVC_TOKEN"},
+			{"is-whole --wait=1h" + trusted + secure, consoletest.OnCall, 3, "token of environment COORDSVC_TOKEN: the bearer token is not valid for this service"},
+			{"keys" + trusted + secure, "billing:" + consoletest.Billing, 2, "give only the token"},
+			{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the token file"},
+			{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
+			{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
+			{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
+			{"keys --server=http://" + secure, "", 3, "write https://"},
+			{"keys --server=https://" + plain, "", 3, "write http:// only if the service runs without TLS"},
+			{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},
+			{"keys" + trusted + secureGRPC, "", 3, "is a gRPC port"},
+			{"keys --server=http://" + plain + "/v1", "", 3, "without /v1 or /console"},
+			{"keys --cluster=eu --server=http://" + plain, "", 2, `--cluster or the current cluster: there is no cluster "eu"`},
+			{"keys -b 7 --server=http://" + plain, "", 2, "coordsvc: --broker: broker 7"},
+			{"keys -p 70 --server=http://" + plain, "", 2, "coordsvc: --partition: "},
+			{"keys --server=" + plain, "", 2, "is not a URL"},
+			{"keys --server=http://me:" + consoletest.Billing + "@" + plain, "", 2, "has a user or a password"},
+			{"keys --server=http://" + plain + " --bootstrap-server=" + plain, "", 2, "give only one of them"},
+			{"keys --server=http://" + n.freeAddress(t), "", 3, "cannot reach the service"},
+			{"keys --server=" + n.responding(t, 200, "<html>Sign in"), "", 3, "returns an HTML page (HTTP 200 OK)"},
+			{"keys --server=" + n.responding(t, 502, "<html>"), "", 3, "check that the service is running"},
+			{"keys --server=" + n.responding(t, 200, `{"status":"ok"}`), "", 3, "not the API of coordsvc"},
+			{"lookup k --server=" + n.responding(t, 200, `{}`), "", 3, "wrong number of results"},
+			{"keys --server=" + n.fakeServer(t, http.RedirectHandler(elsewhere, http.StatusTemporaryRedirect).ServeHTTP), consoletest.Billing, 3, "redirects to " + elsewhere},
+			{"ok-to-stop 2 --strict --server=" + old, "", 2, "--strict: the service at " + old + " is too old for this option"},
+			{"is-whole --server=" + old, "", 2, "too old for this command"},
+		} {
+			t.Log(c.args)
+			got := call{network: n, args: strings.Fields(c.args), env: []string{"COORDSVC_TOKEN=" + c.token}}.run(t)
 			require.Equal(t, c.code, got.code, "%s: %v", c.args, got)
 			require.Contains(t, got.err, c.says)
 			require.Equal(t, min(c.code, 1), strings.Count(got.err, "\n"), got.err)
 			require.NotContains(t, got.err, "0123456789abcdef")
-		})
-	}
+		}
+	})
 }
 
 func TestLongListsThroughAnIngress(t *testing.T) {
 	t.Parallel()
-	rest, _ := startService(t, "--lookup-max-keys=70")
-	proxy := http.StripPrefix("/kafka", proxyTo(t, "http://"+rest))
-	ingress := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.ContentLength > 2000 {
-			http.Error(w, "<html>", http.StatusRequestEntityTooLarge)
-			return
+	simulate(t, func(t *testing.T, n network) {
+		rest, _ := n.startService(t, "--lookup-max-keys=70")
+		proxy := http.StripPrefix("/kafka", n.proxyTo(t, "http://"+rest))
+		ingress := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.ContentLength > 2000 {
+				http.Error(w, "<html>", http.StatusRequestEntityTooLarge)
+				return
+			}
+			proxy.ServeHTTP(w, r)
+		})
+		keys := democluster.Names(400)
+		for _, command := range []string{"lookup", "explain", "watch --until-stable=1ms"} {
+			got := call{network: n, args: strings.Fields(command + " -o json - --server " + ingress + "/kafka/"), stdin: strings.Join(keys, "\n")}.run(t)
+			require.Equal(t, exitOK, got.code, got.err)
+			require.Equal(t, len(keys), strings.Count(got.out, `"coordinator":`), command)
 		}
-		proxy.ServeHTTP(w, r)
 	})
-	keys := democluster.Names(400)
-	for _, command := range []string{"lookup", "explain", "watch --until-stable=1ms"} {
-		got := call{args: strings.Fields(command + " -o json - --server " + ingress + "/kafka/"), stdin: strings.Join(keys, "\n")}.run(t)
-		require.Equal(t, exitOK, got.code, got.err)
-		require.Equal(t, len(keys), strings.Count(got.out, `"coordinator":`), command)
-	}
 }
 
 func TestWaitingSurvivesARestartOfTheService(t *testing.T) {
 	t.Parallel()
-	rest, _ := startService(t)
-	proxy := proxyTo(t, "http://"+rest)
 	for _, command := range []string{"watch --until-stable=1ms orders", "ok-to-stop 2 --wait=1m --stable-for=1ms"} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			var calls atomic.Int32
-			flaky := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-				if calls.Add(1) == 2 {
-					http.NotFound(w, r) // as some proxies do without a backend
-					return
-				}
-				proxy.ServeHTTP(w, r)
+			simulate(t, func(t *testing.T, n network) {
+				rest, _ := n.startService(t)
+				proxy := n.proxyTo(t, "http://"+rest)
+				var calls atomic.Int32
+				flaky := n.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+					if calls.Add(1) == 2 {
+						http.NotFound(w, r) // as some proxies do without a backend
+						return
+					}
+					proxy.ServeHTTP(w, r)
+				})
+				got := n.coordsvc(t, append(strings.Fields(command), "--server", flaky)...)
+				require.Equal(t, exitOK, got.code, got.err)
+				require.Contains(t, got.out+got.err, "HTTP 404")
 			})
-			got := coordsvc(t, append(strings.Fields(command), "--server", flaky)...)
-			require.Equal(t, exitOK, got.code, got.err)
-			require.Contains(t, got.out+got.err, "HTTP 404")
 		})
 	}
 }
@@ -214,7 +221,7 @@ func TestVerdictOfAnOldService(t *testing.T) {
 		{`{"verdict":"NOT_SAFE"}`, 1, "too old to check user topics or the controller quorum"},
 		{`{"verdict":"SAFE","topics":{}}`, 0, ""}, // a cluster without topics of users
 	} {
-		server := responding(t, 200, c.response)
+		server := realSockets.responding(t, 200, c.response)
 		for _, flags := range []string{"", "-o json", "--wait=1h --stable-for=0s"} {
 			got := call{args: strings.Fields("ok-to-stop 2 --server=" + server + " " + flags)}.run(t)
 			require.Equal(t, c.code, got.code, "%s %s: %v", c.response, flags, got)
@@ -225,7 +232,7 @@ func TestVerdictOfAnOldService(t *testing.T) {
 }
 
 func TestBrokerFlagOfAGate(t *testing.T) {
-	server := fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
+	server := realSockets.fakeServer(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"verdict":"SAFE","message":"%s","topics":{}}`, r.URL.Query()["nodeIds"])
 	})
 	got := call{args: strings.Fields("ok-to-stop --broker 2 -b 3 --broker=4 --server=" + server)}.run(t)

@@ -14,37 +14,38 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
-	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // A stage plays a scene of package democluster until the end of the test.
 type stage struct {
+	network network
+	cluster *democluster.Cluster
 	brokers string // the flag
 	url     string // of the REST port, after serve
 }
 
-func startStage(t *testing.T, scene string) *stage {
+func (n network) startStage(t *testing.T, scene string) *stage {
 	t.Helper()
-	return startLayout(t, democluster.Scene(scene))
+	return n.startLayout(t, democluster.Scene(scene))
 }
 
-func startLayout(t *testing.T, layout democluster.Layout) *stage {
+func (n network) startLayout(t *testing.T, layout democluster.Layout) *stage {
 	t.Helper()
-	var addrs []string // no other test gets the port of a broker that is down
+	var addrs []string // also of the brokers that are down
 	for range layout.Brokers {
-		addrs = append(addrs, kafkatest.ReserveAddr(t))
+		addrs = append(addrs, n.freeAddress(t))
 	}
-	layout.Listen = func(node int32) (net.Listener, error) { return net.Listen("tcp", addrs[node-1]) }
+	layout.Listen = func(node int32) (net.Listener, error) { return n.listenOn(addrs[node-1]) }
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
-	return &stage{brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
+	return &stage{network: n, cluster: cluster, brokers: "--kafka-brokers=" + strings.Join(addrs, ",")}
 }
 
 func (s *stage) serve(t *testing.T, flags ...string) {
 	t.Helper()
 	args := []string{"serve", s.brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0", "--shutdown-drain-delay=0s"}
-	b := start(t, append(args, flags...)...)
+	b := s.network.start(t, append(args, flags...)...)
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
 }
@@ -56,19 +57,19 @@ func wordsOf(command string) []string {
 
 func (s *stage) run(t *testing.T, words ...string) outcome {
 	t.Helper()
-	return coordsvc(t, append([]string{words[0], s.brokers}, words[1:]...)...)
+	return s.network.coordsvc(t, append([]string{words[0], s.brokers}, words[1:]...)...)
 }
 
 // ask runs a command through the service.
 func (s *stage) ask(t *testing.T, words ...string) outcome {
 	t.Helper()
-	return call{args: words, env: []string{"COORDSVC_SERVER=" + s.url}}.run(t)
+	return call{network: s.network, args: words, env: []string{"COORDSVC_SERVER=" + s.url}}.run(t)
 }
 
 // call fills resp and returns "". If the call fails, it returns the reason and its cause.
 func (s *stage) call(t *testing.T, path string, resp proto.Message) string {
 	t.Helper()
-	status, body := get(t, s.url+path)
+	status, body := s.network.get(t, s.url+path)
 	if status == http.StatusOK {
 		unmarshal(t, body, resp)
 		return ""
@@ -99,7 +100,7 @@ var (
 // page returns the words on a page of the console.
 func (s *stage) page(t *testing.T, path string) string {
 	t.Helper()
-	_, page := get(t, s.url+"/console/"+path)
+	_, page := s.network.get(t, s.url+"/console/"+path)
 	page = anyTag.ReplaceAllString(inlineTag.ReplaceAllString(copyAs.ReplaceAllString(page, ""), ""), " ")
 	return strings.Join(strings.Fields(html.UnescapeString(page)), " ")
 }

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"io"
+	"net"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// A network connects the commands, the brokers and the servers of a test.
+type network struct {
+	app.Network
+
+	memory *kafkatest.Network // nil for real sockets
+}
+
+// realSockets is the network of the operating system. A test that uses it runs in real time, so it must not depend on a
+// short timeout. It should not be parallel either, because the other parallel tests keep all CPUs busy.
+var realSockets network
+
+// simulate runs a test in simulated time, on a network in memory, so that the load of the machine can't change its
+// result. The test must use IP addresses, because the pool would ask the real resolver for a host name.
+func simulate(t *testing.T, test func(*testing.T, network)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		// The clock stops when the test ends, but work that outlives its call needs time to end.
+		t.Cleanup(func() { time.Sleep(time.Hour) })
+		memory := kafkatest.NewNetwork()
+		test(t, network{app.Network{Dial: memory.DialContext, Listen: memory.Listen}, memory})
+	})
+}
+
+// freeAddress returns an address that refuses connections until the test listens on it. No other server gets its port.
+func (n network) freeAddress(t *testing.T) string {
+	t.Helper()
+	if n.memory == nil {
+		return kafkatest.ReserveAddr(t)
+	}
+	listener, err := n.listenOn("127.0.0.1:0") // the network in memory hands out each port only once
+	require.NoError(t, err)
+	require.NoError(t, listener.Close())
+	return listener.Addr().String()
+}
+
+func (n network) listenOn(address string) (net.Listener, error) {
+	if n.memory == nil {
+		return net.Listen("tcp", address)
+	}
+	return n.memory.Listen("tcp", address)
+}
+
+// listen opens a free port until the end of the test.
+func (n network) listen(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := n.listenOn(n.freeAddress(t))
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	return listener
+}
+
+// coordsvc runs a command to its end.
+func (n network) coordsvc(t *testing.T, args ...string) outcome {
+	t.Helper()
+	return call{network: n, args: args}.run(t)
+}
+
+func (n network) httpClient() *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: n.Dial}}
+}
+
+// get returns the status and the body of a page.
+func (n network) get(t *testing.T, url string) (int, string) {
+	t.Helper()
+	response, err := n.httpClient().Get(url)
+	require.NoError(t, err)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return response.StatusCode, string(text)
+}
