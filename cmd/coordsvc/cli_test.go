@@ -18,8 +18,7 @@ import (
 var update = flag.Bool("update", false, "rewrite the files in testdata")
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "10") // many tests wait for a timeout of the product; -parallel overrides this
-	debug.SetGCPercent(400)             // with a heap this small, the default spends a third of the time on collections
+	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
 	goleak.VerifyTestMain(m)
 }
 

@@ -57,13 +57,15 @@ func TestPlainTokenThroughAProxy(t *testing.T) {
 	require.NotContains(t, got.out, "unencrypted")
 
 	// Without a service, the tokens are those of the token endpoint.
-	oauth := " --timeout=100ms --kafka-brokers=" + kafkatest.ReserveAddr(t) +
-		" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +
-		" --kafka-sasl-oauth-client-secret-file=" + consoletest.File(t, "hunter2")
-	for _, command := range []string{"keys", "clusters"} {
-		require.Contains(t, coordsvc(t, strings.Fields(command+oauth)...).err, route)
-		got = coordsvc(t, strings.Fields(command+oauth+" --allow-plain-token")...)
-		require.Equal(t, exitUnreachable, got.code, got)
-		require.NotContains(t, got.err, "unencrypted")
-	}
+	simulate(t, func(t *testing.T, n network) {
+		oauth := " --timeout=100ms --kafka-brokers=" + n.freeAddress(t) +
+			" --kafka-sasl-mechanism=OAUTHBEARER --kafka-sasl-oauth-client-id=orders --kafka-sasl-oauth-token-endpoint-url=" + server +
+			" --kafka-sasl-oauth-client-secret-file=" + consoletest.File(t, "hunter2")
+		for _, command := range []string{"keys", "clusters"} {
+			require.Contains(t, n.coordsvc(t, strings.Fields(command+oauth)...).err, route)
+			got = n.coordsvc(t, strings.Fields(command+oauth+" --allow-plain-token")...)
+			require.Equal(t, exitUnreachable, got.code, got)
+			require.NotContains(t, got.err, "unencrypted")
+		}
+	})
 }

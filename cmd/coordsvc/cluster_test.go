@@ -23,7 +23,6 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/apicodec"
-	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -70,12 +69,12 @@ func TestLookupJSON(t *testing.T) {
 // What is silent to all three questions is reported as that, not as untried.
 func TestBrokersOfASilentCluster(t *testing.T) {
 	t.Parallel()
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer silent.Close()
-	got := coordsvc(t, "brokers", "--kafka-brokers", silent.Addr().String(), "--timeout", "3s")
-	require.Equal(t, exitUnreachable, got.code, got.err)
-	require.Regexp(t, `down +- .*DEADLINE_EXCEEDED: .*accepts connections but does not respond`, got.out)
+	simulate(t, func(t *testing.T, n network) {
+		silent := n.listen(t)
+		got := n.coordsvc(t, "brokers", "--kafka-brokers", silent.Addr().String(), "--timeout", "3s")
+		require.Equal(t, exitUnreachable, got.code, got.err)
+		require.Regexp(t, `down +- .*DEADLINE_EXCEEDED: .*accepts connections but does not respond`, got.out)
+	})
 }
 
 func TestLookupOfManyKeys(t *testing.T) {
@@ -118,31 +117,34 @@ func TestLookupWithAFailedKey(t *testing.T) {
 
 func TestLookupWithoutACluster(t *testing.T) {
 	t.Parallel()
-	got := coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "orders")
-	require.Equal(t, exitUnreachable, got.code)
-	require.Empty(t, got.out)
-	require.Contains(t, got.err, "127.0.0.1:1")
-	require.Equal(t, 1, strings.Count(got.err, "\n"), "one plain sentence")
+	simulate(t, func(t *testing.T, n network) {
+		got := n.coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "orders")
+		require.Equal(t, exitUnreachable, got.code)
+		require.Empty(t, got.out)
+		require.Contains(t, got.err, "127.0.0.1:1")
+		require.Equal(t, 1, strings.Count(got.err, "\n"), "one plain sentence")
 
-	got = coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "-o", "json", "orders", "payments")
-	require.Equal(t, exitUnreachable, got.code)
-	var response coordsvcv1.FindCoordinatorsResponse
-	require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "what programs read is healthy in any case")
-	require.Len(t, response.GetResults(), 2)
-	require.EqualValues(t, 2, response.GetFailed())
-	require.Equal(t, "BROKER_UNREACHABLE", response.GetResults()[1].GetError().GetReason())
+		got = n.coordsvc(t, "lookup", "--kafka-brokers=127.0.0.1:1", "--timeout=1s", "-o", "json", "orders", "payments")
+		require.Equal(t, exitUnreachable, got.code)
+		var response coordsvcv1.FindCoordinatorsResponse
+		require.NoError(t, protojson.Unmarshal([]byte(got.out), &response), "what programs read is healthy in any case")
+		require.Len(t, response.GetResults(), 2)
+		require.EqualValues(t, 2, response.GetFailed())
+		require.Equal(t, "BROKER_UNREACHABLE", response.GetResults()[1].GetError().GetReason())
+	})
 }
 
 func TestLookupOfSomethingElse(t *testing.T) {
 	t.Parallel()
-	web := http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Second}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	go func() { _ = web.Serve(listener) }()
-	t.Cleanup(func() { web.Close() })
-	got := coordsvc(t, "lookup", "--kafka-brokers", listener.Addr().String(), "--timeout=2s", "orders")
-	require.Equal(t, exitUnreachable, got.code)
-	require.Contains(t, got.err, listener.Addr().String())
+	simulate(t, func(t *testing.T, n network) {
+		web := http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Second}
+		listener := n.listen(t)
+		go func() { _ = web.Serve(listener) }()
+		t.Cleanup(func() { web.Close() })
+		got := n.coordsvc(t, "lookup", "--kafka-brokers", listener.Addr().String(), "--timeout=2s", "orders")
+		require.Equal(t, exitUnreachable, got.code)
+		require.Contains(t, got.err, listener.Addr().String())
+	})
 }
 
 // The port of a KRaft controller answers ApiVersions, and offers no lookup.
@@ -156,17 +158,19 @@ func TestLookupOfAController(t *testing.T) {
 }
 
 func TestLookupIsInterruptedAtOnce(t *testing.T) {
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { cancel() }) // and no answer
-	var out, stderr bytes.Buffer
-	began := time.Now()
-	code := run(ctx, []string{"coordsvc", "lookup", "--kafka-brokers", kafkatest.Addrs(stub)[0], "--timeout=30s", "k"}, streams{strings.NewReader(""), &out, &stderr}, nil, app.Network{})
-	require.Equal(t, exitInterrupted, code)
-	require.Less(t, time.Since(began), 5*time.Second)
-	require.Empty(t, out.String())
-	require.Empty(t, stderr.String())
+	simulate(t, func(t *testing.T, n network) {
+		stub := n.stub(t, kafkatest.StubConfig{})
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		stub.On(kafkawire.APIKeyFindCoordinator, func(*kafkatest.Request) { cancel() }) // and no answer
+		var out, stderr bytes.Buffer
+		began := time.Now()
+		code := run(ctx, []string{"coordsvc", "lookup", "--kafka-brokers", kafkatest.Addrs(stub)[0], "--timeout=30s", "k"}, streams{strings.NewReader(""), &out, &stderr}, nil, n.Network)
+		require.Equal(t, exitInterrupted, code)
+		require.Less(t, time.Since(began), 5*time.Second)
+		require.Empty(t, out.String())
+		require.Empty(t, stderr.String())
+	})
 }
 
 // background runs a command until the test stops it.
@@ -451,43 +455,48 @@ func TestCertificatesAreSeen(t *testing.T) {
 
 // What serve shows of itself on the admin port; spans that cannot be delivered do not hold up its end.
 func TestServeIsSeen(t *testing.T) {
-	brokers := strings.Join(kafkatest.Fake(t, 3).ListenAddrs(), ",")
-	b := realSockets.start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
-		"--shutdown-drain-delay=0s", "--log-format=json", "--tracing-endpoint=http://127.0.0.1:1", "--tracing-sample-ratio=1", "--admin-pprof")
-	rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
-	admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
-	require.Eventually(t, func() bool {
-		status, _ := realSockets.get(t, "http://"+rest+"/v1/coordinators/GROUP/orders")
-		return status == http.StatusOK
-	}, 10*time.Second, 10*time.Millisecond)
+	simulate(t, func(t *testing.T, n network) {
+		brokers := n.fakeBrokers(t)
+		collector := "http://" + kafkatest.ReserveAddr(t) // the exporter of spans always uses real sockets
+		b := n.start(t, "serve", "--kafka-brokers", brokers, "--grpc-address=127.0.0.1:0", "--http-address=127.0.0.1:0", "--admin-address=127.0.0.1:0",
+			"--shutdown-drain-delay=0s", "--log-format=json", "--tracing-endpoint="+collector, "--tracing-sample-ratio=1", "--admin-pprof")
+		rest := b.waitFor(t, `"protocol":"REST","address":"([^"]+)"`)[1]
+		admin := b.waitFor(t, `"protocol":"admin","address":"([^"]+)"`)[1]
+		require.Eventually(t, func() bool {
+			status, _ := n.get(t, "http://"+rest+"/v1/coordinators/GROUP/orders")
+			return status == http.StatusOK
+		}, 10*time.Second, 10*time.Millisecond)
 
-	_, metrics := realSockets.get(t, "http://"+admin+"/metrics")
-	require.Regexp(t, `coordsvc_keys_total\{key_type="GROUP",outcome="FOUND"\} [1-9]`, metrics)
-	require.Contains(t, metrics, `coordsvc_ready 1`)
-	require.Contains(t, metrics, `coordsvc_build_info{commit="`)
-	_, settings := realSockets.get(t, "http://"+admin+"/configz")
-	require.Contains(t, settings, `"setting": "tracing.endpoint"`)
-	require.Contains(t, settings, `"value": "http://127.0.0.1:1"`)
-	status, _ := realSockets.get(t, "http://"+admin+"/debug/pprof/heap")
-	require.Equal(t, http.StatusOK, status)
-	b.waitFor(t, `"trace_id":"`)
+		_, metrics := n.get(t, "http://"+admin+"/metrics")
+		require.Regexp(t, `coordsvc_keys_total\{key_type="GROUP",outcome="FOUND"\} [1-9]`, metrics)
+		require.Contains(t, metrics, `coordsvc_ready 1`)
+		require.Contains(t, metrics, `coordsvc_build_info{commit="`)
+		_, settings := n.get(t, "http://"+admin+"/configz")
+		require.Contains(t, settings, `"setting": "tracing.endpoint"`)
+		require.Contains(t, settings, `"value": "`+collector+`"`)
+		status, _ := n.get(t, "http://"+admin+"/debug/pprof/heap")
+		require.Equal(t, http.StatusOK, status)
+		b.waitFor(t, `"trace_id":"`)
 
-	began := time.Now()
-	require.Equal(t, exitOK, b.end(t), b.err.String())
-	require.Less(t, time.Since(began), 8*time.Second)
+		began := time.Now()
+		require.Equal(t, exitOK, b.end(t), b.err.String())
+		require.Less(t, time.Since(began), 8*time.Second)
+	})
 }
 
 // The broker works for other clients, so "down" would be a false alarm.
 func TestBrokerThatRefusesTheLoginIsNotCalledDown(t *testing.T) {
 	t.Parallel()
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ops": "hunter2"}})
-	password := filepath.Join(t.TempDir(), "password")
-	require.NoError(t, os.WriteFile(password, []byte("wrong"), 0o600))
-	for _, command := range []string{"brokers", "clusters"} {
-		got := coordsvc(t, command, "--kafka-brokers", stub.Addr(),
-			"--kafka-sasl-mechanism", "PLAIN", "--kafka-sasl-username", "ops", "--kafka-sasl-password-file", password)
-		require.Equal(t, exitUnreachable, got.code, got.err)
-		require.Regexp(t, ` unusable .*SASL_AUTHENTICATION_FAILED`, got.out)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		stub := n.stub(t, kafkatest.StubConfig{})
+		stub.RequireSASL(&kafkatest.SASL{Users: map[string]string{"ops": "hunter2"}})
+		password := filepath.Join(t.TempDir(), "password")
+		require.NoError(t, os.WriteFile(password, []byte("wrong"), 0o600))
+		for _, command := range []string{"brokers", "clusters"} {
+			got := n.coordsvc(t, command, "--kafka-brokers", stub.Addr(),
+				"--kafka-sasl-mechanism", "PLAIN", "--kafka-sasl-username", "ops", "--kafka-sasl-password-file", password)
+			require.Equal(t, exitUnreachable, got.code, got.err)
+			require.Regexp(t, ` unusable .*SASL_AUTHENTICATION_FAILED`, got.out)
+		}
+	})
 }

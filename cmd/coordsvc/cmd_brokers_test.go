@@ -1,7 +1,7 @@
 package main
 
 import (
-	"net"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,81 +18,87 @@ import (
 // A broker that lets clients in and then says nothing does not hide the others.
 func TestBrokersOfWhichOneIsStuck(t *testing.T) {
 	t.Parallel()
-	stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{})
-	var asked atomic.Int32
-	stubs[0].On(kafkawire.APIKeyMetadata, func(*kafkatest.Request) { asked.Add(1) })
-	addrs := strings.Join(kafkatest.Addrs(stubs...), ",")
-	for asked.Load() == 0 {
-		got := coordsvc(t, "brokers", "--kafka-brokers", addrs, "--timeout", "4s")
-		require.NotEqual(t, exitUnreachable, got.code, got.err)
-		require.Regexp(t, `(?m)^1 .*\n2 +\S+ +up .*\n3 +\S+ +up .*\n\z`, got.out)
-		if asked.Load() > 0 {
-			require.Regexp(t, `(?m)^1 .* DEADLINE_EXCEEDED: .*Metadata v\d+: no answer within [12]s`, got.out)
+	simulate(t, func(t *testing.T, n network) {
+		stubs := n.stubs(t, 3)
+		var asked atomic.Int32
+		stubs[0].On(kafkawire.APIKeyMetadata, func(*kafkatest.Request) { asked.Add(1) })
+		addrs := strings.Join(kafkatest.Addrs(stubs...), ",")
+		for asked.Load() == 0 {
+			got := n.coordsvc(t, "brokers", "--kafka-brokers", addrs, "--timeout", "4s")
+			require.NotEqual(t, exitUnreachable, got.code, got.err)
+			require.Regexp(t, `(?m)^1 .*\n2 +\S+ +up .*\n3 +\S+ +up .*\n\z`, got.out)
+			if asked.Load() > 0 {
+				require.Regexp(t, `(?m)^1 .* DEADLINE_EXCEEDED: .*Metadata v\d+: no answer within [12]s`, got.out)
+			}
 		}
-	}
+	})
 }
 
 // Such a listener answers ApiVersions to anybody, which does not make it up.
 func TestBrokersWhereSASLIsWanted(t *testing.T) {
 	t.Parallel()
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{})
-	stub.RequireSASL(&kafkatest.SASL{})
-	for range 20 {
-		got := coordsvc(t, "brokers", "--kafka-brokers", stub.Addr())
-		require.Equal(t, exitUnreachable, got.code, got.out)
-		require.Regexp(t, `(?m)^- +\S+ +down .*the listener probably requires SASL`, got.out)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		stub := n.stub(t, kafkatest.StubConfig{})
+		stub.RequireSASL(&kafkatest.SASL{})
+		for range 20 {
+			got := n.coordsvc(t, "brokers", "--kafka-brokers", stub.Addr())
+			require.Equal(t, exitUnreachable, got.code, got.out)
+			require.Regexp(t, `(?m)^- +\S+ +down .*the listener probably requires SASL`, got.out)
+		}
+	})
 }
 
 func TestBrokers(t *testing.T) {
-	stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{})
-	stubs[1].SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
-	seed := kafkatest.Addrs(stubs[0])[0]
-	for key, highest := range map[kafkawire.APIKey]kafkawire.Version{1: 18, 2: 11, 3: 13, 11: 9, 16: 5, 19: 7, 24: 5, 27: 2, 35: 5} { // as Kafka 4.4
-		stubs[0].SetAPI(key, kafkawire.VersionRange{Max: highest})
-	}
-
-	got := coordsvc(t, "brokers", "--kafka-brokers", seed, "-o", "json")
-	require.Equal(t, exitOK, got.code, got.err)
-	var list coordsvcv1.ListBrokersResponse
-	require.NoError(t, protojson.Unmarshal([]byte(got.out), &list))
-	require.Len(t, list.GetBrokers(), 3)
-	require.Equal(t, "4.4 or later", list.GetBrokers()[0].GetRelease())
-	require.Empty(t, list.GetBrokers()[1].GetRelease(), "no release offers the APIs of a stub")
-	for i, b := range list.GetBrokers() {
-		want := int32(6)
-		if i == 1 {
-			want = 3
+	simulate(t, func(t *testing.T, n network) {
+		stubs := n.stubs(t, 3)
+		stubs[1].SetAPI(kafkawire.APIKeyFindCoordinator, kafkawire.VersionRange{Min: 0, Max: 3})
+		seed := kafkatest.Addrs(stubs[0])[0]
+		for key, highest := range map[kafkawire.APIKey]kafkawire.Version{1: 18, 2: 11, 3: 13, 11: 9, 16: 5, 19: 7, 24: 5, 27: 2, 35: 5} { // as Kafka 4.4
+			stubs[0].SetAPI(key, kafkawire.VersionRange{Max: highest})
 		}
-		require.EqualValues(t, i+1, b.GetNodeId())
-		require.Equal(t, coordsvcv1.BrokerState_BROKER_STATE_UP, b.GetState())
-		require.Equal(t, want, b.GetFindCoordinatorVersion())
-		require.Equal(t, want, b.GetFindCoordinatorRange().GetMax())
-		require.NotNil(t, b.GetApiVersionsRange())
-		require.WithinDuration(t, time.Now(), b.GetStateSince().AsTime(), time.Minute)
-	}
 
-	// Whichever address is tried first, all are, and nothing waits for the time to end.
-	_, port, err := net.SplitHostPort(seed)
-	require.NoError(t, err)
-	given := strings.Join([]string{seed, "localhost:" + port, "127.0.0.1:1"}, ",")
-	for range 5 {
-		began := time.Now()
-		got = coordsvc(t, "brokers", "--kafka-brokers", given, "--timeout", "10s")
-		require.Equal(t, exitFailed, got.code, got.err)
-		require.Less(t, time.Since(began), 9*time.Second)
-		require.Regexp(t, `(?m)^- +127\.0\.0\.1:1 +down .*refused.*\n- +localhost:\d+ +up .*\n1 .*\n2 .*\n3 .*\n\z`, got.out)
-	}
+		got := n.coordsvc(t, "brokers", "--kafka-brokers", seed, "-o", "json")
+		require.Equal(t, exitOK, got.code, got.err)
+		var list coordsvcv1.ListBrokersResponse
+		require.NoError(t, protojson.Unmarshal([]byte(got.out), &list))
+		require.Len(t, list.GetBrokers(), 3)
+		require.Equal(t, "4.4 or later", list.GetBrokers()[0].GetRelease())
+		require.Empty(t, list.GetBrokers()[1].GetRelease(), "no release offers the APIs of a stub")
+		for i, b := range list.GetBrokers() {
+			want := int32(6)
+			if i == 1 {
+				want = 3
+			}
+			require.EqualValues(t, i+1, b.GetNodeId())
+			require.Equal(t, coordsvcv1.BrokerState_BROKER_STATE_UP, b.GetState())
+			require.Equal(t, want, b.GetFindCoordinatorVersion())
+			require.Equal(t, want, b.GetFindCoordinatorRange().GetMax())
+			require.NotNil(t, b.GetApiVersionsRange())
+			require.WithinDuration(t, time.Now(), b.GetStateSince().AsTime(), time.Minute)
+		}
 
-	stubs[2].Down()
-	got = coordsvc(t, "brokers", "--kafka-brokers", seed)
-	require.Equal(t, exitFailed, got.code, "one is down")
-	require.Regexp(t, `1 +\S+ +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
-	require.Regexp(t, `2 +\S+ +up +v3 of 0-3`, got.out)
-	require.Regexp(t, `3 +\S+ +down +- +- +- +- +0 +BROKER_UNREACHABLE: .*refused`, got.out)
+		// Whichever address is tried first, all are, and nothing waits for the time to end.
+		alias := n.stub(t, kafkatest.StubConfig{Node: 1}) // a second address of broker 1
+		alias.SetBrokers(stubs[0].Broker(), stubs[1].Broker(), stubs[2].Broker())
+		given := strings.Join([]string{seed, alias.Addr(), "127.0.0.1:1"}, ",")
+		for range 5 {
+			began := time.Now()
+			got = n.coordsvc(t, "brokers", "--kafka-brokers", given, "--timeout", "10s")
+			require.Equal(t, exitFailed, got.code, got.err)
+			require.Less(t, time.Since(began), 9*time.Second)
+			require.Regexp(t, `(?m)^- +127\.0\.0\.1:1 +down .*refused.*\n- +`+regexp.QuoteMeta(alias.Addr())+` +up .*\n1 .*\n2 .*\n3 .*\n\z`, got.out)
+		}
 
-	stubs[0].Down()
-	got = coordsvc(t, "brokers", "--kafka-brokers", seed, "--timeout", "1s")
-	require.Equal(t, exitUnreachable, got.code, "none is up")
-	require.Contains(t, got.out, "refused")
+		stubs[2].Down()
+		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed)
+		require.Equal(t, exitFailed, got.code, "one is down")
+		require.Regexp(t, `1 +\S+ +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
+		require.Regexp(t, `2 +\S+ +up +v3 of 0-3`, got.out)
+		require.Regexp(t, `3 +\S+ +down +- +- +- +- +0 +BROKER_UNREACHABLE: .*refused`, got.out)
+
+		stubs[0].Down()
+		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed, "--timeout", "1s")
+		require.Equal(t, exitUnreachable, got.code, "none is up")
+		require.Contains(t, got.out, "refused")
+	})
 }

@@ -66,37 +66,39 @@ func TestKeysSendsItsFilters(t *testing.T) {
 
 func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 	t.Parallel()
-	const (
-		gap      = `"gaps":[{"fact":"members","cause":"denied","command":"kafka-acls.sh --add"}]`
-		problems = `"problems":[{"message":"Two share one.","advice":"Fix it."}]`
-		up       = `{"nodeId":1,"host":"a","port":1,"reachable":true,"state":"BROKER_STATE_UP"}`
-		group    = `{"results":[{"key":"k","explanation":{"finding":"SERVING","message":"Served.",` + gap + `,"description":{"exists":true,"summary":"Stable, 3 members",` +
-			`"memberCount":3,"members":[{"clientId":"c\u001b","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}}}],"warning":"mixed"}`
-	)
-	for _, c := range []struct {
-		command, body string
-		code          int
-		want          string
-	}{
-		{"explain k", group, 0, `(?s)^Served.\n\nState: Stable, 3 members\n.*"c\\x1b" +10.0.3.7.*and 2 more.*members: denied\n\n    kafka-acls.sh --add\nwarning: mixed\n$`},
-		{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
-		{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
-		{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},
-		{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `could not check members: denied`},
-		{"brokers", `{"brokers":[` + up + `,{"nodeId":2,"state":"BROKER_STATE_DOWN"}]}`, 1, `\n2 +- +down`},
-		{"clusters", `{"clusters":[{"name":"eu","reachable":true,` + problems + `}]}`, 1, `problem: eu: Two share one.`},
-		{"keys -o json", `{"incomplete":true}`, 1, `"incomplete":true(?s:.*)the list is incomplete\n$`},
-		{"keys", `{}`, 0, `TYPE\nFound no group.\n$`},
-		{"keys -t transaction -b 2", `{}`, 0, `Found no transactional id that matches.\n$`},
-		{"keys -o name", `{}`, 0, `^$`},
-		{"keys -o json", `{"keys":[{"key":"\u202e\u009b\udb40\udc01ö"}]}`, 0, `"key":"\\u202e\\u009b\\udb40\\udc01ö"`},
-		{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
-		{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
-	} {
-		got := coordsvc(t, append(wordsOf(c.command), "--server", realSockets.responding(t, http.StatusOK, c.body))...)
-		require.Equal(t, c.code, got.code, "%s: %v", c.command, got)
-		require.Regexp(t, c.want, got.out+got.err)
-	}
+	simulate(t, func(t *testing.T, n network) {
+		const (
+			gap      = `"gaps":[{"fact":"members","cause":"denied","command":"kafka-acls.sh --add"}]`
+			problems = `"problems":[{"message":"Two share one.","advice":"Fix it."}]`
+			up       = `{"nodeId":1,"host":"a","port":1,"reachable":true,"state":"BROKER_STATE_UP"}`
+			group    = `{"results":[{"key":"k","explanation":{"finding":"SERVING","message":"Served.",` + gap + `,"description":{"exists":true,"summary":"Stable, 3 members",` +
+				`"memberCount":3,"members":[{"clientId":"c\u001b","host":"10.0.3.7"}],"openSince":"2026-01-02T12:00:00Z"}}}],"warning":"mixed"}`
+		)
+		for _, c := range []struct {
+			command, body string
+			code          int
+			want          string
+		}{
+			{"explain k", group, 0, `(?s)^Served.\n\nState: Stable, 3 members\n.*"c\\x1b" +10.0.3.7.*and 2 more.*members: denied\n\n    kafka-acls.sh --add\nwarning: mixed\n$`},
+			{"lookup k -o json", group, 0, `"failed":0,"warning":"mixed"}\nwarning: mixed\n$`},
+			{"watch k --wait=1500ms", `{"results":[{"key":"k","coordinator":{}}],"warning":"mixed"}`, 0, `\)\nwarning: mixed\n$`},
+			{"brokers", `{"brokers":[` + up + `],` + problems + `}`, 1, `problem: Two share one. Fix it.`},
+			{"brokers", `{"brokers":[` + up + `],` + gap + `}`, 1, `could not check members: denied`},
+			{"brokers", `{"brokers":[` + up + `,{"nodeId":2,"state":"BROKER_STATE_DOWN"}]}`, 1, `\n2 +- +down`},
+			{"clusters", `{"clusters":[{"name":"eu","reachable":true,` + problems + `}]}`, 1, `problem: eu: Two share one.`},
+			{"keys -o json", `{"incomplete":true}`, 1, `"incomplete":true(?s:.*)the list is incomplete\n$`},
+			{"keys", `{}`, 0, `TYPE\nFound no group.\n$`},
+			{"keys -t transaction -b 2", `{}`, 0, `Found no transactional id that matches.\n$`},
+			{"keys -o name", `{}`, 0, `^$`},
+			{"keys -o json", `{"keys":[{"key":"\u202e\u009b\udb40\udc01ö"}]}`, 0, `"key":"\\u202e\\u009b\\udb40\\udc01ö"`},
+			{"keys -o name", `{"keys":[{"key":"a\nb"},{"key":"c "}]}`, 1, `^c \ncoordsvc: the list omits 1 key`},
+			{"partitions", `{"incomplete":true,"partitions":[{"leader":1,"keysNotCounted":true},{"leader":1,"keys":15,"keysNotCounted":true}]}`, 1, `( +-){5}\n.* 15\+ `},
+		} {
+			got := n.coordsvc(t, append(wordsOf(c.command), "--server", n.responding(t, http.StatusOK, c.body))...)
+			require.Equal(t, c.code, got.code, "%s: %v", c.command, got)
+			require.Regexp(t, c.want, got.out+got.err)
+		}
+	})
 }
 
 func TestWatchIgnoresKeysThatWereNotChecked(t *testing.T) {

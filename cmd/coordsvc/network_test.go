@@ -4,14 +4,17 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // A network connects the commands, the brokers and the servers of a test.
@@ -63,6 +66,37 @@ func (n network) listen(t *testing.T) net.Listener {
 	require.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
 	return listener
+}
+
+// stub starts a scripted broker.
+func (n network) stub(t *testing.T, config kafkatest.StubConfig) *kafkatest.Stub {
+	t.Helper()
+	config.Network = n.memory
+	config.Addr = n.freeAddress(t)
+	return kafkatest.NewStub(t, config)
+}
+
+// stubs starts a cluster of scripted brokers, whose node ids begin at 1.
+func (n network) stubs(t *testing.T, count int32) []*kafkatest.Stub {
+	t.Helper()
+	var stubs []*kafkatest.Stub
+	var brokers []kafkawire.MetadataBroker
+	for i := range count {
+		stub := n.stub(t, kafkatest.StubConfig{Node: i + 1})
+		stubs = append(stubs, stub)
+		brokers = append(brokers, stub.Broker())
+	}
+	for _, stub := range stubs {
+		stub.SetBrokers(brokers...)
+	}
+	return stubs
+}
+
+// fakeBrokers starts franz-go's fake cluster with three brokers, and returns their addresses, separated by commas.
+func (n network) fakeBrokers(t *testing.T) string {
+	t.Helper()
+	listen := kfake.ListenFn(func(_, address string) (net.Listener, error) { return n.listenOn(address) })
+	return strings.Join(kafkatest.Fake(t, 3, listen).ListenAddrs(), ",")
 }
 
 // coordsvc runs a command to its end.

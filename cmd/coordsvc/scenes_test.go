@@ -231,7 +231,7 @@ func TestScenes(t *testing.T) {
 	}
 }
 
-// The other scenes never reach the operating system's network. No timeout decides the answers of this scene.
+// TestScenes never reaches the network of the operating system. This scene waits for no timeout, so it can run in real time.
 func TestSceneOnRealSockets(t *testing.T) {
 	realSockets.playScene(t, "redpanda")
 }

@@ -14,34 +14,36 @@ import (
 // The broker gives up the connection of a request that waits for ZooKeeper, as it does after ten minutes.
 func TestWaitEndsIfItLosesARequestForZooKeeper(t *testing.T) {
 	t.Parallel()
-	stub := kafkatest.NewStub(t, kafkatest.StubConfig{Release: "2.7.2"})
-	for _, key := range []kafkawire.APIKey{kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyListGroups} {
-		stub.SetAPI(key, kafkawire.Supported(key))
-	}
-	stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
-		resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
-		only := []int32{stub.Broker().NodeID}
-		resp.Topics = []kafkawire.MetadataTopic{{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: only[0], Replicas: only, ISR: only}}}}
-		r.Reply(resp)
-	})
-	stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
-		r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
-	})
-	stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(new(kafkawire.ListGroupsResponse)) })
-	var held atomic.Int32
-	stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
-		if r.DefaultAnswer() != nil { // the settings of a broker
-			kafkatest.Default(r)
-			return
+	simulate(t, func(t *testing.T, n network) {
+		stub := n.stub(t, kafkatest.StubConfig{Release: "2.7.2"})
+		for _, key := range []kafkawire.APIKey{kafkawire.APIKeyDescribeACLs, kafkawire.APIKeyDescribeConfigs, kafkawire.APIKeyListGroups} {
+			stub.SetAPI(key, kafkawire.Supported(key))
 		}
-		held.Add(1)
-		kafkatest.After(time.Second, kafkatest.Hangup)(r)
-	})
+		stub.On(kafkawire.APIKeyMetadata, func(r *kafkatest.Request) {
+			resp := r.DefaultAnswer().(*kafkawire.MetadataResponse)
+			only := []int32{stub.Broker().NodeID}
+			resp.Topics = []kafkawire.MetadataTopic{{Name: "__consumer_offsets", Partitions: []kafkawire.MetadataPartition{{Leader: only[0], Replicas: only, ISR: only}}}}
+			r.Reply(resp)
+		})
+		stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
+			r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
+		})
+		stub.On(kafkawire.APIKeyListGroups, func(r *kafkatest.Request) { r.Reply(new(kafkawire.ListGroupsResponse)) })
+		var held atomic.Int32
+		stub.On(kafkawire.APIKeyDescribeConfigs, func(r *kafkatest.Request) {
+			if r.DefaultAnswer() != nil { // the settings of a broker
+				kafkatest.Default(r)
+				return
+			}
+			held.Add(1)
+			kafkatest.After(time.Second, kafkatest.Hangup)(r)
+		})
 
-	got := coordsvc(t, "is-whole", "--wait=20s", "--stable-for=0s", "--kafka-brokers="+stub.Addr())
-	require.Equal(t, exitFailed, got.code, got)
-	require.Contains(t, got.out, "ZooKeeper is probably down")
-	require.Contains(t, got.out, "Then run this command again.")
-	require.Contains(t, got.err, "don't repeat this command while ZooKeeper is down")
-	require.EqualValues(t, 1, held.Load())
+		got := n.coordsvc(t, "is-whole", "--wait=20s", "--stable-for=0s", "--kafka-brokers="+stub.Addr())
+		require.Equal(t, exitFailed, got.code, got)
+		require.Contains(t, got.out, "ZooKeeper is probably down")
+		require.Contains(t, got.out, "Then run this command again.")
+		require.Contains(t, got.err, "don't repeat this command while ZooKeeper is down")
+		require.EqualValues(t, 1, held.Load())
+	})
 }
