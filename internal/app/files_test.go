@@ -27,26 +27,33 @@ func writeIn(t *testing.T, dir, name, content string) string {
 // if that takes more than a second of CPU time, which depends little on the load of the machine.
 func readFiles(t *testing.T, settings string) error {
 	t.Helper()
-	return readFilesWithin(t, time.Second, settings)
+	took, err := timeReading(t, settings)
+	require.Less(t, took, slowdown*time.Second)
+	return err
 }
 
-func readFilesWithin(t *testing.T, limit time.Duration, settings string) error {
+// timeReading is like readFiles, but returns the CPU time instead of limiting it.
+func timeReading(t *testing.T, settings string) (time.Duration, error) {
 	t.Helper()
-	cpu := func() time.Duration {
-		var usage syscall.Rusage
-		require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
-		return time.Duration(usage.Utime.Nano())
-	}
-	start := cpu()
-	loaded, err := config.Load(config.Sources{File: writeIn(t, t.TempDir(), "coordsvc.yaml", settings), Require: []string{"kafka.brokers"}})
+	file := writeIn(t, t.TempDir(), "coordsvc.yaml", settings)
+	start := cpuTime(t)
+	loaded, err := config.Load(config.Sources{File: file, Require: []string{"kafka.brokers"}})
 	if err == nil {
 		var built *Service
 		if built, err = buildService(loaded, Build{}, Network{}, slog.New(slog.DiscardHandler)); err == nil {
 			built.Close()
 		}
 	}
-	require.Less(t, cpu()-start, slowdown*limit)
-	return err
+	return cpuTime(t) - start, err
+}
+
+// cpuTime returns the CPU time of this process. The kernel only estimates the shares of user and system time, but their
+// sum is exact.
+func cpuTime(t *testing.T) time.Duration {
+	t.Helper()
+	var usage syscall.Rusage
+	require.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func hugeFile(t *testing.T) string {
@@ -158,38 +165,74 @@ func TestReferencesHaveLimits(t *testing.T) {
 	require.ErrorContains(t, readClientFile(t, "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=ssl\nssl.ca.location="+dir), "/00000008.0: is larger than 8 MiB together")
 }
 
-// Each file is almost as large as its limit allows. A reader with quadratic time would take minutes.
+// requireLinearTime compares the CPU time for the file settings(n) with the time for as much text in 32 small files. A
+// linear reader needs about the same time for both, however fast or busy the machine is, while a quadratic reader needs
+// up to 32 times as long for the large file. requireLinearTime returns the error from reading the large file.
+func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
+	t.Helper()
+	const (
+		pieces    = 32
+		tolerance = 5 // CPU caches and sorting favor small files
+		attempts  = 3 // other programs can disturb one measurement, but they can't make a quadratic reader fast
+	)
+	var large, small time.Duration
+	for range attempts {
+		var err error
+		large, err = timeReading(t, settings(n))
+		piece := settings(n / pieces)
+		small = 0
+		for range pieces {
+			took, _ := timeReading(t, piece)
+			small += took
+		}
+		if large <= tolerance*small {
+			return err
+		}
+	}
+	require.FailNow(t, "the reader is not linear", "one file took %s, but %d small files with as much text took %s", large, pieces, small)
+	return nil
+}
+
+// With n repetitions, each file is almost as large as its limit allows. A reader with quadratic time would take minutes.
 func TestReadersTakeLinearTime(t *testing.T) {
-	const login = plainClient + plainModule + "username=a password=b "
-	for name, text := range map[string]string{
-		"continued lines":       login + ";\nother=" + strings.Repeat("a\\\n", 330_000),
-		"continued backslashes": login + ";\nother=" + strings.Repeat("\\\\\\\n", 250_000),
-		"keys and brokers":      numbered("k%d=\n", 60_000) + "bootstrap.servers=" + strings.Repeat(":,", 200_000),
-		"brokers":               "bootstrap.servers=" + numbered("h%d:1,", 20_000),
-		"keys of TLS":           "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SSL\n" + numbered("ssl.k%d=a\n", 70_000),
-		"options":               login + numbered("o%d=a ", 100_000) + ";",
-		"comments":              login + strings.Repeat("/**/ ", 200_000) + ";",
-		"open references":       withProviders + login + "a=" + strings.Repeat("${a:", 250_000) + ";",
-		"PEM blocks":            "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SSL\nssl.ca.pem=" + numbered("-BEGIN A%[1]d-AAAA-END A%[1]d-", 30_000),
+	const (
+		login   = plainClient + plainModule + "username=a password=b "
+		withTLS = "bootstrap.servers=127.0.0.1:1\nsecurity.protocol=SSL\n"
+	)
+	type file struct {
+		n    int
+		text func(n int) string
+	}
+	for name, f := range map[string]file{
+		"continued lines":       {330_000, func(n int) string { return login + ";\nother=" + strings.Repeat("a\\\n", n) }},
+		"continued backslashes": {250_000, func(n int) string { return login + ";\nother=" + strings.Repeat("\\\\\\\n", n) }},
+		"keys and brokers":      {60_000, func(n int) string { return numbered("k%d=\n", n) + "bootstrap.servers=" + strings.Repeat(":,", n*10/3) }},
+		"brokers":               {20_000, func(n int) string { return "bootstrap.servers=" + numbered("h%d:1,", n) }},
+		"keys of TLS":           {70_000, func(n int) string { return withTLS + numbered("ssl.k%d=a\n", n) }},
+		"options":               {100_000, func(n int) string { return login + numbered("o%d=a ", n) + ";" }},
+		"comments":              {200_000, func(n int) string { return login + strings.Repeat("/**/ ", n) + ";" }},
+		"open references":       {250_000, func(n int) string { return withProviders + login + "a=" + strings.Repeat("${a:", n) + ";" }},
+		"PEM blocks":            {30_000, func(n int) string { return withTLS + "ssl.ca.pem=" + numbered("-BEGIN A%[1]d-AAAA-END A%[1]d-", n) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if err := readFilesWithin(t, 3*time.Second, withClientFile(t, text)); err != nil {
+			settings := func(n int) string { return withClientFile(t, f.text(n)) }
+			if err := requireLinearTime(t, f.n, settings); err != nil {
 				require.NotContains(t, err.Error(), "the limit for a settings file")
 				require.Less(t, len(err.Error()), 2000)
 			}
 		})
 	}
-	for name, text := range map[string]string{
-		"nested lists":  strings.Repeat("- ", 32_000),
-		"nested keys":   strings.Repeat("? ", 32_000),
-		"unknown keys":  numbered("k%d:\n", 8000),
-		"repeated keys": strings.Repeat("a:\n", 21_000),
-		"list entries":  "kafka:\n brokers:\n" + strings.Repeat(" -\n", 21_000),
-		"documents":     strings.Repeat("---\n", 16_000),
-		"tags":          "a: " + strings.Repeat("!a ", 21_000),
-		"anchors":       "a: " + strings.Repeat("&a ", 21_000),
-		"lines":         "a: b\n" + strings.Repeat(" c\n", 21_000),
+	for name, f := range map[string]file{
+		"nested lists":  {32_000, func(n int) string { return strings.Repeat("- ", n) }},
+		"nested keys":   {32_000, func(n int) string { return strings.Repeat("? ", n) }},
+		"unknown keys":  {8000, func(n int) string { return numbered("k%d:\n", n) }},
+		"repeated keys": {21_000, func(n int) string { return strings.Repeat("a:\n", n) }},
+		"list entries":  {21_000, func(n int) string { return "kafka:\n brokers:\n" + strings.Repeat(" -\n", n) }},
+		"documents":     {16_000, func(n int) string { return strings.Repeat("---\n", n) }},
+		"tags":          {21_000, func(n int) string { return "a: " + strings.Repeat("!a ", n) }},
+		"anchors":       {21_000, func(n int) string { return "a: " + strings.Repeat("&a ", n) }},
+		"lines":         {21_000, func(n int) string { return "a: b\n" + strings.Repeat(" c\n", n) }},
 	} {
-		t.Run("YAML with "+name, func(t *testing.T) { require.Error(t, readFiles(t, text)) })
+		t.Run("YAML with "+name, func(t *testing.T) { require.Error(t, requireLinearTime(t, f.n, f.text)) })
 	}
 }
