@@ -1,0 +1,41 @@
+package inspect
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// On a slow link, a few seconds without a response don't show that a broker has failed.
+func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
+	const silence = 2 * time.Second
+	for name, c := range map[string]struct {
+		pace pace
+		want partitions.BrokerState
+	}{
+		"a fast link":                {pace{}, partitions.BrokerSilent},
+		"a slightly slow link":       {pace{dial: 900 * time.Millisecond, ask: 600 * time.Millisecond, request: 300 * time.Millisecond}, partitions.BrokerSilent},
+		"slow dials":                 {pace{dial: 1100 * time.Millisecond}, partitions.BrokerNotChecked},
+		"long waits for connections": {pace{ask: 700 * time.Millisecond}, partitions.BrokerNotChecked},
+		"slow requests":              {pace{request: 400 * time.Millisecond}, partitions.BrokerNotChecked},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := newScript(t)
+				i, view := s.view(t)
+				view.roll.pace = c.pace
+				s.stubs[2].Pause()
+				ctx, cancel := context.WithTimeout(t.Context(), silence)
+				defer cancel()
+				err := i.askForList(ctx, 3).err
+				require.Error(t, err)
+				require.InDelta(t, silence, i.cluster.Contact(3).Silence, float64(10*time.Millisecond))
+				require.Equal(t, c.want, i.stateAfter(view, 3, err).State)
+			})
+		})
+	}
+}
