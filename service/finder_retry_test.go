@@ -1,12 +1,17 @@
 package service
 
 import (
+	"context"
+	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 func TestDecisions(t *testing.T) {
@@ -58,6 +63,45 @@ func TestDecisions(t *testing.T) {
 	} {
 		require.Equal(t, c.want, decide(c.err, c.attempt), c.what)
 	}
+}
+
+// Only one broker may know the coordinator, so a key must not return to a broker while it has not tried all others.
+func TestKeyTriesEveryBrokerBeforeItRepeatsOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := kafkatest.NewNetwork()
+		stubs := kafkatest.NewStubs(t, 5, kafkatest.StubConfig{Network: network})
+		cfg := pool.DefaultConfig()
+		cfg.Bootstrap = kafkatest.Addrs(stubs...)
+		cfg.Dial = network.DialContext
+		cluster, err := pool.NewCluster(cfg)
+		require.NoError(t, err)
+		cluster.Start()
+		defer cluster.Close(t.Context())
+		finder := NewFinder(cluster, FinderConfig{})
+		defer finder.Close(t.Context())
+		time.Sleep(time.Second) // the pool connects to every broker
+
+		asked := make(chan string, 100)
+		for _, stub := range stubs {
+			stub.On(kafkawire.APIKeyFindCoordinator, func(r *kafkatest.Request) {
+				asked <- stub.Addr()
+				kafkatest.Fail(kafkawire.ErrCoordinatorNotAvailable)(r)
+			})
+		}
+		for i := range 20 { // the pool chooses among the remaining brokers at random
+			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+			_, err := finder.Find(ctx, kafkawire.KeyTypeGroup, []string{fmt.Sprint("key-", i)})
+			cancel()
+			require.NoError(t, err)
+			synctest.Wait()
+			var order []string
+			for len(asked) > 0 {
+				order = append(order, <-asked)
+			}
+			require.Greater(t, len(order), len(stubs))
+			require.ElementsMatch(t, kafkatest.Addrs(stubs...), order[:len(stubs)])
+		}
+	})
 }
 
 func TestBackoffDoublesToItsCapWithinAFifth(t *testing.T) {
