@@ -172,6 +172,31 @@ func TestBackgroundWaitsForACallerAfterALoss(t *testing.T) {
 	})
 }
 
+// A broker can refuse a topic without asking ZooKeeper, so such a response must not end the pause after a lost request.
+func TestOnlyConfigsProveThatZooKeeperWorks(t *testing.T) {
+	for name, resources := range map[string][]kafkawire.DescribedConfigs{
+		"no topic":        nil,
+		"a refused topic": {{Name: "orders", ErrorCode: kafkawire.ErrTopicAuthorizationFailed}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inOutage(t, func(t *testing.T, o *outage) {
+				requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
+				o.cut()
+				o.end.Open()
+				time.Sleep(firstPause)
+
+				o.hold(o.stubs[1], &kafkawire.DescribeConfigsResponse{Resources: resources})
+				require.NoError(t, o.settings(t.Context(), 1))
+				require.True(t, o.WaitsForZooKeeper())
+				requireOverdue(t, o.settings(OneHandler(t.Context()), 2), "its connection was lost")
+
+				require.NoError(t, o.settings(t.Context(), 2))
+				require.False(t, o.WaitsForZooKeeper(), "broker 3 has returned configs")
+			})
+		})
+	}
+}
+
 func TestCommandNeverRepeatsALostRequest(t *testing.T) {
 	inOutage(t, func(t *testing.T, o *outage) {
 		requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")
