@@ -1,0 +1,43 @@
+package auth
+
+import (
+	"crypto/x509"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// A connection can stay open for longer than the certificates of its handshake are valid.
+func TestTrustEndsWhenACertificateExpires(t *testing.T) {
+	for name, life := range map[string]struct{ client, ca time.Duration }{
+		"the client certificate": {client: time.Hour, ca: 2 * time.Hour},
+		"the CA certificate":     {client: 2 * time.Hour, ca: time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				authority := kafkatest.NewAuthorityUntil(t, time.Now().Add(life.ca), "clients")
+				client := authority.IssueUntil(time.Now().Add(life.client), "billing").Pair(t).Leaf
+				path := filepath.Join(t.TempDir(), "ca.pem")
+				require.NoError(t, os.WriteFile(path, authority.PEM, 0o600))
+				loaded, err := LoadCAs(reload.File{Setting: "tls.client-ca-file", Path: path}, slog.New(slog.DiscardHandler))
+				require.NoError(t, err)
+				cas := loaded.Get()
+				chains, err := client.Verify(x509.VerifyOptions{Roots: cas.Pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+				require.NoError(t, err)
+
+				time.Sleep(time.Hour)
+				require.True(t, cas.StillTrust(chains), "the last valid moment")
+				time.Sleep(time.Second)
+				require.False(t, cas.StillTrust(chains))
+			})
+		})
+	}
+}
