@@ -1,8 +1,9 @@
 // Command coordsvc finds the Kafka broker that coordinates a consumer group, a transactional id
 // or a share partition. It works as a service and at the terminal.
 //
-// Each subcommand has its own file. cli.go declares them, client.go has the interface through
-// which they ask, and exit.go has the exit codes.
+// Each command has its own cmd_*.go. The files cli*.go declare the commands and parse the command line, input*.go read
+// the keys, client*.go ask Kafka or a service, and print*.go shape the output. gate*.go has what ok-to-stop and is-whole
+// share, and exit.go has the exit codes.
 package main
 
 import (
