@@ -16,12 +16,8 @@ import (
 // follow does the steps under a heading of the repairs page, in the order in which the page has them.
 func (in *incident) follow(anchor string) {
 	in.t.Helper()
-	otherMode := "With KRaft"
-	if in.kraft {
-		otherMode = "With ZooKeeper"
-	}
 	for _, s := range stepsUnder(in.t, repairsPage, anchor) {
-		if strings.HasPrefix(s.text, otherMode) {
+		if strings.HasPrefix(s.text, "With KRaft") && !in.kraft {
 			continue
 		}
 		in.t.Log("STEP:", s.text)

@@ -209,9 +209,13 @@ func (in *incident) eventually(what string, condition func() bool) {
 
 // partition returns the first partition of a topic.
 func (in *incident) partition(topic string) kmsg.MetadataResponseTopicPartition {
-	topics := in.topics()
-	i := slices.IndexFunc(topics, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == topic })
-	require.GreaterOrEqual(in.t, i, 0, topic)
+	var topics []kmsg.MetadataResponseTopic
+	var i int
+	in.eventually("the metadata of "+topic, func() bool { // a broker that has just started may not know the topic yet
+		topics = in.topics()
+		i = slices.IndexFunc(topics, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == topic })
+		return i >= 0
+	})
 	first := slices.IndexFunc(topics[i].Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition == 0 })
 	return topics[i].Partitions[first]
 }
