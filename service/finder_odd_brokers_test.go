@@ -309,31 +309,39 @@ func TestOddBrokersHaveNames(t *testing.T) {
 // The same on real sockets, many at a time, and then nothing may be left.
 func TestOddBrokersOnSockets(t *testing.T) {
 	if testing.Short() {
-		t.Skip("takes five seconds")
+		t.Skip("takes ten seconds")
 	}
 	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down() // from here on the runtime keeps a descriptor of its own
 	before := descriptors(t)
-	t.Run("all", func(t *testing.T) {
-		const atOnce = 64
-		turns := make(chan struct{}, atOnce)
-		var wg sync.WaitGroup
-		for i, broker := range kafkatest.OddBrokers() {
-			if broker.Name == "refuses connections" {
-				continue // its port may be the next stub's; TestOddBrokerAlone has it
-			}
-			for mode, try := range map[string]func(testing.TB, setting, *kafkatest.OddBroker) error{"alone": tryAlone, "beside": tryBeside} {
-				wg.Go(func() {
-					turns <- struct{}{}
-					defer func() { <-turns }()
-					if err := try(t, sockets(), &kafkatest.OddBrokers()[i]); err != nil {
-						t.Errorf("%s, %s: %v", broker.Name, mode, err)
-					}
-				})
-			}
-		}
-		wg.Wait()
-	})
+	t.Run("light", func(t *testing.T) { tryOnSockets(t, false, 64) })
+	// A deadline can't interrupt the decoding of a response, and the responses of hostile brokers have megabytes. Beside
+	// dozens of other brokers on a busy machine, the time of a call would measure its share of the CPU.
+	t.Run("hostile", func(t *testing.T) { tryOnSockets(t, true, 4) })
 	require.Eventually(t, func() bool { return descriptors(t) <= before }, 5*time.Second, 10*time.Millisecond, "descriptors are left open")
+}
+
+// tryOnSockets tries either the hostile brokers or all others, atOnce of them at a time.
+func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
+	turns := make(chan struct{}, atOnce)
+	var wg sync.WaitGroup
+	for i, broker := range kafkatest.OddBrokers() {
+		if broker.Hostile != hostile {
+			continue
+		}
+		if broker.Name == "refuses connections" {
+			continue // its port may be the next stub's; TestOddBrokerAlone has it
+		}
+		for mode, try := range map[string]func(testing.TB, setting, *kafkatest.OddBroker) error{"alone": tryAlone, "beside": tryBeside} {
+			wg.Go(func() {
+				turns <- struct{}{}
+				defer func() { <-turns }()
+				if err := try(t, sockets(), &kafkatest.OddBrokers()[i]); err != nil {
+					t.Errorf("%s, %s: %v", broker.Name, mode, err)
+				}
+			})
+		}
+	}
+	wg.Wait()
 }
 
 // descriptors counts the process's open files.
