@@ -21,7 +21,9 @@ type activity struct {
 	inFlight       atomic.Int32  // exchanges in progress
 	waitingSince   atomic.Int64  // when the first exchange in progress began, or the last response came
 	respondedAt    atomic.Int64  // when the last response came
+	servedAt       atomic.Int64  // when the last response came on a ready connection
 	dialedAt       atomic.Int64  // when the first dial after a response began
+	connectingAt   atomic.Int64  // when the first dial after servedAt began; 0 once a dial has succeeded
 	abandoned      atomic.Int64  // the longest wait that ended without a response, since the last response
 	latency        atomic.Int64  // the average response time, see Took
 	throttledUntil atomic.Int64  // when the broker's quota stops throttling us
@@ -53,6 +55,7 @@ func (a *activity) Responded(ready bool) {
 	a.respondedAt.Store(now)
 	a.abandoned.Store(0)
 	if ready {
+		a.servedAt.Store(now)
 		a.cluster.Store(now)
 	}
 }
@@ -82,7 +85,13 @@ func (a *activity) dialing() (undo func()) {
 	if a.unansweredDial() == 0 {
 		a.dialedAt.Store(now)
 	}
-	return func() { a.dialedAt.CompareAndSwap(now, 0) }
+	if a.connectingAt.Load() <= a.servedAt.Load() {
+		a.connectingAt.Store(now)
+	}
+	return func() {
+		a.dialedAt.CompareAndSwap(now, 0)
+		a.connectingAt.CompareAndSwap(now, 0)
+	}
 }
 
 // unansweredDial returns since when the pool has been dialing the broker without getting any response, or 0.

@@ -144,6 +144,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	if !mayDial {
 		return nil
 	}
+	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)
 	if err != nil && ctx.Err() != nil {
 		return nil
@@ -153,6 +154,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		b.dialFailed(err, c.clock.now())
+		c.noteStall(b, opened, err)
 	}
 	return cn
 }
@@ -174,6 +176,7 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	cn.Conn = fresh.Conn
 	cn.accepted = fresh.accepted
 	cn.epoch = b.epoch
+	cn.opened = fresh.opened
 	cn.expires = fresh.expires
 	cn.session.Store(fresh.session.Load())
 	cn.authorizer = unknown

@@ -36,6 +36,7 @@ type broker struct {
 
 	// Under mu:
 	health           health
+	stall            stall
 	lanes            map[kafkawire.APIKey]*lane
 	rack             string
 	bootstrap        bool // an address of the configuration

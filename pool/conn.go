@@ -12,6 +12,7 @@ type conn struct {
 	*kafkaconn.Conn
 	accepted       bool                    // the broker had accepted us when the connection became ready
 	epoch          int64                   // of the broker when the dial began, see [Cluster.reset]
+	opened         int64                   // when the dial began
 	expires        int64                   // MaxLifetime ends
 	respondedAt    int64                   // last; only the holder of the lease writes this
 	idle           int64                   // since when it is idle

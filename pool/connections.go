@@ -45,6 +45,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			c.serveQueueAt(b.node.Load())
 		}
 	})
+	opened := c.clock.now()
 	cn, err := c.connect(b.base, b)
 	hedge.Stop()
 	c.count.dial(err)
@@ -69,6 +70,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 	default:
 		now := c.clock.now()
 		b.dialFailed(err, now)
+		c.noteStall(b, opened, err)
 		if b.health.failedDials == 1 {
 			c.discovery.refreshSoon(now)
 		}
@@ -98,8 +100,9 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	if err != nil {
 		return nil, err
 	}
+	b.activity.connectingAt.Store(0)
 	c.dialTook.Store(c.clock.now() - created)
-	cn = &conn{Conn: ready, accepted: ready.Accepted(), idle: c.clock.now(), respondedAt: c.clock.now(),
+	cn = &conn{Conn: ready, accepted: ready.Accepted(), opened: created, idle: c.clock.now(), respondedAt: c.clock.now(),
 		expires: created + int64((0.9+0.1*rand.Float64())*float64(c.cfg.MaxLifetime))}
 	cn.session.Store(newSession(ready.Session(), c.clock))
 	return cn, nil
@@ -270,6 +273,7 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	defer c.mu.Unlock()
 	now := c.clock.now()
 	b.note(err)
+	c.noteStall(b, cn.opened, err)
 	b.log.Debug("exchange failed", "error", err.Error())
 	if kind == Unreachable {
 		c.reset(b, cn)

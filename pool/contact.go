@@ -18,6 +18,13 @@ type Contact struct {
 	Worked bool
 	// Silence is how long dials or small requests have waited since the broker's last response of any kind.
 	Silence time.Duration
+	// Connecting is how long the pool has been dialing without getting a ready connection, or a response on one.
+	Connecting time.Duration
+	// Stalled is how long the broker has accepted new connections without answering any request after the login, while
+	// other brokers responded.
+	Stalled time.Duration
+	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
+	LastServed time.Time
 	// DialError is nil unless the last dial failed.
 	DialError *BrokerError
 	// Unanswered reports that the dial in DialError failed without any response from the broker.
@@ -40,7 +47,13 @@ func (c *Cluster) Contact(node int32) Contact {
 }
 
 func (c *Cluster) contactOf(b *broker, now int64) Contact {
-	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now)}
+	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now), Stalled: b.stalledFor(now)}
+	if at := b.activity.connectingAt.Load(); at > b.activity.servedAt.Load() {
+		contact.Connecting = time.Duration(now - at)
+	}
+	if at := b.activity.servedAt.Load(); at != 0 {
+		contact.LastServed = c.clock.start.Add(time.Duration(at))
+	}
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
 		dialed := b.activity.unansweredDial()
 		contact.DialError = e
