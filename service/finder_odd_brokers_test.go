@@ -115,6 +115,9 @@ func (r *oddRig) close() error {
 	// A connection stays in use while its response is being decoded, which the race detector slows down too.
 	ctx, cancel := context.WithTimeout(context.Background(), unforeseen)
 	defer cancel()
+	if r.exact() {
+		defer time.Sleep(time.Second) // until the read of the quorum that ListBrokers began has ended
+	}
 	return errors.Join(r.finder.Close(ctx), r.cluster.Close(ctx))
 }
 

@@ -29,6 +29,8 @@ type link struct {
 	mu       sync.Mutex
 	conns    []*linkConn
 	killed   map[string]bool
+	dropped  map[string]bool // dials time out
+	closing  map[string]bool // connections open, and close at once
 	lose     func(addr string, key kafkawire.APIKey) bool
 	requests int
 	pings    int // the requests for ApiVersions among them
@@ -39,7 +41,7 @@ func brokerAddr(node int32) string { return fmt.Sprintf("broker-%d:9092", node) 
 
 // newLink starts the brokers of a layout.
 func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration) *link {
-	l := &link{network: kafkatest.NewNetwork(), roundTrip: roundTrip, killed: map[string]bool{}}
+	l := &link{network: kafkatest.NewNetwork(), roundTrip: roundTrip, killed: map[string]bool{}, dropped: map[string]bool{}, closing: map[string]bool{}}
 	layout.Listen = func(node int32) (net.Listener, error) { return l.network.Listen("tcp", brokerAddr(node)) }
 	brokers, err := democluster.Start(layout)
 	require.NoError(t, err)
@@ -81,6 +83,22 @@ func (l *link) kill(node int32) {
 	}
 }
 
+// dropPackets plays a firewall that loses all requests to a broker, and lets new connections time out.
+func (l *link) dropPackets(node int32) {
+	l.freeze(node)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dropped[brokerAddr(node)] = true
+}
+
+// hangUp plays a tunnel to a broker whose far end is gone.
+func (l *link) hangUp(node int32) {
+	l.kill(node)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closing[brokerAddr(node)] = true
+}
+
 // freeze loses all requests to a broker.
 func (l *link) freeze(node int32) {
 	l.loseRequests(func(addr string, _ kafkawire.APIKey) bool { return addr == brokerAddr(node) })
@@ -98,6 +116,8 @@ func (l *link) repair() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.killed)
+	clear(l.dropped)
+	clear(l.closing)
 	l.lose = nil
 }
 
@@ -113,7 +133,19 @@ func (l *link) dial(ctx context.Context, network, addr string) (net.Conn, error)
 	case <-ctx.Done():
 	}
 	l.mu.Lock()
+	dropped := l.dropped[addr]
+	l.mu.Unlock()
+	if dropped {
+		<-ctx.Done()
+		return nil, &net.OpError{Op: "dial", Net: network, Err: ctx.Err()}
+	}
+	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.closing[addr] {
+		near, far := net.Pipe()
+		far.Close()
+		return near, nil
+	}
 	if l.killed[addr] {
 		return nil, syscall.ECONNREFUSED
 	}

@@ -66,7 +66,7 @@ func TestListPartitions(t *testing.T) {
 	want := []string{
 		`{"keyType":"GROUP","topic":"__consumer_offsets","partitionCount":2,"leader":1,"replicas":[1,2],"inSync":[1,2],"nextLeader":2,"fate":"MOVES","keysNotCounted":true,"health":"NOT_CHECKED"}`,
 		`{"keyType":"GROUP","topic":"__consumer_offsets","partition":1,"partitionCount":2,"replicas":[3],"inSync":[3],"offline":[3],"fate":"NO_COORDINATOR","keysNotCounted":true,` +
-			`"health":"NO_LEADER","problem":"Broker 3 has its only replica and is down.","advice":"Start broker 3."}`,
+			`"health":"NO_LEADER","problem":"Broker 3 has its only replica and is down.","advice":"Start broker 3. If broker 3 is already running, check its log, and wait if it is still starting."}`,
 	}
 	require.Len(t, resp.GetPartitions(), len(want))
 	for i, p := range resp.GetPartitions() {

@@ -160,7 +160,7 @@ func TestLostResponsesAreForgotten(t *testing.T) {
 }
 
 func TestBrokerThatOnlyCoordsvcCannotReachIsNotDown(t *testing.T) {
-	for name, fault := range map[string]func(*link, int32){"refused": (*link).kill, "lost": (*link).freeze} {
+	for name, fault := range map[string]func(*link, int32){"refused": (*link).kill, "dropped": (*link).dropPackets, "closed": (*link).hangUp} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), time.Millisecond)

@@ -18,7 +18,9 @@ import (
 
 func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newLink(t, democluster.Scene("frozen"), time.Millisecond).service(t)
+		layout := democluster.Scene("frozen")
+		layout.Topics = []democluster.Topic{democluster.Orders, {Name: "scratch", Partitions: 12, Replicas: []int32{1, 2}, MinInSync: 1}}
+		s := newLink(t, layout, time.Millisecond).service(t)
 		a := askEverything(t, s, 0)
 		stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
 		require.NoError(t, err)
@@ -27,9 +29,20 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 		}
 		require.Contains(t, a.explanation().GetMessage(), "brokers 1 and 3 are down")
 
-		const action = "Start brokers 1 and 3. If that doesn't bring the quorum back, check the other controllers."
+		const action = "Check that a majority of the controllers are running, and start those that are down, because no broker can start without them. " +
+			"Then start brokers 1 and 3. If brokers 1 and 3 are controllers too (combined mode), begin with them."
 		for _, advice := range []string{stop.GetSummary().GetAction(), a.whole.GetSummary().GetAction(), a.explanation().GetAdvice()} {
 			require.Equal(t, action, advice)
+		}
+		require.Equal(t, []string{
+			"The controller quorum is not responding.",
+			"The groups and transactions in 99 partitions of the internal topics have no working coordinator.",
+			`12 partitions of topic "scratch" have no working leader, so clients can't read or write them.`,
+			"Commits fail in 51 partitions of the internal topics.",
+			`Writes with acks=all fail in 12 partitions of topic "orders".`,
+		}, a.whole.GetSummary().GetEffects()[:5])
+		for _, gap := range a.whole.GetGaps() {
+			require.True(t, gap.GetInSummary() || gap.GetKind() != "BROKER", gap)
 		}
 		require.NotRegexp(t, `ZooKeeper|kafka\.brokers|cannot tell`, fmt.Sprint(stop.GetSummary(), a.whole.GetSummary(), a.explained))
 
@@ -161,6 +174,12 @@ func TestNoBrokerTakesOverWithoutAQuorum(t *testing.T) {
 		stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
 		require.NoError(t, err)
 
+		for _, p := range stop.GetPartitions() {
+			if p.GetLeader() != 2 {
+				require.Equal(t, coordsvcv1.Fate_COMMITS_FAIL, p.GetFate(), "no ISR shrinks")
+			}
+		}
+		require.EqualValues(t, 20, stop.GetOutcomes()[0].GetGroups()+stop.GetOutcomes()[1].GetGroups())
 		ledByTwo := slices.DeleteFunc(stop.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return p.GetLeader() != 2 })
 		require.NotEmpty(t, ledByTwo)
 		require.NotEmpty(t, a.partitions.GetPartitions())

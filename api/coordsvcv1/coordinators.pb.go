@@ -229,10 +229,10 @@ const (
 	Fate_STAYS Fate = 1
 	// Another broker takes over as coordinator.
 	Fate_MOVES Fate = 2
-	// The partition keeps a coordinator, but too few replicas are in sync. Offset commits
-	// and transactions then fail.
+	// The partition keeps a coordinator, but too few replicas are in sync, or Kafka has no quorum
+	// and can't remove the stopped replica from the ISR. Offset commits and transactions then fail.
 	Fate_COMMITS_FAIL Fate = 3
-	// The keys have no coordinator.
+	// The keys have no coordinator. Without a quorum, that is the fate of every leader that stops.
 	Fate_NO_COORDINATOR Fate = 4
 )
 
@@ -850,7 +850,9 @@ type Explanation struct {
 	Gaps []*Gap `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	// What to do if the brokers that could lead the partition are permanently lost. Only for
 	// `NO_LEADER`.
-	LastResort    *LastResort `protobuf:"bytes,9,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
+	LastResort *LastResort `protobuf:"bytes,9,opt,name=last_resort,json=lastResort,proto3" json:"last_resort,omitempty"`
+	// The brokers that have a replica of `partition` and are not up, sorted by node id.
+	BrokerHealth  []*BrokerHealth `protobuf:"bytes,10,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +946,13 @@ func (x *Explanation) GetGaps() []*Gap {
 func (x *Explanation) GetLastResort() *LastResort {
 	if x != nil {
 		return x.LastResort
+	}
+	return nil
+}
+
+func (x *Explanation) GetBrokerHealth() []*BrokerHealth {
+	if x != nil {
+		return x.BrokerHealth
 	}
 	return nil
 }
@@ -1355,7 +1364,9 @@ type ListBrokersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
 	// cluster. ListClusters returns the names. Example: `prod-eu`.
-	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Cluster string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// Leave out `broker_health` and the problem `BROKER_CUT_OFF`, which take a few requests to Kafka.
+	OmitHealth    bool `protobuf:"varint,1,opt,name=omit_health,json=omitHealth,proto3" json:"omit_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1397,6 +1408,13 @@ func (x *ListBrokersRequest) GetCluster() string {
 	return ""
 }
 
+func (x *ListBrokersRequest) GetOmitHealth() bool {
+	if x != nil {
+		return x.OmitHealth
+	}
+	return false
+}
+
 // ListBrokersResponse has the brokers, sorted by node id and then by address.
 type ListBrokersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1414,7 +1432,10 @@ type ListBrokersResponse struct {
 	// The beginning of a `kafka-acls.sh` command that grants coordsvc a permission. Append
 	// `--operation` and the resources to complete it. Empty with IAM and before Kafka 0.11, where
 	// `kafka-acls.sh` cannot help.
-	GrantCommand  []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
+	GrantCommand []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
+	// The brokers that are down, cut off, not responding or not checked, as in IsWholeResponse.
+	// `Broker.state` describes only coordsvc's connection. Empty if no broker responds.
+	BrokerHealth  []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1484,6 +1505,13 @@ func (x *ListBrokersResponse) GetGrantCommand() []string {
 	return nil
 }
 
+func (x *ListBrokersResponse) GetBrokerHealth() []*BrokerHealth {
+	if x != nil {
+		return x.BrokerHealth
+	}
+	return nil
+}
+
 // AddressProblem is a problem with a broker, usually that the broker can't be reached at its
 // address.
 type AddressProblem struct {
@@ -1497,7 +1525,8 @@ type AddressProblem struct {
 	//     advertises.
 	//   - `DISK_FAILED`: a broker is running, but one of its log directories has failed. Only in
 	//     ListBrokers.
-	//   - `BROKER_CUT_OFF`: a broker is running, but the other brokers no longer list it. Only in ListBrokers.
+	//   - `BROKER_CUT_OFF`: a broker responds, but the other brokers no longer list it, or it lags
+	//     behind the controller quorum. Only in ListBrokers.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// What is wrong, in one sentence.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
@@ -2353,14 +2382,18 @@ type BrokerHealth struct {
 	//   - `CUT_OFF`: the broker responds, but the other brokers no longer list it, or it lags behind
 	//     the controller quorum.
 	//   - `DOWN`: the broker does not respond and Kafka no longer lists it, or its address refuses
-	//     connections.
-	//   - `SILENT`: Kafka lists the broker, but it did not respond although it had enough time.
+	//     connections. It may be `starting`.
+	//   - `SILENT`: Kafka lists the broker, but it did not respond although it had enough time. If the
+	//     controller quorum still hears the broker, that takes about 30 seconds.
 	//   - `NOT_CHECKED`: coordsvc ran out of time, could not log in, or cannot use the broker's address.
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// Why the broker has this state.
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
 	// What to do about `NOT_CHECKED`. Empty for the other states.
-	Advice        string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
+	Advice string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
+	// Whether a broker that is `DOWN` is running, but not serving yet, for example because it is
+	// loading its logs. coordsvc can tell only if it can read the controller quorum.
+	Starting      bool `protobuf:"varint,5,opt,name=starting,proto3" json:"starting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2421,6 +2454,13 @@ func (x *BrokerHealth) GetAdvice() string {
 		return x.Advice
 	}
 	return ""
+}
+
+func (x *BrokerHealth) GetStarting() bool {
+	if x != nil {
+		return x.Starting
+	}
+	return false
 }
 
 // RunningBroker says what happens if this broker is the only one that you stop. OkToStop has the
@@ -2875,7 +2915,8 @@ type OkToStopRequest struct {
 	// The node ids of brokers that are permanently lost. The check does not wait for their replicas,
 	// but the verdict is still NOT_SAFE if too few replicas would remain. Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// Do not check the KRaft controller quorum.
+	// Accept a KRaft controller quorum that is too small to lose a voter, or that coordsvc can't
+	// read. A quorum that is down still forbids stopping a broker.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// The advertised hosts of the nodes, as `host` or `host:port`. You can leave out the domain, but
 	// each entry must match exactly one node. Example: `["kafka-2.example"]`.
@@ -4273,7 +4314,9 @@ type Gap struct {
 	// The permission that coordsvc needs for this check. Absent if no Kafka ACL would help.
 	MissingAcl *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
 	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none.
-	Command       string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
+	Command string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
+	// Whether `summary` says the same, for example that a broker is down. Don't show both.
+	InSummary     bool `protobuf:"varint,8,opt,name=in_summary,json=inSummary,proto3" json:"in_summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4355,6 +4398,13 @@ func (x *Gap) GetCommand() string {
 		return x.Command
 	}
 	return ""
+}
+
+func (x *Gap) GetInSummary() bool {
+	if x != nil {
+		return x.InSummary
+	}
+	return false
 }
 
 // Acl is a permission in Kafka.
@@ -4696,7 +4746,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\awarning\x18\a \x01(\tH\x01R\awarning\x88\x01\x01B\t\n" +
 	"\aoutcomeB\n" +
 	"\n" +
-	"\b_warning\"\xe1\x02\n" +
+	"\b_warning\"\xa1\x03\n" +
 	"\vExplanation\x12\x18\n" +
 	"\afinding\x18\x01 \x01(\tR\afinding\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4707,7 +4757,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vdescription\x18\a \x01(\v2\x1b.coordsvc.v1.KeyDescriptionR\vdescription\x12$\n" +
 	"\x04gaps\x18\b \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x128\n" +
 	"\vlast_resort\x18\t \x01(\v2\x17.coordsvc.v1.LastResortR\n" +
-	"lastResort\"\xba\x03\n" +
+	"lastResort\x12>\n" +
+	"\rbroker_health\x18\n" +
+	" \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\xba\x03\n" +
 	"\x0eKeyDescription\x12\x16\n" +
 	"\x06exists\x18\x01 \x01(\bR\x06exists\x12\x1f\n" +
 	"\vsimilar_key\x18\x02 \x01(\tR\n" +
@@ -4746,15 +4798,18 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\n" +
 	"kafka_code\x18\x02 \x01(\x05R\tkafkaCode\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
-	"\tretriable\x18\x04 \x01(\bR\tretriable\".\n" +
+	"\tretriable\x18\x04 \x01(\bR\tretriable\"O\n" +
 	"\x12ListBrokersRequest\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xf9\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\x12\x1f\n" +
+	"\vomit_health\x18\x01 \x01(\bR\n" +
+	"omitHealth\"\xb9\x02\n" +
 	"\x13ListBrokersResponse\x12-\n" +
 	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\x12/\n" +
 	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\x127\n" +
 	"\bproblems\x18\x03 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\x12$\n" +
 	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12#\n" +
-	"\rgrant_command\x18\x05 \x03(\tR\fgrantCommand\"p\n" +
+	"\rgrant_command\x18\x05 \x03(\tR\fgrantCommand\x12>\n" +
+	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"p\n" +
 	"\x0eAddressProblem\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -4826,12 +4881,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\n" +
 	"incomplete\x18\x05 \x01(\bR\n" +
 	"incomplete\x12>\n" +
-	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"k\n" +
+	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\x87\x01\n" +
 	"\fBrokerHealth\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
 	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
-	"\x06advice\x18\x04 \x01(\tR\x06advice\"\xe0\x03\n" +
+	"\x06advice\x18\x04 \x01(\tR\x06advice\x12\x1a\n" +
+	"\bstarting\x18\x05 \x01(\bR\bstarting\"\xe0\x03\n" +
 	"\rRunningBroker\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12?\n" +
 	"\averdict\x18\x02 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x120\n" +
@@ -5017,7 +5073,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x11transactional_ids\x18\x06 \x01(\rR\x10transactionalIds\x125\n" +
 	"\vnot_counted\x18\a \x03(\x0e2\x14.coordsvc.v1.KeyTypeR\n" +
 	"notCountedB\x0e\n" +
-	"\f_next_leader\"\xdb\x01\n" +
+	"\f_next_leader\"\xfa\x01\n" +
 	"\x03Gap\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04fact\x18\x02 \x01(\tR\x04fact\x12\x14\n" +
@@ -5026,7 +5082,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\abrokers\x18\x05 \x03(\x05R\abrokers\x121\n" +
 	"\vmissing_acl\x18\x06 \x01(\v2\x10.coordsvc.v1.AclR\n" +
 	"missingAcl\x12\x18\n" +
-	"\acommand\x18\a \x01(\tR\acommand\"m\n" +
+	"\acommand\x18\a \x01(\tR\acommand\x12\x1d\n" +
+	"\n" +
+	"in_summary\x18\b \x01(\bR\tinSummary\"m\n" +
 	"\x03Acl\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12#\n" +
 	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x12#\n" +
@@ -5171,90 +5229,92 @@ var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	11, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
 	45, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
 	35, // 12: coordsvc.v1.Explanation.last_resort:type_name -> coordsvc.v1.LastResort
-	12, // 13: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
-	49, // 14: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
-	18, // 15: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
-	18, // 16: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
-	17, // 17: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
-	45, // 18: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
-	23, // 19: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
-	24, // 20: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
-	1,  // 21: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
-	22, // 22: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
-	22, // 23: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
-	48, // 24: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
-	49, // 25: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
-	21, // 26: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
-	49, // 27: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
-	23, // 28: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
-	17, // 29: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
-	49, // 30: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
-	0,  // 31: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
-	48, // 32: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
-	47, // 33: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	28, // 34: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
-	45, // 35: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
-	27, // 36: coordsvc.v1.ListPartitionsResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
-	4,  // 37: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 38: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
-	0,  // 39: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
-	43, // 40: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
-	45, // 41: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
-	0,  // 42: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
-	48, // 43: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
-	31, // 44: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
-	45, // 45: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
-	48, // 46: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
-	4,  // 47: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	47, // 48: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
-	45, // 49: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
-	43, // 50: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
-	44, // 51: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
-	36, // 52: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
-	39, // 53: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
-	45, // 54: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
-	40, // 55: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
-	34, // 56: coordsvc.v1.OkToStopResponse.summary:type_name -> coordsvc.v1.Summary
-	35, // 57: coordsvc.v1.Summary.last_resort:type_name -> coordsvc.v1.LastResort
-	37, // 58: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
-	38, // 59: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
-	2,  // 60: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
-	2,  // 61: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
-	48, // 62: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
-	43, // 63: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
-	45, // 64: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
-	45, // 65: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
-	40, // 66: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
-	34, // 67: coordsvc.v1.IsWholeResponse.summary:type_name -> coordsvc.v1.Summary
-	27, // 68: coordsvc.v1.IsWholeResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
-	4,  // 69: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
-	3,  // 70: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
-	0,  // 71: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
-	0,  // 72: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
-	46, // 73: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
-	0,  // 74: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
-	3,  // 75: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
-	5,  // 76: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
-	7,  // 77: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
-	15, // 78: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
-	25, // 79: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
-	32, // 80: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
-	41, // 81: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
-	29, // 82: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
-	19, // 83: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
-	6,  // 84: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
-	8,  // 85: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
-	16, // 86: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
-	26, // 87: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
-	33, // 88: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
-	42, // 89: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
-	30, // 90: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
-	20, // 91: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
-	84, // [84:92] is the sub-list for method output_type
-	76, // [76:84] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	27, // 13: coordsvc.v1.Explanation.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	12, // 14: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
+	49, // 15: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
+	18, // 16: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
+	18, // 17: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
+	17, // 18: coordsvc.v1.ListBrokersResponse.problems:type_name -> coordsvc.v1.AddressProblem
+	45, // 19: coordsvc.v1.ListBrokersResponse.gaps:type_name -> coordsvc.v1.Gap
+	27, // 20: coordsvc.v1.ListBrokersResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	23, // 21: coordsvc.v1.Broker.last_error:type_name -> coordsvc.v1.BrokerError
+	24, // 22: coordsvc.v1.Broker.connections:type_name -> coordsvc.v1.BrokerConnections
+	1,  // 23: coordsvc.v1.Broker.state:type_name -> coordsvc.v1.BrokerState
+	22, // 24: coordsvc.v1.Broker.find_coordinator_range:type_name -> coordsvc.v1.VersionRange
+	22, // 25: coordsvc.v1.Broker.api_versions_range:type_name -> coordsvc.v1.VersionRange
+	48, // 26: coordsvc.v1.Broker.reauthenticates_in:type_name -> google.protobuf.Duration
+	49, // 27: coordsvc.v1.Broker.state_since:type_name -> google.protobuf.Timestamp
+	21, // 28: coordsvc.v1.ListClustersResponse.clusters:type_name -> coordsvc.v1.Cluster
+	49, // 29: coordsvc.v1.Cluster.last_response:type_name -> google.protobuf.Timestamp
+	23, // 30: coordsvc.v1.Cluster.last_error:type_name -> coordsvc.v1.BrokerError
+	17, // 31: coordsvc.v1.Cluster.problems:type_name -> coordsvc.v1.AddressProblem
+	49, // 32: coordsvc.v1.BrokerError.time:type_name -> google.protobuf.Timestamp
+	0,  // 33: coordsvc.v1.ListPartitionsRequest.key_type:type_name -> coordsvc.v1.KeyType
+	48, // 34: coordsvc.v1.ListPartitionsRequest.timeout:type_name -> google.protobuf.Duration
+	47, // 35: coordsvc.v1.ListPartitionsResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	28, // 36: coordsvc.v1.ListPartitionsResponse.brokers:type_name -> coordsvc.v1.RunningBroker
+	45, // 37: coordsvc.v1.ListPartitionsResponse.gaps:type_name -> coordsvc.v1.Gap
+	27, // 38: coordsvc.v1.ListPartitionsResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	4,  // 39: coordsvc.v1.RunningBroker.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 40: coordsvc.v1.RunningBroker.worst_fate:type_name -> coordsvc.v1.Fate
+	0,  // 41: coordsvc.v1.RunningBroker.not_counted:type_name -> coordsvc.v1.KeyType
+	43, // 42: coordsvc.v1.RunningBroker.reasons:type_name -> coordsvc.v1.StopReason
+	45, // 43: coordsvc.v1.RunningBroker.not_checked:type_name -> coordsvc.v1.Gap
+	0,  // 44: coordsvc.v1.ListKeysRequest.key_type:type_name -> coordsvc.v1.KeyType
+	48, // 45: coordsvc.v1.ListKeysRequest.timeout:type_name -> google.protobuf.Duration
+	31, // 46: coordsvc.v1.ListKeysResponse.keys:type_name -> coordsvc.v1.CoordinatedKey
+	45, // 47: coordsvc.v1.ListKeysResponse.gaps:type_name -> coordsvc.v1.Gap
+	48, // 48: coordsvc.v1.OkToStopRequest.timeout:type_name -> google.protobuf.Duration
+	4,  // 49: coordsvc.v1.OkToStopResponse.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	47, // 50: coordsvc.v1.OkToStopResponse.partitions:type_name -> coordsvc.v1.KeyPartition
+	45, // 51: coordsvc.v1.OkToStopResponse.gaps:type_name -> coordsvc.v1.Gap
+	43, // 52: coordsvc.v1.OkToStopResponse.reasons:type_name -> coordsvc.v1.StopReason
+	44, // 53: coordsvc.v1.OkToStopResponse.outcomes:type_name -> coordsvc.v1.StopOutcome
+	36, // 54: coordsvc.v1.OkToStopResponse.topics:type_name -> coordsvc.v1.UserTopics
+	39, // 55: coordsvc.v1.OkToStopResponse.quorum:type_name -> coordsvc.v1.Quorum
+	45, // 56: coordsvc.v1.OkToStopResponse.not_checked:type_name -> coordsvc.v1.Gap
+	40, // 57: coordsvc.v1.OkToStopResponse.ignored:type_name -> coordsvc.v1.Ignored
+	34, // 58: coordsvc.v1.OkToStopResponse.summary:type_name -> coordsvc.v1.Summary
+	35, // 59: coordsvc.v1.Summary.last_resort:type_name -> coordsvc.v1.LastResort
+	37, // 60: coordsvc.v1.UserTopics.totals:type_name -> coordsvc.v1.EffectTotal
+	38, // 61: coordsvc.v1.UserTopics.worst:type_name -> coordsvc.v1.AffectedTopic
+	2,  // 62: coordsvc.v1.EffectTotal.effect:type_name -> coordsvc.v1.Effect
+	2,  // 63: coordsvc.v1.AffectedTopic.effect:type_name -> coordsvc.v1.Effect
+	48, // 64: coordsvc.v1.IsWholeRequest.timeout:type_name -> google.protobuf.Duration
+	43, // 65: coordsvc.v1.IsWholeResponse.reasons:type_name -> coordsvc.v1.StopReason
+	45, // 66: coordsvc.v1.IsWholeResponse.gaps:type_name -> coordsvc.v1.Gap
+	45, // 67: coordsvc.v1.IsWholeResponse.not_checked:type_name -> coordsvc.v1.Gap
+	40, // 68: coordsvc.v1.IsWholeResponse.ignored:type_name -> coordsvc.v1.Ignored
+	34, // 69: coordsvc.v1.IsWholeResponse.summary:type_name -> coordsvc.v1.Summary
+	27, // 70: coordsvc.v1.IsWholeResponse.broker_health:type_name -> coordsvc.v1.BrokerHealth
+	4,  // 71: coordsvc.v1.StopReason.verdict:type_name -> coordsvc.v1.OkToStopResponse.Verdict
+	3,  // 72: coordsvc.v1.StopOutcome.fate:type_name -> coordsvc.v1.Fate
+	0,  // 73: coordsvc.v1.StopOutcome.not_counted:type_name -> coordsvc.v1.KeyType
+	0,  // 74: coordsvc.v1.Gap.key_type:type_name -> coordsvc.v1.KeyType
+	46, // 75: coordsvc.v1.Gap.missing_acl:type_name -> coordsvc.v1.Acl
+	0,  // 76: coordsvc.v1.KeyPartition.key_type:type_name -> coordsvc.v1.KeyType
+	3,  // 77: coordsvc.v1.KeyPartition.fate:type_name -> coordsvc.v1.Fate
+	5,  // 78: coordsvc.v1.CoordinatorService.FindCoordinators:input_type -> coordsvc.v1.FindCoordinatorsRequest
+	7,  // 79: coordsvc.v1.CoordinatorService.GetCoordinator:input_type -> coordsvc.v1.GetCoordinatorRequest
+	15, // 80: coordsvc.v1.CoordinatorService.ListBrokers:input_type -> coordsvc.v1.ListBrokersRequest
+	25, // 81: coordsvc.v1.CoordinatorService.ListPartitions:input_type -> coordsvc.v1.ListPartitionsRequest
+	32, // 82: coordsvc.v1.CoordinatorService.OkToStop:input_type -> coordsvc.v1.OkToStopRequest
+	41, // 83: coordsvc.v1.CoordinatorService.IsWhole:input_type -> coordsvc.v1.IsWholeRequest
+	29, // 84: coordsvc.v1.CoordinatorService.ListKeys:input_type -> coordsvc.v1.ListKeysRequest
+	19, // 85: coordsvc.v1.CoordinatorService.ListClusters:input_type -> coordsvc.v1.ListClustersRequest
+	6,  // 86: coordsvc.v1.CoordinatorService.FindCoordinators:output_type -> coordsvc.v1.FindCoordinatorsResponse
+	8,  // 87: coordsvc.v1.CoordinatorService.GetCoordinator:output_type -> coordsvc.v1.GetCoordinatorResponse
+	16, // 88: coordsvc.v1.CoordinatorService.ListBrokers:output_type -> coordsvc.v1.ListBrokersResponse
+	26, // 89: coordsvc.v1.CoordinatorService.ListPartitions:output_type -> coordsvc.v1.ListPartitionsResponse
+	33, // 90: coordsvc.v1.CoordinatorService.OkToStop:output_type -> coordsvc.v1.OkToStopResponse
+	42, // 91: coordsvc.v1.CoordinatorService.IsWhole:output_type -> coordsvc.v1.IsWholeResponse
+	30, // 92: coordsvc.v1.CoordinatorService.ListKeys:output_type -> coordsvc.v1.ListKeysResponse
+	20, // 93: coordsvc.v1.CoordinatorService.ListClusters:output_type -> coordsvc.v1.ListClustersResponse
+	86, // [86:94] is the sub-list for method output_type
+	78, // [78:86] is the sub-list for method input_type
+	78, // [78:78] is the sub-list for extension type_name
+	78, // [78:78] is the sub-list for extension extendee
+	0,  // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_coordsvc_v1_coordinators_proto_init() }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -28,7 +29,7 @@ func (brokersCmd) Help() string {
     coordsvc brokers
     coordsvc brokers --kafka-brokers kafka-1.example:9092 -o json
 
-If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. A broker is "unusable" if the TLS handshake, the login or the version negotiation fails, although it may work for other clients.
+If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. STATE describes coordsvc's connection to the broker. It is "unusable" if the TLS handshake, the login or the version negotiation fails, although the broker may work for other clients. If a broker is not up, HEALTH says what is wrong, as is-whole does.
 
 Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -50,7 +51,7 @@ func (c *brokersCmd) Run(inv *invocation) error {
 		return inv.callFailure(err)
 	}
 	names := func() []string { return nodeIDs(brokers) }
-	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) error { return printBrokers(w, brokers.GetBrokers()) }); err != nil {
+	if err := inv.printList(c.Output, brokers, names, func(w io.Writer) error { return printBrokers(w, brokers) }); err != nil {
 		return err
 	}
 	if c.Output != "json" {
@@ -63,7 +64,9 @@ func (c *brokersCmd) Run(inv *invocation) error {
 			up++
 		}
 	}
-	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || len(brokers.GetProblems()) == 0 && !mayLackBrokers(brokers) {
+	fails := func(b *coordsvcv1.BrokerHealth) bool { return b.GetState() != "NOT_CHECKED" }
+	isFine := len(brokers.GetProblems()) == 0 && !mayLackBrokers(brokers) && !slices.ContainsFunc(brokers.GetBrokerHealth(), fails)
+	if err := reachableFailure(up, len(brokers.GetBrokers())); err != nil || isFine {
 		return err
 	}
 	return &failure{code: exitFailed} // coordsvc cannot say that every broker is up
@@ -107,25 +110,43 @@ func addressText(b *coordsvcv1.Broker) string {
 	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
 }
 
-// printBrokers has the column RACK only if the cluster uses racks.
-func printBrokers(w io.Writer, list []*coordsvcv1.Broker) error {
-	racks := slices.ContainsFunc(list, func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
+// printBrokers has the column HEALTH only if a broker is not up, and RACK only if the cluster uses racks.
+func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
+	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
+	health := len(resp.GetBrokerHealth()) > 0
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	rack := func(text string) {
-		if racks {
+	cell := func(shown bool, text string) {
+		if shown {
 			printf(table, "%s\t", cmp.Or(text, none))
 		}
 	}
 	fmt.Fprint(table, "NODE\tADDRESS\tSTATE\t")
-	rack("RACK")
+	cell(health, "HEALTH")
+	cell(racks, "RACK")
 	fmt.Fprintln(table, "FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
-	for _, b := range list {
+	for _, b := range resp.GetBrokers() {
 		printf(table, "%s\t%s\t%s\t", nodeText(b), addressText(b), stateText(b))
-		rack(b.GetRack())
+		cell(health, brokerHealthText(b.GetNodeId(), resp.GetBrokerHealth()))
+		cell(racks, b.GetRack())
 		printf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
 			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), lastErrorText(b.GetLastError()))
 	}
 	return table.Flush()
+}
+
+// brokerHealthText returns "" for an address that is not known to be a broker.
+func brokerHealthText(node int32, notUp []*coordsvcv1.BrokerHealth) string {
+	n := slices.IndexFunc(notUp, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node })
+	switch {
+	case node < 0:
+		return ""
+	case n < 0:
+		return "up"
+	case notUp[n].GetStarting():
+		return "starting"
+	default:
+		return strings.ToLower(strings.ReplaceAll(notUp[n].GetState(), "_", " "))
+	}
 }
 
 var stateTexts = map[coordsvcv1.BrokerState]string{

@@ -92,9 +92,9 @@ func TestBrokers(t *testing.T) {
 		stubs[2].Down()
 		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed)
 		require.Equal(t, exitFailed, got.code, "one is down")
-		require.Regexp(t, `1 +\S+ +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
-		require.Regexp(t, `2 +\S+ +up +v3 of 0-3`, got.out)
-		require.Regexp(t, `3 +\S+ +down +- +- +- +- +0 +BROKER_UNREACHABLE: .*refused`, got.out)
+		require.Regexp(t, `1 +\S+ +up +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
+		require.Regexp(t, `2 +\S+ +up +up +v3 of 0-3`, got.out)
+		require.Regexp(t, `3 +\S+ +down +silent +- +- +- +- +0 +BROKER_UNREACHABLE: .*refused`, got.out)
 
 		stubs[0].Down()
 		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed, "--timeout", "1s")

@@ -67,5 +67,10 @@ func notSeenBesidesSummary(a gateAnswer) []string {
 			notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
 		}
 	}
+	for _, gap := range a.GetGaps() {
+		if gap.GetInSummary() {
+			notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
+		}
+	}
 	return notSeen
 }

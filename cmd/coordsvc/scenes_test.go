@@ -76,6 +76,8 @@ var scenes = map[string][]sceneRow{
 	},
 	"no-quorum": {
 		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
+		{"ok-to-stop 2 --ignore-quorum", "UNKNOWN QUORUM_SILENT", exitFailed, "COMMITS FAIL       99          11", "--ignore-quorum doesn't apply while the quorum is down"},
+		{"is-whole --ignore-quorum", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "is not healthy"},
 		{"explain billing-daily", "SERVING", exitOK, "If any in-sync replica goes down, commits will time out", "If any in-sync replica goes down, commits will time out"},
 	},
 	"hidden-topic": {
@@ -186,6 +188,16 @@ Start broker 1.
 	"behind": {
 		{"ok-to-stop 2", "WAIT BROKER_CUT_OFF", exitFailed, "check the network between broker 1 and the controllers", "WAIT before you stop broker 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "SAFE to stop broker 1"},
+		{"brokers", "BROKER_CUT_OFF", exitFailed, "up     cut off", "broker 1 is cut off"},
+	},
+	"loading-logs": {
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "because broker 1 is running, but not serving yet.", "Broker 1 Starting"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL", exitFailed, "\nWait until broker 1 has started, and watch its log.", "NOT SAFE to stop broker 2"},
+		{"brokers", "", exitFailed, "down   starting", "broker 1 is starting"},
+	},
+	"no-controllers": {
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT BROKER_SILENT BROKER_DOWN", exitFailed, "\nCheck that a majority of the controllers are running", "Broker 3 Down"},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "\nCheck that a majority of the controllers are running", "The controller quorum is not responding"},
 	},
 	"migration": {
 		{"ok-to-stop 2 --strict", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},

@@ -12,9 +12,11 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
+var onlyConnections = &coordsvcv1.ListBrokersRequest{OmitHealth: true}
+
 // ListClusters returns the cluster after it has tried the brokers, or after the timeout.
 func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersRequest) (*coordsvcv1.ListClustersResponse, error) {
-	if _, err := d.tryBrokers(ctx, time.Now().Add(d.loaded.Lookup.DefaultTimeout)); err != nil {
+	if _, err := d.tryBrokers(ctx, onlyConnections, time.Now().Add(d.loaded.Lookup.DefaultTimeout)); err != nil {
 		return nil, err
 	}
 	clusters := service.NewClusters(1)
@@ -23,9 +25,9 @@ func (d *Direct) ListClusters(ctx context.Context, req *coordsvcv1.ListClustersR
 }
 
 // ListBrokers returns the brokers after it has tried each one, or after the timeout.
-func (d *Direct) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
+func (d *Direct) ListBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest) (*coordsvcv1.ListBrokersResponse, error) {
 	deadline := time.Now().Add(d.loaded.Lookup.DefaultTimeout)
-	list, err := d.tryBrokers(ctx, deadline)
+	list, err := d.tryBrokers(ctx, &coordsvcv1.ListBrokersRequest{OmitHealth: req.GetOmitHealth()}, deadline)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +43,7 @@ func (d *Direct) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersReque
 		return nil, err
 	}
 	defer rest.Close()
-	others, err := rest.tryBrokers(ctx, deadline)
+	others, err := rest.tryBrokers(ctx, onlyConnections, deadline)
 	if err != nil {
 		return nil, err
 	}
@@ -56,9 +58,9 @@ func (d *Direct) ListBrokers(ctx context.Context, _ *coordsvcv1.ListBrokersReque
 const brokerPoll = 20 * time.Millisecond
 
 // tryBrokers returns the brokers after the pool has tried each one, or at the deadline.
-func (d *Direct) tryBrokers(ctx context.Context, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
+func (d *Direct) tryBrokers(ctx context.Context, req *coordsvcv1.ListBrokersRequest, deadline time.Time) (*coordsvcv1.ListBrokersResponse, error) {
 	for {
-		list, err := d.instance.ListBrokers(ctx, new(coordsvcv1.ListBrokersRequest))
+		list, err := d.instance.ListBrokers(ctx, req)
 		if err = cmp.Or(err, ctx.Err()); err != nil || !waiting(list.GetBrokers(), d.loaded.Kafka.DiscoverBrokers) || time.Now().After(deadline) {
 			return list, err
 		}

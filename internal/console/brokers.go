@@ -97,12 +97,21 @@ var (
 	stateCutOff       = mark{warn, "Cut off"}
 	stateNotChecked   = mark{unknown, "Not checked"}
 	stateDown         = mark{bad, "Down"}
+	stateStarting     = mark{warn, "Starting"}
 
 	// brokerStates has the mark for each value of BrokerHealth.state.
 	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
 
 	severity = map[tone]int{unknown: 1, warn: 2, bad: 3}
 )
+
+// stateOf returns the word for the state of a broker, which is the same on all pages. health is nil if the broker is up.
+func stateOf(health *coordsvcv1.BrokerHealth) mark {
+	if health.GetStarting() {
+		return stateStarting
+	}
+	return brokerStates[health.GetState()]
+}
 
 // brokerOrders has the values of the parameter sort.
 var brokerOrders = map[string]struct {
@@ -133,7 +142,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.listBrokers() // the call may have found a silent broker
+	known, err := p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}) // the call may have found a silent broker
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +152,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	a := &answer{
 		Headline: say(table.headline()), Cause: table.mostLoaded(resp), Brokers: table, Copies: p.brokerCopies(known),
-		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known)),
+		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
 	for _, row := range table.Rows {
@@ -165,7 +174,7 @@ func (p *page) brokerCopies(resp *coordsvcv1.ListBrokersResponse) *copies {
 // brokerRows includes the brokers that are down. Kafka names them only as replicas.
 func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1.ListPartitionsResponse) (rows []*brokerRow) {
 	byNode := map[int32]*brokerRow{}
-	for _, node := range append(partitions(resp.GetPartitions()).collect((*partition).GetReplicas), recentlyDeparted(known)...) {
+	for _, node := range partitions(resp.GetPartitions()).collect((*partition).GetReplicas) {
 		byNode[node] = &brokerRow{Node: node}
 	}
 	for _, b := range known.GetBrokers() { // such a broker may have only replicas of other topics
@@ -173,10 +182,7 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 			byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
 		}
 	}
-	for _, node := range cutOffBrokers(known) {
-		byNode[node] = &brokerRow{Node: node}
-	}
-	for _, b := range resp.GetBrokerHealth() {
+	for _, b := range slices.Concat(known.GetBrokerHealth(), resp.GetBrokerHealth()) {
 		byNode[b.GetNodeId()] = &brokerRow{Node: b.GetNodeId()}
 	}
 	for _, b := range resp.GetBrokers() {
@@ -192,11 +198,11 @@ func brokerRows(p *page, known *coordsvcv1.ListBrokersResponse, resp *coordsvcv1
 		row.health = healthOf(resp.GetBrokerHealth(), node)
 		row.State = row.state(known)
 		switch {
+		case row.State == stateDown:
+			row.Verdict.Text = "Already down"
 		case row.running != nil:
 			row.Verdict = shortVerdict(row.running)
 			row.VerdictURL = p.Link("ok-to-stop", "nodeIds", node)
-		case row.State == stateDown:
-			row.Verdict.Text = "Already down"
 		default:
 			row.Verdict.Text = "Kafka doesn't list it"
 		}
@@ -216,9 +222,9 @@ func healthOf(list []*coordsvcv1.BrokerHealth, node int32) *coordsvcv1.BrokerHea
 func (r *brokerRow) state(known *coordsvcv1.ListBrokersResponse) mark {
 	switch {
 	case r.running != nil || r.health != nil:
-		return brokerStates[r.health.GetState()]
-	case slices.Contains(cutOffBrokers(known), r.Node):
-		return stateCutOff
+		return stateOf(r.health)
+	case healthOf(known.GetBrokerHealth(), r.Node) != nil:
+		return stateOf(healthOf(known.GetBrokerHealth(), r.Node))
 	default:
 		return stateDown
 	}
@@ -303,7 +309,7 @@ func (t *brokerTable) headline() string {
 		return fmt.Sprintf("All %d brokers are up", n)
 	}
 	clauses := []string{fmt.Sprintf("%d of %s %s up", n, english.Count(len(t.Rows), "broker"), english.Form(n, "is", "are"))}
-	for _, state := range []mark{stateDown, stateUnresponsive, stateCutOff} {
+	for _, state := range []mark{stateDown, stateStarting, stateUnresponsive, stateCutOff} {
 		if nodes := t.inState(state); nodes != nil {
 			clauses = append(clauses, nameBrokers(nodes)+english.Form(len(nodes), " is ", " are ")+strings.ToLower(state.Text))
 		}

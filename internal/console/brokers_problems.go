@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -92,6 +93,8 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
 			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: "Check the network between the broker and the controllers."})
+		case row.State == stateStarting:
+			list = append(list, notice{Tone: warn, Lead: brokersAre([]int32{row.Node}, "running, but not serving yet"), Text: "Wait until it has started, and watch its log."})
 		case row.running != nil:
 			list = append(list, notice{Tone: row.State.Tone, Lead: row.stateSince(), Text: "Kafka still lists it as running.", More: cause + " " + checkProcess})
 		default:
@@ -137,10 +140,27 @@ func (t *brokerTable) droppedBrokers(rows []*brokerRow, all partitions) notice {
 	}
 	if nodes := t.neededWithout(down, all); nodes != nil {
 		n.Text = english.Form(len(down), "Until it is back", "Until they are back") + ", don't stop broker " + english.Or(nodes) + "."
-	} else if !overlap(all.collect((*partition).GetReplicas), down) {
-		n.Text = "If you removed " + english.Form(len(down), "it", "them") + " on purpose, ignore this message, which disappears after a day."
 	}
 	return n
+}
+
+// retired returns a note about the brokers that left in the last day, and have no replicas. Kafka doesn't report whether
+// they were removed on purpose.
+func (t *brokerTable) retired(known *coordsvcv1.ListBrokersResponse) []notice {
+	var nodes []int32
+	for _, b := range known.GetDeparted() {
+		hasRow := slices.ContainsFunc(t.Rows, func(row *brokerRow) bool { return row.Node == b.GetNodeId() })
+		if !hasRow && time.Since(b.GetStateSince().AsTime()) < 24*time.Hour {
+			nodes = append(nodes, b.GetNodeId())
+		}
+	}
+	if nodes == nil {
+		return nil
+	}
+	return []notice{{
+		Tone: info, Lead: sentence(english.Brokers(nodes) + english.Form(len(nodes), " has", " have") + " left the cluster"),
+		Text: english.Form(len(nodes), "It has", "They have") + " no replicas, so no client is affected. This note disappears after a day.",
+	}}
 }
 
 func overlap(a, b []int32) bool { return len(without(a, b)) < len(a) }

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -124,15 +123,4 @@ func (p *page) nodes(more ...int32) []int32 {
 		}
 	}
 	return distinct(nodes)
-}
-
-// recentlyDeparted returns the brokers that went down in the last day. Kafka doesn't report whether
-// a broker was removed on purpose.
-func recentlyDeparted(known *coordsvcv1.ListBrokersResponse) (nodes []int32) {
-	for _, b := range known.GetDeparted() {
-		if time.Since(b.GetStateSince().AsTime()) < 24*time.Hour {
-			nodes = append(nodes, b.GetNodeId())
-		}
-	}
-	return nodes
 }

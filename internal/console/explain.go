@@ -71,9 +71,8 @@ func (s *explainScreen) show(p *page, r *result) *answer {
 	}
 	if part := e.GetPartition(); part != nil {
 		a.Explained.Partition = partitions{part}.names()
-		now := p.withBrokers() // the call may have found a broker that does not respond
 		for i := range part.GetReplicas() {
-			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(now, e, i))
+			a.Explained.Replicas = append(a.Explained.Replicas, newReplica(p, e, i))
 		}
 	} else if r.GetAnsweredBy() != "" && a.Unchecked == nil {
 		a.Notices = []notice{{Tone: warn, Text: "coordsvc could not check this key's partition and its replicas.", Link: &link{"See why", p.Link("brokers")}}}
@@ -128,7 +127,7 @@ var ranks = []string{"Preferred leader", "Second choice", "Third choice", "Fourt
 func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	part := e.GetPartition()
 	node := part.GetReplicas()[i]
-	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: replicaState(p, e, node)}
+	r := replica{Rank: ranks[min(i, len(ranks)-1)], Node: node, Host: p.broker(node).GetHost(), State: replicaState(e, node)}
 	switch {
 	case part.Leader != nil && node == part.GetLeader():
 		r.Role = "Coordinator"
@@ -152,25 +151,11 @@ func newReplica(p *page, e *coordsvcv1.Explanation, i int) replica {
 	return r
 }
 
-// replicaState says "offline" and not "down", because an explanation does not tell a broker that is down
-// from one that is cut off.
-func replicaState(p *page, e *coordsvcv1.Explanation, node int32) mark {
-	part := e.GetPartition()
-	leads := part.Leader != nil && node == part.GetLeader()
-	switch {
-	case slices.Contains(part.GetOnFailedDisk(), node):
-		return mark{bad, "Disk failed"}
-	case slices.Contains(part.GetOffline(), node) && e.GetFinding() == "LISTENER_MISSING":
-		return mark{bad, "Offline, or missing the listener"}
-	case slices.Contains(part.GetOffline(), node):
-		return mark{bad, "Offline"}
-	case leads && e.GetFinding() == unreachable, withNode(p.brokers.GetBrokers(), node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN:
-		return mark{warn, "Unreachable"} // Kafka may not have noticed yet, or only coordsvc may be affected
-	case leads && e.GetFinding() == notChecked:
-		return stateNotChecked
-	default:
-		return mark{up, "Online"}
+func replicaState(e *coordsvcv1.Explanation, node int32) mark {
+	if slices.Contains(e.GetPartition().GetOnFailedDisk(), node) {
+		return reasonStates["DISK_FAILED"]
 	}
+	return stateOf(healthOf(e.GetBrokerHealth(), node))
 }
 
 func (s *explainScreen) facts(p *page, r *result) (facts []fact) {

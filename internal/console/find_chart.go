@@ -36,19 +36,21 @@ func newChart(p *page, results []*result) *chart {
 		return nil
 	}
 	perBroker, failed := map[int32]int{}, 0
-	var all partitions
+	states := map[int32]mark{} // of the brokers that are not up
 	for _, r := range results {
 		if c := r.GetCoordinator(); c != nil {
 			perBroker[c.GetNodeId()]++
 		} else {
 			failed++
 		}
-		all = append(all, r.GetExplanation().GetPartition())
+		for _, health := range r.GetExplanation().GetBrokerHealth() {
+			states[health.GetNodeId()] = stateOf(health)
+		}
 	}
 	c, nodes := new(chart), slices.Sorted(maps.Keys(perBroker))
 	if len(nodes) > maxPieces {
-		down := all.collect(stopped)
-		c.Columns, c.Note, nodes = true, brokersAre(down, "offline"), p.nodes(append(nodes, down...)...)
+		down := slices.DeleteFunc(slices.Sorted(maps.Keys(states)), func(node int32) bool { return states[node] != stateDown })
+		c.Columns, c.Note, nodes = true, brokersAre(down, "down"), p.nodes(append(nodes, down...)...)
 	}
 	if failed > 0 {
 		c.Bars = append(c.Bars, chartBar{Anchor: failedAnchor, Keys: failed})

@@ -104,8 +104,9 @@ func (p *page) open() (screen, error) {
 	return s, s.read(p)
 }
 
+// listBrokers leaves out their health, which each page takes from its own answer.
 func (p *page) listBrokers() (*coordsvcv1.ListBrokersResponse, error) {
-	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()})
+	return p.api.ListBrokers(p.r.Context(), &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true})
 }
 
 // slowAfter is how long the top of a page waits for the answer.

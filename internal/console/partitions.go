@@ -113,9 +113,6 @@ func (p *page) keysLink(kind *keyKind, list partitions) string {
 
 func leaderless(p *partition) bool { return p.Leader == nil }
 
-// stopped returns the offline replicas whose broker does not run.
-func stopped(p *partition) []int32 { return without(p.GetOffline(), p.GetOnFailedDisk()) }
-
 func lagging(p *partition) []int32 { return without(p.GetReplicas(), p.GetInSync()) }
 
 func without(nodes, others []int32) []int32 {

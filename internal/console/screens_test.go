@@ -28,7 +28,7 @@ func TestScreens(t *testing.T) {
 		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "Only 2 of the 3 quorum voters are available.",
 			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
 			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
-		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Could not check: whether broker 2 is healthy", "Not checked: 17 partitions"},
+		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Either the broker has just crashed", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
 		"lookup?cluster=empty":                             {"is healthy", "Broker 3"},
 		"lookup?cluster=staging&nodeIds=1,7&keyType=SHARE": {"is not healthy", "coordsvc is-whole 1 7 --cluster staging", "Broker 7 Down"},
@@ -52,8 +52,8 @@ func TestScreens(t *testing.T) {
 
 		"explain?cluster=outage&key=billing-daily": {
 			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is permanently lost Try to recover its data first",
-			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Offline Was in sync before it failed", "Online Out of sync, so it can't lead"},
-		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Unreachable Still listed in the ISR", "Online In sync"},
+			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down Was in sync before it failed", "Up Out of sync, so it can't lead"},
+		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Not checked Still listed in the ISR", "Up In sync"},
 		"explain?cluster=staging&key=billing-daily": {
 			"Broker 2 is the coordinator for billing-daily If this broker stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3 (commits need 2)"},
 		"explain?cluster=staging&key=":                                         {"(empty key)", "Result SERVING"},
@@ -67,7 +67,7 @@ func TestScreens(t *testing.T) {
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 has been down since", "Until it is back, don't stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
 		"brokers?cluster=outage":  {"have no coordinator. __consumer_offsets-43: Broker 2 has the only in-sync replica and is down. Start broker 2."},
-		"brokers?cluster=healing": {"3 of 4 brokers are up", "Broker 4 has been down", "If you removed it on purpose"},
+		"brokers?cluster=healing": {"All 3 brokers are up", "Broker 4 has left the cluster. It has no replicas"},
 		"brokers?cluster=crashed": {"2 of 3 brokers are up", "could not count the groups on every broker", "Stop broker 1: Unknown", "Not checked 2", "coordsvc could not check broker 2.",
 			"Could not check: groups of broker 2; transactional ids of broker 2 Why Broker 2 is refusing connections"},
 		"brokers?cluster=empty":  {"The cluster has no groups yet."},
@@ -83,8 +83,8 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is permanently lost", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
 		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
-		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (offline)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
-		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "Could not check: whether broker 2 is healthy", "is refusing connections"},
+		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (Kafka doesn't list it)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
+		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "is refusing connections"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",
 			"--operation Describe", "--topic __consumer_offsets", "--topic __transaction_state", "--topic __share_group_state", "Copy Replace User:coordsvc"},
 
@@ -100,14 +100,15 @@ func TestScreens(t *testing.T) {
 func TestOutages(t *testing.T) {
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
-		"lookup?cluster=two-down":      {"Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Start brokers 2 and 3", "Could not check:"},
-		"lookup?cluster=cut-off":       {"Broker 1 Cut off", "Broker 2 Up"},
-		"lookup?cluster=behind":        {"Broker 1 Cut off", "Broker 2 Up"},
-		"lookup?cluster=large":         {"150 brokers are up Show Broker 1 49 groups"},
-		"lookup?cluster=large-outage":  {"Broker 14 Down", "Broker 15 Down", "147 other brokers are up", "Start brokers 14 and 15"},
-		"brokers?cluster=two-down":     {"1 of 3 brokers is up, and brokers 2 and 3 are down", "Down 2", "Down 3", "Kafka still lists it"},
-		"brokers?cluster=cut-off":      {"2 of 3 brokers are up, and broker 1 is cut off", "Cut off 1", "Kafka doesn't list it Up 2"},
-		"brokers?cluster=large-outage": {"Brokers 14, 15 and 90 are down. Until they are back", "Down 14", "Down 15", "Down 90", "Up 1 "},
+		"lookup?cluster=two-down":                    {"Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Then start brokers 2 and 3", "Could not check:"},
+		"lookup?cluster=cut-off":                     {"Broker 1 Cut off", "Broker 2 Up"},
+		"lookup?cluster=behind":                      {"Broker 1 Cut off", "Broker 2 Up"},
+		"lookup?cluster=large":                       {"150 brokers are up Show Broker 1 49 groups"},
+		"lookup?cluster=large-outage":                {"Broker 14 Down", "Broker 15 Down", "147 other brokers are up", "Start brokers 14 and 15"},
+		"brokers?cluster=two-down":                   {"1 of 3 brokers is up, and brokers 2 and 3 are down", "Down 2", "Already down Down 3", "Already down", "Kafka still lists it"},
+		"explain?cluster=two-down&key=billing-daily": {"Broker 2 is down", "The controller quorum is not responding", "kafka-2.two-down.example Down", "kafka-3.two-down.example Down"},
+		"brokers?cluster=cut-off":                    {"2 of 3 brokers are up, and broker 1 is cut off", "Cut off 1", "Kafka doesn't list it Up 2"},
+		"brokers?cluster=large-outage":               {"Brokers 14 and 15 are down. Until they are back", "Broker 90 has left the cluster", "Down 14", "Down 15", "Up 1 "},
 
 		"brokers?cluster=large-outage&sort=broker": {"Up 13 ", "Down 14", "Up 16 "},
 	} {

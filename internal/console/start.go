@@ -64,7 +64,7 @@ func (p *page) withBrokers() *page {
 	ctx, cancel := context.WithTimeout(p.r.Context(), slowAfter)
 	defer cancel()
 	copied := *p
-	if now, err := p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName()}); err == nil {
+	if now, err := p.api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{Cluster: p.Cluster.GetName(), OmitHealth: true}); err == nil {
 		copied.brokers = now
 	}
 	return &copied

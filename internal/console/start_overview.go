@@ -138,7 +138,7 @@ func (p *page) tileState(node int32, whole *coordsvcv1.IsWholeResponse) mark {
 	case slices.Contains(whole.GetIgnored().GetBrokers(), node):
 		return mark{info, "Ignored"}
 	case health != nil:
-		return brokerStates[health.GetState()]
+		return stateOf(health)
 	case p.broker(node).GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN: // it has no replica that coordsvc can see
 		return stateDown
 	}

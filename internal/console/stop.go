@@ -65,14 +65,11 @@ type keyAtRisk struct {
 
 // checkboxes returns one for each broker.
 func (p *page) checkboxes(checked []int32) (boxes []checkbox) {
-	var down []int32
-	if !p.unreachable() { // else coordsvc has lost all brokers, and the form must stay usable
-		down = recentlyDeparted(p.brokers)
-	}
-	for _, node := range p.nodes(slices.Concat(checked, down)...) {
+	for _, node := range p.nodes(checked...) {
 		b := p.broker(node)
+		hasLeft := withNode(p.brokers.GetDeparted(), node) != nil && !p.unreachable() // if coordsvc has lost all brokers, the form must stay usable
 		neverSeen := b != nil && b.GetHost() == ""
-		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || slices.Contains(down, node)})
+		boxes = append(boxes, checkbox{node, b.GetHost(), slices.Contains(checked, node), neverSeen || hasLeft})
 	}
 	return boxes
 }

@@ -23,6 +23,7 @@ func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
 // unchecked has one reason for all gaps that the same change closes. It returns nil without gaps.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
+	gaps = slices.DeleteFunc(slices.Clone(gaps), (*coordsvcv1.Gap).GetInSummary)
 	if len(gaps) == 0 {
 		return nil
 	}

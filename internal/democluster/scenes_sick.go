@@ -27,6 +27,8 @@ func sickScenes() map[string]Layout {
 		"no-listener-hidden": {Brokers: 4, Unused: true, Topics: []Topic{{Name: "ledger", Replicas: []int32{1, 4}, Hidden: true}}, Alter: hideFourAndTopics},
 		"racks":              {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}},
 		"starting":           {Brokers: 2, Groups: groups, Voters: dedicated, Down: []int32{1}},
+		"loading-logs":       {Brokers: 3, Groups: groups, Topics: []Topic{Orders, scratch}, Voters: dedicated, Down: []int32{1}, Alter: observe(1, true)},
+		"no-controllers":     {Brokers: 3, Groups: groups, Topics: []Topic{Orders}, Voters: dedicated, Down: dedicated, Crashed: []int32{3}},
 		"observer":           {Brokers: 3, Groups: groups, Alter: observe(8, true)},
 		"new-disk":           {Brokers: 3, Groups: groups, Voters: dedicated, Down: []int32{9}, Alter: observe(9, true)},
 	}
@@ -127,6 +129,7 @@ func observe(node int32, current bool) func(int32, kafkawire.Response) {
 		observer := quorum.Partition.Voters[0]
 		observer.NodeID = node
 		if !current {
+			observer.LastFetchMillis -= 5000
 			observer.LastCaughtUpMillis -= 5000
 		}
 		quorum.Partition.Observers = append(quorum.Partition.Observers, observer)

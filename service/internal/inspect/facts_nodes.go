@@ -54,6 +54,10 @@ func (f *Facts) CheckNode(node int32) error {
 		return nil
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
 		return fmt.Errorf("%s, so Kafka already treats it as down. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
+	case f.Evidence.Broker(node).IsStarting():
+		return fmt.Errorf("%s. Wait until it has started before you stop any broker. %s", f.Evidence.DownClause([]int32{node}), valid)
+	case f.IsBroker(node) && f.Evidence.Frozen:
+		return fmt.Errorf("broker %d is already down, and %s. %s %s", node, f.Evidence.FrozenClause(), f.Evidence.Outage(nil).Advice(), valid)
 	case f.IsBroker(node):
 		return fmt.Errorf("broker %d is already down. Start it, or restart it if it is hung, before you stop any other broker. %s", node, valid)
 	case slices.Contains(f.Quorum.Voters, node), slices.Contains(f.Quorum.observers, node):

@@ -9,6 +9,8 @@ type Gap struct {
 	// Topic and Brokers narrow the gap to one topic and to some brokers. Nil means no such limit.
 	Topic   *Topic
 	Brokers []int32
+	// InSummary reports that the summary of a verdict says the same.
+	InSummary bool
 }
 
 // String formats the gap as an entry of the API field not_seen.

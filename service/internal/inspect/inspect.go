@@ -25,7 +25,7 @@ package inspect
 //	keys*.go     the groups and transactional ids of each broker and partition
 //	serving*.go  whether the leaders serve their partitions, for calls and for the metrics
 //	topic*.go    whether an internal topic exists, and what a lookup may do while it doesn't
-//	roster.go    the brokers that are down and still have replicas, for the list of brokers
+//	roster*.go   for the list of brokers: those that are down and still have replicas, and the states of all
 //
 // All features send their requests through ask.go. failure.go, gap.go and acl.go turn a failed request into a fact that
 // coordsvc could not check, with the permission that would show it.
@@ -38,6 +38,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
@@ -48,6 +49,7 @@ type Inspector struct {
 	seen       seen
 	mayProbe   [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: Kafka allowed the last request for a made-up key
 	kraft      atomic.Bool                             // a broker has shown that it runs in KRaft mode
+	voters     atomic.Pointer[partitions.Nodes]        // the last ones seen, which order the advice once the quorum is down
 	searches   searches
 	quorumWait quorumWait
 

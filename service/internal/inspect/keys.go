@@ -95,7 +95,7 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // the previous attempt's result is more useful than a timeout
 		case err != nil:
-			keys.Incomplete = Cause{Text: i.stateAfter(view, node, err).Cause, unlisted: pool.KindOf(err) == pool.Unsupported}
+			keys.Incomplete = Cause{Text: i.observe(view, node, err).Broker().Cause, unlisted: pool.KindOf(err) == pool.Unsupported}
 			return keys
 		case l.denied:
 			keys.Incomplete = view.refusal("list its " + Plural(topic.KeyType))

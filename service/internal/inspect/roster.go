@@ -40,6 +40,7 @@ type members struct {
 	all        map[int32]kafkawire.MetadataBroker // running or down; the host may be empty
 	partitions int                                // the number of partitions of all topics
 	offline    partitions.Nodes                   // brokers with an offline replica: they are down or have a failed disk
+	working    partitions.Nodes                   // see Hosts.Working
 	hidden     bool                               // ACLs may hide all replicas of a broker that is down
 }
 
@@ -175,14 +176,14 @@ func (m *members) holds() bool {
 	return allWork || time.Since(m.at) < rosterInterval
 }
 
-// Missing returns the brokers that have replicas although Metadata does not list them, as of the last read.
-func (r *Roster) Missing() partitions.Nodes {
+// Hosts returns the brokers that have replicas, as of the last read. It sets only All and Working.
+func (r *Roster) Hosts() Hosts {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.members == nil {
-		return nil
+		return Hosts{}
 	}
-	return partitions.NodesOf(slices.Collect(maps.Keys(r.members.all))).Without(r.members.running)
+	return Hosts{All: slices.Sorted(maps.Keys(r.members.all)), Working: r.members.working.Without(r.members.running)}
 }
 
 // FailedDisks returns the running brokers with a failed log directory, as of the last read.
@@ -218,7 +219,11 @@ func (m *members) add(t *kafkawire.MetadataTopic) {
 		// We don't know yet which brokers are running, so treat every offline replica as a failed disk. FailedDisks later
 		// filters out the brokers that are down.
 		reader := partitions.Reader{Release: partitions.Release{Metadata: namesTopics}, Running: t.Partitions[i].OfflineReplicas}
-		m.offline = insertAll(m.offline, reader.Read(&t.Partitions[i]).OnFailedDisk)
+		p := reader.Read(&t.Partitions[i])
+		m.offline = insertAll(m.offline, p.OnFailedDisk)
+		if p.Leader != kafkawire.NoNode {
+			m.working = insertAll(m.working, p.InSync)
+		}
 		for _, node := range t.Partitions[i].Replicas {
 			if _, known := m.all[node]; !known && node >= 0 && len(m.all) < maxMembers {
 				m.all[node] = kafkawire.MetadataBroker{NodeID: node}

@@ -20,12 +20,9 @@ func (t *Topic) Health(p *partitions.Partition) partitions.Health {
 	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// IfLeaderStops returns the next leader and the fate of a partition. Without a quorum, Kafka elects no next leader.
-func (t *Topic) IfLeaderStops(p *partitions.Partition) (next int32, fate partitions.Fate) {
-	if t.Evidence != nil && t.Evidence.Frozen {
-		return kafkawire.NoNode, partitions.NoCoordinator
-	}
-	return p.IfStopped([]int32{p.Leader}, t.MinInSync)
+// IfStopped returns the next leader and the fate of a partition, as all answers show them.
+func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int32, fate partitions.Fate) {
+	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
 // ledWith returns the indexes of the partitions that node leads and whose recorded response is r.

@@ -16,8 +16,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file decides the state of each broker. All answers read the states from [View.Evidence], and none of them
-// interprets a failed request by itself.
+// This file collects what a call has seen of each broker, and lets [partitions.Observation.Broker] decide its state. All
+// answers read the states from [View.Evidence], and none of them interprets a failed request by itself.
 
 // minSilence is the shortest time after which a broker or the quorum counts as silent.
 const minSilence = time.Second
@@ -43,82 +43,75 @@ func (p pace) enoughForRequest() time.Duration { return max(minSilence, 6*p.requ
 // time.
 var errUnanswered = errors.New("its coordinator did not answer two requests in a row")
 
-// stateAfter returns the state of a broker after a request that ended with err, which may be nil.
-func (i *Inspector) stateAfter(view *View, node int32, err error) partitions.Broker {
-	e := view.Evidence
-	switch listed := view.Brokers.Has(node); {
-	case err == nil && (!listed || e.Behind.Has(node)):
-		return partitions.Broker{State: partitions.BrokerCutOff, Cause: "it responds, but is cut off from the controllers"}
-	case err == nil:
-		return partitions.Broker{State: partitions.BrokerUp}
-	case !listed:
-		return partitions.Broker{State: partitions.BrokerDown, Cause: "Kafka does not list it", MayHang: timedOut(err)}
-	case errors.Is(err, errUnanswered):
-		return partitions.Broker{State: partitions.BrokerSilent, Cause: err.Error()}
-	}
-	contact := i.cluster.Contact(node)
-	if own, ok := view.ownTrouble(err, contact); ok {
-		return own
-	}
-	cause := "it does not respond"
-	dialFailed := contact.Unanswered && !timedOut(contact.DialError.Err())
-	if dialFailed {
-		cause = contact.DialError.Cause
-	} else if contact.Silence < view.pace().enoughForBroker() {
-		return notChecked(err)
-	}
-	refuses := contact.Unanswered && errors.Is(contact.DialError.Err(), syscall.ECONNREFUSED)
+// observe returns what is known about a broker after a request that ended with err, which may be nil.
+func (i *Inspector) observe(view *View, node int32, err error) partitions.Observation {
+	o := partitions.Observation{Node: node, Listed: view.Brokers.Has(node), Quorum: view.hearing(node)}
 	switch {
-	case e.Current.Has(node):
-		name := english.Brokers([]int32{node})
-		symptom := name + " is not responding"
-		if refuses {
-			symptom = name + " is refusing connections"
-		} else if dialFailed {
-			symptom = name + " is unreachable (" + cause + ")"
-		}
-		return partitions.Broker{
-			State: partitions.BrokerNotChecked, Cause: symptom + ", although it sent the controller a heartbeat moments ago. Either the broker has just crashed, or coordsvc can't reach it",
-			Advice: "Try again in a few seconds. If this persists, check the log of " + name + " and any firewall or tunnel in front of it.",
-		}
-	case refuses && (contact.Worked || e.Frozen || e.Behind.Has(node)):
-		return partitions.Broker{State: partitions.BrokerDown, Cause: cause}
+	case err == nil:
+		o.Reply = partitions.ReplyAnswered
+	case !o.Listed && timedOut(err): // the pool has no contact with a broker that Metadata omits
+		o.Reply = partitions.ReplyUnanswered
+	case !o.Listed:
+		o.Reply = partitions.ReplyUnreachable
 	default:
-		return partitions.Broker{State: partitions.BrokerSilent, Cause: cause}
+		contact := i.cluster.Contact(node)
+		o.HasWorked = contact.Worked
+		o.AnswersOthers = contact.LastServed.After(view.began)
+		o.Reply, o.Cause, o.Advice = view.replyOf(node, err, contact)
+	}
+	return o
+}
+
+// replyOf says why a request to a listed broker has failed.
+func (view *View) replyOf(node int32, err error, contact pool.Contact) (_ partitions.Reply, cause, advice string) {
+	const noResponse = "it does not respond"
+	ownCause, ownAdvice := view.ownTrouble(err, contact)
+	silence := contact.Silence
+	if view.Evidence.Current.Has(node) { // a hung broker still answers the login, and a slow login only makes it a suspect
+		silence = max(silence, contact.Connecting)
+	}
+	switch {
+	case errors.Is(err, errUnanswered):
+		return partitions.ReplyProbesLate, err.Error(), ""
+	case contact.Stalled >= partitions.StalledAfter:
+		return partitions.ReplyStalled, noResponse, ""
+	case ownCause != "":
+		return partitions.ReplyOwnTrouble, ownCause, ownAdvice
+	case contact.Unanswered && errors.Is(contact.DialError.Err(), syscall.ECONNREFUSED):
+		return partitions.ReplyRefused, contact.DialError.Cause, ""
+	case contact.Unanswered && !timedOut(contact.DialError.Err()):
+		return partitions.ReplyUnreachable, contact.DialError.Cause, ""
+	case silence >= view.pace().enoughForBroker():
+		return partitions.ReplyUnanswered, noResponse, ""
+	case timedOut(err), pool.KindOf(err) == pool.Exhausted:
+		return partitions.ReplyOutOfTime, reason(err), failed(err).Advice()
+	default:
+		return partitions.ReplyOwnTrouble, reason(err), failed(err).Advice()
 	}
 }
 
-// ownTrouble recognizes errors on coordsvc's side, such as a wrong address or a failed login. They don't show whether
-// the broker is alive, so the state is BrokerNotChecked. ok is false for all other errors.
-func (view *View) ownTrouble(err error, contact pool.Contact) (_ partitions.Broker, ok bool) {
-	b := partitions.Broker{State: partitions.BrokerNotChecked, Cause: reason(err)}
+// ownTrouble recognizes errors on coordsvc's side, such as a wrong address or a failed login, which don't show whether
+// the broker is alive. The cause is "" for all other errors.
+func (view *View) ownTrouble(err error, contact pool.Contact) (cause, advice string) {
 	problem, misled := errors.AsType[*AddressProblem](err)
 	if misled && problem.Kind == pool.AdvertisedUnreachable && view.Evidence.Frozen && len(view.sources()) > 0 {
 		// The pool blames the address because Kafka still lists the broker. But frozen Metadata lists dead brokers too.
 		misled = false
 	}
+	dial := contact.DialError
 	switch {
 	case misled:
-		b.Cause, b.Advice = problem.Message, problem.Advice
+		return problem.Message, problem.Advice
 	case errors.Is(err, pool.ErrUnknownBroker):
-		b.Advice = "To let coordsvc connect to this broker, turn on kafka.discover-brokers, or add the broker's advertised address to kafka.brokers."
-	case contact.DialError != nil && pool.IsLoginOutage(contact.DialError.Err()):
-		b.Cause = "coordsvc cannot log in at the moment: " + contact.DialError.Cause
-		b.Advice = "Check the service that issues coordsvc's tokens or tickets, and try again."
-	case contact.DialError != nil && !contact.Unanswered && !timedOut(err):
-		b.Cause = "the connection or the login failed: " + contact.DialError.Cause
-		b.Advice = english.Capitalized(cmp.Or(contact.DialError.Advice, "check kafka.tls.* and kafka.sasl.*, and read the broker's log")) + "."
+		return reason(err), "To let coordsvc connect to this broker, turn on kafka.discover-brokers, or add the broker's advertised address to kafka.brokers."
+	case dial != nil && pool.IsLoginOutage(dial.Err()):
+		return "coordsvc cannot log in at the moment: " + dial.Cause, "Check the service that issues coordsvc's tokens or tickets, and try again."
+	case dial != nil && !contact.Unanswered && !timedOut(err) && dial.Kind != pool.Timeout:
+		advice = cmp.Or(dial.Advice, "check kafka.tls.* and kafka.sasl.*, and read the broker's log")
+		return "the connection or the login failed: " + dial.Cause, english.Capitalized(advice) + "."
 	default:
-		return b, false
+		return "", ""
 	}
-	return b, true
-}
-
-// notChecked returns the state after an error that says nothing about the broker.
-func notChecked(err error) partitions.Broker {
-	b := partitions.Broker{State: partitions.BrokerNotChecked, Cause: reason(err), Advice: failed(err).Advice()}
-	b.OutOfTime = timedOut(err) || pool.KindOf(err) == pool.Exhausted
-	return b
 }
 
 // notedFailures has the brokers for which a request has failed after the roll call.
@@ -131,7 +124,7 @@ type notedFailures struct {
 // that this result alone implies. A success overrides a failure in the roll call, which waits only briefly. It never
 // overrides the failure of a later request, because the verdict still lacks the fact that this request should have read.
 func (i *Inspector) note(view *View, node int32, err error) partitions.Broker {
-	b := i.stateAfter(view, node, err)
+	b := i.observe(view, node, err).Broker()
 	view.noted.mu.Lock()
 	defer view.noted.mu.Unlock()
 	failedBefore := slices.Contains(view.noted.failed, node)
@@ -182,16 +175,17 @@ func askTwice[T any](ctx context.Context, cluster *pool.Cluster, view *View, nod
 func (i *Inspector) addMissing(view *View, hosts Hosts) {
 	usesZooKeeper := view.Quorum != nil && view.Quorum.ZooKeeper
 	for _, node := range hosts.All.Without(view.Brokers) {
-		switch {
-		case hosts.Working.Has(node) && !usesZooKeeper && !view.Evidence.Behind.Has(node): // with ZooKeeper, a dead broker stays in sync for a moment
-			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it doesn't advertise the listener that coordsvc uses"})
-		case view.Evidence.Broker(node).State == partitions.BrokerUp:
-			view.Evidence.Set(node, i.stateAfter(view, node, pool.ErrUnknownBroker))
+		o := i.observe(view, node, pool.ErrUnknownBroker)
+		o.Replicates = hosts.Working.Has(node) && !usesZooKeeper // with ZooKeeper, a dead broker stays in sync for a moment
+		b := o.Broker()
+		isNew := view.Evidence.Broker(node).State == partitions.BrokerUp
+		if isNew || b.State == partitions.BrokerNotChecked {
+			view.Evidence.Set(node, b)
 		}
 	}
 }
 
-// visitTimeout is how long Visit waits for a broker that Metadata omits, on top of the time for two normal dials.
+// visitTimeout is how long visit waits for a broker that Metadata omits, on top of the time for two normal dials.
 const visitTimeout = 500 * time.Millisecond
 
 // VisitMissing finds out which of the brokers that Metadata does not list are in fact running. That can take a moment,
@@ -203,18 +197,22 @@ func (i *Inspector) VisitMissing(ctx context.Context, view *View) {
 		return view.Brokers.Has(node) && i.cluster.Contact(node).Dropped
 	})
 	nodes := partitions.NodesOf(missing, disputed)
-	for n, err := range i.Visit(ctx, view.sources(), nodes) {
-		switch node := nodes[n]; {
-		case missing.Has(node):
-			view.Evidence.Set(node, i.stateAfter(view, node, err))
-		case errors.Is(err, syscall.ECONNREFUSED):
-			view.Evidence.Set(node, partitions.Broker{State: partitions.BrokerDown, Cause: "it refuses connections, and some brokers no longer list it"})
+	for n, err := range i.visit(ctx, view.sources(), nodes) {
+		node := nodes[n]
+		o := i.observe(view, node, err)
+		if disputed.Has(node) {
+			if !errors.Is(err, syscall.ECONNREFUSED) {
+				continue
+			}
+			o.Listed = false
+			o.Reply = partitions.ReplyRefused
 		}
+		view.Evidence.Set(node, o.Broker())
 	}
 }
 
-// Visit returns the result of [pool.Cluster.Visit] for each of the nodes.
-func (i *Inspector) Visit(ctx context.Context, sources []int32, nodes partitions.Nodes) []error {
+// visit returns the result of [pool.Cluster.Visit] for each of the nodes.
+func (i *Inspector) visit(ctx context.Context, sources []int32, nodes partitions.Nodes) []error {
 	ctx, cancel := context.WithTimeout(ctx, visitTimeout+2*i.cluster.DialTime())
 	defer cancel()
 	var fenced []kafkawire.MetadataBroker

@@ -34,7 +34,7 @@ func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
 				err := i.askForList(ctx, 3).err
 				require.Error(t, err)
 				require.InDelta(t, silence, i.cluster.Contact(3).Silence, float64(10*time.Millisecond))
-				require.Equal(t, c.want, i.stateAfter(view, 3, err).State)
+				require.Equal(t, c.want, i.observe(view, 3, err).Broker().State)
 			})
 		})
 	}

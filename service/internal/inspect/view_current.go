@@ -24,6 +24,10 @@ type viewPlan struct {
 	// concerned selects.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
+	// rollWait replaces the time that the roll call waits for a silent broker, unless it is 0.
+	rollWait time.Duration
+	// mayAsk limits the roll call to some brokers, unless it is nil.
+	mayAsk func(node int32) bool
 }
 
 // A quorumUse says how much a caller depends on the quorum.
@@ -50,7 +54,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	if plan.afterFirst != nil {
 		plan.afterFirst(first)
 	}
-	roll := i.callRoll(ctx, first, i.witnesses(plan, first))
+	roll := i.callRoll(ctx, plan, first)
 	if plan.afterRoll != nil {
 		plan.afterRoll(roll)
 	}
@@ -72,7 +76,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 			return nil, err
 		}
 	}
-	view.addQuorum(quorum)
+	i.addQuorum(view, quorum)
 	i.addRollCall(view)
 	return view, nil
 }

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,7 @@ type Quorum struct {
 	Replaced []int32
 
 	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
+	fetching        partitions.Nodes // those that are behind, but have just fetched
 	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
 }
@@ -51,10 +53,16 @@ func (q *Quorum) Works() (works, known bool) {
 }
 
 // addQuorum adds a quorum to the view and its evidence. q may be nil.
-func (view *View) addQuorum(q *Quorum) {
+func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {
 		return
+	}
+	if q.Voters != nil {
+		i.voters.Store(new(partitions.NodesOf(q.Voters)))
+	}
+	if voters := i.voters.Load(); voters != nil {
+		view.Evidence.Voters = *voters
 	}
 	if q.NotSeen == missing(describeCluster) { // the view may show that coordsvc has this permission
 		view.Quorum = &Quorum{NotSeen: view.refusal("describe the quorum")}
@@ -65,6 +73,25 @@ func (view *View) addQuorum(q *Quorum) {
 	}
 	view.Evidence.Current = q.current
 	view.Evidence.Behind = q.behind
+}
+
+// hearing returns what the quorum knows about a broker.
+func (view *View) hearing(node int32) partitions.Hearing {
+	q, e := cmp.Or(view.Quorum, new(Quorum)), view.Evidence
+	switch {
+	case e.Frozen, q.NotSeen.late:
+		return partitions.QuorumSilent
+	case e.Current == nil:
+		return partitions.QuorumUnknown
+	case e.Current.Has(node):
+		return partitions.QuorumHears
+	case q.fetching.Has(node):
+		return partitions.QuorumCatchingUp
+	case e.Behind.Has(node):
+		return partitions.QuorumLost
+	default:
+		return partitions.QuorumOmits
+	}
 }
 
 // quickQuorum is how long ListKeys waits for the quorum, on top of twice the time that its first request took.
@@ -109,9 +136,15 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return &Quorum{NotSeen: failed(err), Silent: showsNoLeader(err)}
 }
 
-// showsNoLeader reports whether a broker has responded that it got no answer from a quorum leader.
+// showsNoLeader reports whether a broker has responded that it got no answer from a quorum leader. Any other error code
+// is a refusal, which some managed services return although their quorum works.
 func showsNoLeader(err error) bool {
-	return errors.Is(err, errNoLeader) || errors.As(err, new(codeError))
+	code, _ := errors.AsType[codeError](err)
+	return errors.Is(err, errNoLeader) || slices.Contains(noLeaderCodes, kafkawire.ErrorCode(code))
+}
+
+var noLeaderCodes = []kafkawire.ErrorCode{
+	kafkawire.ErrRequestTimedOut, kafkawire.ErrNotController, kafkawire.ErrNotLeaderOrFollower, kafkawire.ErrLeaderNotAvailable,
 }
 
 // A quorumWait measures how long requests for the quorum have gone unanswered, without the time spent waiting for a
@@ -222,8 +255,11 @@ func checkMigration(ctx context.Context, lease *pool.Lease) error {
 // NewQuorum builds a Quorum from a response. The caller must have checked the top-level error code.
 func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	p := resp.Partition
-	if p == nil || p.ErrorCode != kafkawire.ErrNone {
+	if p == nil || slices.Contains(noLeaderCodes, p.ErrorCode) {
 		return nil, errNoLeader
+	}
+	if p.ErrorCode != kafkawire.ErrNone {
+		return nil, codeError(p.ErrorCode)
 	}
 	leader := slices.IndexFunc(p.Voters, func(r kafkawire.QuorumReplica) bool { return r.NodeID == p.Leader })
 	if leader < 0 {
@@ -231,11 +267,12 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	}
 	now := p.Voters[leader].LastCaughtUpMillis // our clock may differ from the leader's
 	q := &Quorum{Leader: p.Leader, ByOffsets: now < 0}
+	isRecent := func(millis int64) bool { return millis >= 0 && now-millis <= maxVoterLag.Milliseconds() }
 	current := func(r kafkawire.QuorumReplica) bool {
 		if q.ByOffsets {
 			return r.LogEndOffset >= p.HighWatermark
 		}
-		return r.LastCaughtUpMillis >= 0 && now-r.LastCaughtUpMillis <= maxVoterLag.Milliseconds()
+		return isRecent(r.LastCaughtUpMillis)
 	}
 	for _, voter := range p.Voters {
 		q.Voters = append(q.Voters, voter.NodeID)
@@ -264,6 +301,9 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 			q.current = append(q.current, r.NodeID)
 		} else {
 			q.behind = append(q.behind, r.NodeID)
+		}
+		if !current(r) && isRecent(r.LastFetchMillis) {
+			q.fetching = q.fetching.With(r.NodeID)
 		}
 	}
 	q.current = partitions.NodesOf(q.current)

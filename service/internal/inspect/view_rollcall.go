@@ -20,6 +20,8 @@ import (
 type rollCall struct {
 	first   firstResponse
 	replies map[int32]rollReply // of the brokers that were asked
+	mayAsk  func(int32) bool    // see viewPlan.mayAsk
+	minWait time.Duration       // for a broker's reply, on a fast link
 	pace    pace
 	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
 	// random, except that the broker of the first response comes last, because it may still be busy.
@@ -72,9 +74,9 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 
 // callRoll asks the witnesses for their broker lists. If a witness fails or disagrees with the first response, it asks
 // all brokers.
-func (i *Inspector) callRoll(ctx context.Context, first firstResponse, witnesses partitions.Nodes) *rollCall {
-	r := &rollCall{first: first, replies: map[int32]rollReply{}}
-	i.widenRoll(ctx, r, witnesses)
+func (i *Inspector) callRoll(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
+	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
+	i.widenRoll(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
@@ -91,13 +93,14 @@ func (i *Inspector) widenRoll(ctx context.Context, r *rollCall, witnesses partit
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
-		return !asked && r.first.nodes.Has(node)
+		isAllowed := r.mayAsk == nil || r.mayAsk(node)
+		return !asked && isAllowed && r.first.nodes.Has(node)
 	})
 	if nodes == nil && len(r.replies) > 0 {
 		return
 	}
 	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
-	wait := max(minSilence, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
+	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/slowFactor)
 	}
@@ -211,11 +214,11 @@ func rotate(nodes []int32, n int) []int32 {
 	return slices.Concat(nodes[n:], nodes[:n])
 }
 
-// addRollCall sets the state of each broker from its reply to the roll call. Call view.addQuorum first.
+// addRollCall sets the state of each broker from its reply to the roll call. Call addQuorum first.
 func (i *Inspector) addRollCall(view *View) {
 	r := view.roll
 	for node, reply := range r.replies {
-		view.Evidence.Set(node, i.stateAfter(view, node, reply.err))
+		view.Evidence.Set(node, i.observe(view, node, reply.err).Broker())
 	}
 	var hosts Hosts
 	for _, t := range view.Topics {

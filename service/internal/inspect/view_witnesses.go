@@ -60,7 +60,7 @@ func (i *Inspector) askEverybody(ctx context.Context, view *View) {
 		_, asked := r.replies[node]
 		return !asked
 	})
-	rest := &rollCall{first: r.first, replies: map[int32]rollReply{}} // other requests still use the sources of r
+	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}} // other requests still use the sources of r
 	i.askForLists(ctx, rest, left)
 	for node, reply := range rest.replies {
 		i.note(view, node, reply.err)

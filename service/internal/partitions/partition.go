@@ -2,8 +2,8 @@
 // transactional ids and share partitions. Every key lives in one partition of such
 // a topic, and the leader of this partition coordinates the key.
 //
-// The package is pure: it computes the partition of a key, reads the partitions from
-// a Metadata response, judges their health, and predicts what happens to them if brokers stop.
+// The package is pure: it computes the partition of a key, reads the partitions from a Metadata response, judges their
+// health and that of the brokers, and predicts what happens to them if brokers stop.
 package partitions
 
 import (
@@ -123,6 +123,7 @@ const (
 //
 // The result is exact for the state that Metadata shows, if the cluster has a
 // controller and the order is not unknown. It assumes that no unclean election happens.
+// Answers show [Partition.IfStoppedNow], which also holds without a controller.
 func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, fate Fate) {
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
@@ -142,6 +143,18 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 		return leader, CommitsFail
 	}
 	return leader, fate
+}
+
+// IfStoppedNow is like IfStopped, but allows for a cluster without a quorum, in which no leader moves and no ISR shrinks.
+func (p *Partition) IfStoppedNow(stopping []int32, minInSync int32, e *Evidence) (leader int32, fate Fate) {
+	switch {
+	case !e.Frozen:
+	case slices.Contains(stopping, p.Leader), e.Broker(p.Leader).Fails():
+		return kafkawire.NoNode, NoCoordinator
+	case p.Leader != kafkawire.NoNode && (len(both(p.InSync, stopping)) > 0 || p.Blocking(e) != nil):
+		return p.Leader, CommitsFail
+	}
+	return p.IfStopped(stopping, minInSync)
 }
 
 // Required returns how many replicas must be in sync for a commit. minInSync is the topic's

@@ -129,7 +129,7 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 		r.cause = "replicas on " + english.Brokers(s.lagging) + " are not in sync"
 		r.action = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
 	}
-	r.Advice = s.startAdvice() + r.action
+	r.Advice = s.afterOutage(r.action)
 	s.blameCutOff(r, s.cutOff())
 	s.blameDown(r, s.down)
 	return r
@@ -141,8 +141,8 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 		return
 	}
 	r.toStart = nodes
-	r.cause = partitions.DownClause(nodes)
-	r.action = s.facts.Evidence.Action(nodes)
+	r.cause = s.facts.Evidence.DownClause(nodes)
+	r.action = s.outageWith(nodes)
 	if s.stalledOn != nil {
 		r.action += " Or cancel the reassignment to " + english.Brokers(distinct(s.stalledOn)) + "."
 	}
@@ -156,10 +156,11 @@ func (*Stop) blameCutOff(r *Reason, nodes []int32) {
 	}
 }
 
-// startAdvice returns "" if no broker is down. Otherwise it ends with a blank.
-func (s *Stop) startAdvice() string {
-	if s.down != nil {
-		return s.facts.Evidence.StartAdvice(s.down) + " "
+// afterOutage puts the steps of the outage before the advice. If the advice has them already, they move to the front.
+func (s *Stop) afterOutage(advice string) string {
+	if s.outage == "" {
+		return advice
 	}
-	return ""
+	rest := strings.Fields(strings.ReplaceAll(advice, s.outage, ""))
+	return strings.Join(slices.Insert(rest, 0, s.outage), " ")
 }

@@ -1,12 +1,43 @@
 package verdict
 
 import (
+	"slices"
+
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A damage sorts the partitions that are not in order now, whatever stops, by what their clients notice.
 type damage struct {
 	onlyReplica, leaderless, noListener, refusing, lagging tally
+	// Metadata doesn't show these yet, or can't without a quorum.
+	internal, user stalled
+}
+
+// stalled has the partitions that wait for a broker that fails, although Kafka still lists it.
+type stalled struct {
+	byLeader, byFollower tally
+}
+
+// noteStalled counts a partition if it is stalled, and reports whether it is.
+func (s *Stop) noteStalled(topic string, p *placement) bool {
+	if p.leaderless() || !slices.ContainsFunc(p.InSync, s.failingBrokers.Has) {
+		return false
+	}
+	d := &s.damage.user
+	if inspect.IsInternal(topic) {
+		d = &s.damage.internal
+	}
+	switch leader := s.broker(p.Leader); {
+	case leader.Fails() && leader.Remedy != partitions.TryLonger: // a slow broker still serves some requests
+		s.addTo(&d.byLeader, topic)
+	case p.Blocking(s.facts.Evidence) != nil:
+		s.addTo(&d.byFollower, topic)
+	default:
+		return false
+	}
+	return true
 }
 
 // noteDamage counts a partition whose effect is Lagging or AlreadyFailing.
@@ -54,7 +85,18 @@ func (s *Stop) damageClauses() (list []string) {
 	add(&d.onlyReplica, "has no leader, because its only replica is on "+host, "have no leader, because each has its only replica on "+host)
 	add(&d.leaderless, "has no leader", "have no leader")
 	add(&d.noListener, "has no leader on this listener", "have no leader on this listener")
-	add(&d.refusing, "has fewer in-sync replicas than min.insync.replicas", "have fewer in-sync replicas than min.insync.replicas")
+	if n := d.internal.byLeader.partitions; n > 0 {
+		list = append(list, "the groups and transactions in "+english.Count(n, "partition")+" of the internal topics"+when+"have no working coordinator")
+	}
+	add(&d.user.byLeader, "has no working leader, so clients can't read or write it", "have no working leader, so clients can't read or write them")
+	if n := d.internal.byFollower.partitions; n > 0 {
+		list = append(list, "commits"+when+"fail in "+english.Count(n, "partition")+" of the internal topics")
+	}
+	if d.user.byFollower.partitions > 0 {
+		list = append(list, "writes with acks=all"+when+"fail in "+d.user.byFollower.String())
+	}
+	const tooFew = " fewer in-sync replicas than min.insync.replicas, so writes with acks=all fail"
+	add(&d.refusing, "has"+tooFew, "have"+tooFew)
 	where := ""
 	if nodes := distinct(d.lagging.awaited); nodes != nil {
 		where = ", with " + english.Brokers(nodes) + " out of the ISR"

@@ -145,8 +145,8 @@ func notCheckedClause(gaps []inspect.Gap) string {
 	return "coordsvc could not check " + english.And(facts)
 }
 
-// gaps returns all facts that coordsvc could not see, whether they decide or not.
-func (s *Stop) gaps() []inspect.Gap {
+// gaps returns all facts that coordsvc could not see, whether they decide or not. effects are those of the summary.
+func (s *Stop) gaps(effects []string) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
 	for _, d := range s.doubts() {
 		gaps = append(gaps, d.Gap)
@@ -156,8 +156,10 @@ func (s *Stop) gaps() []inspect.Gap {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether the lagging replicas belong to a reassignment", Cause: why})
 	}
 	for _, node := range s.unusable {
+		b := s.broker(node)
 		gaps = append(gaps, inspect.Gap{
-			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d is healthy", node), Cause: inspect.Cause{Text: s.broker(node).Cause}, Brokers: []int32{node},
+			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d is healthy", node), Cause: inspect.Cause{Text: b.Cause}, Brokers: []int32{node},
+			InSummary: b.Fails() || slices.Contains(effects, sentence(b.Cause)),
 		})
 	}
 	if s.whole || s.Brokers == nil { // the answer has no numbers of keys

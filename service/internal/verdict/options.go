@@ -6,6 +6,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // Options are the parts of a question besides its nodes. OkToStopRequest describes them.
@@ -34,14 +35,16 @@ type Judge struct {
 	ignored map[string]bool // topics, by name
 	used    map[string]bool // patterns that match a topic
 
-	oddBrokers []string             // warnings that are the same for every stop
-	byBroker   map[int32][]position // nil without IndexByBroker
+	failingBrokers partitions.Nodes     // Metadata lists them, but they are down or silent
+	oddBrokers     []string             // warnings that are the same for every stop
+	byBroker       map[int32][]position // nil without IndexByBroker
 }
 
 // NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted
 // while it compares patterns and topics, and returns the first error.
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
+	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
 	j.oddBrokers = j.oddIgnoredBrokers()
 	if len(j.IgnoreTopics) == 0 {
 		return j, nil

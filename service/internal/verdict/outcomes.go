@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
-	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -16,21 +15,6 @@ type Outcome struct {
 	// Cause says why the partitions fail. It is "" if they do not, or if their causes differ.
 	Cause      string
 	Partitions Partitions
-}
-
-// cancelElections leaves the partitions of the stopping leaders without a coordinator if the cluster has no quorum.
-// It runs after the rules, because they judge what will remain once the quorum is back, which says whether waiting helps.
-func (s *Stop) cancelElections() {
-	for i := range s.Partitions {
-		if p := &s.Partitions[i]; s.losesLeaderWithoutQuorum(*p) {
-			p.NextLeader, p.Fate = kafkawire.NoNode, partitions.NoCoordinator
-		}
-	}
-}
-
-// losesLeaderWithoutQuorum reports whether the leader stops while Kafka can't elect another one.
-func (s *Stop) losesLeaderWithoutQuorum(p Partition) bool {
-	return s.facts.Evidence.Frozen && s.stops(p.Leader)
 }
 
 // outcomes returns the worst fate first.
@@ -62,7 +46,9 @@ func (s *Stop) commonCause(failing Partitions) (common string) {
 
 func (s *Stop) causeOf(p Partition) string {
 	switch {
-	case s.losesLeaderWithoutQuorum(p):
+	case s.facts.Evidence.Frozen && p.Fate == partitions.CommitsFail:
+		return "Kafka can't shrink the ISR"
+	case s.facts.Evidence.Frozen && !p.leaderless():
 		return "Kafka can't elect leaders"
 	case p.Hidden:
 		return "the leader is missing the listener"

@@ -42,11 +42,6 @@ func (list Partitions) hasLeaderless() bool {
 	return slices.ContainsFunc(list, func(p Partition) bool { return p.reallyLeaderless() })
 }
 
-// withHealth returns the partitions that have this health now.
-func (list Partitions) withHealth(health partitions.Health) Partitions {
-	return filter(list, func(p Partition) bool { return p.Topic.Health(&p.Partition) == health })
-}
-
 // Keys returns the number of keys of a type.
 func (list Partitions) Keys(t kafkawire.KeyType) (n uint32) {
 	for _, p := range list {

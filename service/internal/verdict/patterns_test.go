@@ -11,6 +11,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 func TestPatternsMatchAsPathDoes(t *testing.T) {
@@ -59,7 +60,7 @@ func TestPatternsMatchAsPathDoes(t *testing.T) {
 }
 
 func TestAnInterruptionLeavesNoJudge(t *testing.T) {
-	facts := &inspect.Facts{View: new(inspect.View), UserTopics: make([]inspect.UserTopic, 10*batchSize)}
+	facts := &inspect.Facts{View: &inspect.View{Evidence: new(partitions.Evidence)}, UserTopics: make([]inspect.UserTopic, 10*batchSize)}
 	late := errors.New("late")
 	calls := 0
 	j, err := NewJudge(facts, Options{IgnoreTopics: []string{"a*"}}, func() error {

@@ -23,13 +23,34 @@ func (s *Stop) stopsVoter() bool {
 	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
 }
 
+// skipsQuorum reports whether --ignore-quorum applies. The flag accepts a quorum that is too small or that coordsvc can't
+// read. But while the quorum is down, no broker can take over from another.
+func (s *Stop) skipsQuorum() bool {
+	works, known := s.facts.Quorum.Works()
+	isDown := known && !works
+	return s.IgnoreQuorum && (!isDown || !s.readsTopics())
+}
+
+// lostMajority is the objection to a quorum whose leader responds, but has lost its majority, in spite of --ignore-quorum.
+func (s *Stop) lostMajority() *Reason {
+	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
+		return nil
+	}
+	r := &Reason{Message: "the controller quorum has lost its majority", Advice: s.outage, Brokers: s.LaggingVoters(), WaitingHelps: true}
+	s.blameDown(r, s.down)
+	return r
+}
+
 // noMajority also objects if no voter stops, because no leader moves without a majority.
 func noMajority(s *Stop) *Reason {
+	if s.IgnoreQuorum {
+		return s.lostMajority()
+	}
 	voters, lagging := s.facts.Quorum.Voters, s.LaggingVoters()
 	left := s.remaining(voters)
 	current := filter(left, func(node int32) bool { return !slices.Contains(lagging, node) })
 	majority := len(voters)/2 + 1
-	if s.IgnoreQuorum || voters == nil || len(current) >= majority {
+	if voters == nil || len(current) >= majority {
 		return nil
 	}
 	message := fmt.Sprintf("only %d of %s would be left, and the controller quorum needs %d", len(current), english.Count(len(voters), "voter"), majority)
@@ -80,8 +101,11 @@ func (s *Stop) waitForVoters(message string) *Reason {
 }
 
 func votersLagging(s *Stop) *Reason {
+	if s.IgnoreQuorum {
+		return s.lostMajority()
+	}
 	nodes := s.awaitedVoters()
-	if s.IgnoreQuorum || nodes == nil {
+	if nodes == nil {
 		return nil
 	}
 	r := s.waitForVoters(english.Nodes(nodes, nodes) + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader")
@@ -118,7 +142,7 @@ func rackMayHaveVoter(s *Stop) *Reason {
 
 func quorumSilent(s *Stop) *Reason {
 	q := s.facts.Quorum
-	if s.IgnoreQuorum || !q.NotSeen.Failed {
+	if s.skipsQuorum() || !q.NotSeen.Failed {
 		return nil
 	}
 	if !q.Silent {
@@ -126,13 +150,12 @@ func quorumSilent(s *Stop) *Reason {
 	}
 	r := &Reason{
 		Message:      "the controller quorum is not responding, so Kafka may be unable to elect leaders",
-		Advice:       "Check that a majority of the controllers are running, and wait until they have elected a leader.",
+		Advice:       s.outage,
 		WaitingHelps: true,
 		isFault:      true,
 		cause:        s.facts.Evidence.FrozenClause(),
-		action:       s.facts.Evidence.Action(nil),
 	}
-	r.effects = slices.Concat([]string{r.cause}, s.failingCommits(), []string{"without a quorum, Kafka can't elect leaders or update the ISR"})
+	r.effects = slices.Concat([]string{r.cause}, s.damageClauses(), []string{"without a quorum, Kafka can't elect leaders or update the ISR"})
 	s.blameDown(r, s.down)
 	return r
 }
@@ -154,10 +177,10 @@ func quorumNotSeen(s *Stop) *Reason {
 
 func (s *Stop) quorumDoubts() []doubt {
 	q := s.facts.Quorum
-	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the controller quorum", Cause: q.NotSeen.For(s.IAM)}
+	gap := inspect.Gap{Kind: inspect.GapQuorum, Fact: "the controller quorum", Cause: q.NotSeen.For(s.IAM), InSummary: q.NotSeen.Failed}
 	unproven := filter(s.remaining(s.facts.Controllers()), func(node int32) bool { return node != q.Leader })
 	switch {
-	case s.IgnoreQuorum:
+	case s.skipsQuorum():
 		return nil
 	case q.NotSeen != inspect.Cause{}:
 		return []doubt{{gap, q.NotSeen.Failed || s.Strict}}

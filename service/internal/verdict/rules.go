@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -157,7 +158,7 @@ func zooKeeperSilent(s *Stop) *Reason {
 	if !cause.Failed {
 		return nil
 	}
-	r := &Reason{Message: cause.Text, Advice: "Check ZooKeeper, and don't stop any broker until it is back.", WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
+	r := &Reason{Message: cause.Text, Advice: s.outage, WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
 	if cause.Final {
 		r.Advice += " Then run this command again."
 	}
@@ -253,32 +254,24 @@ func brokerSilent(s *Stop) *Reason {
 	if nodes == nil {
 		return nil
 	}
-	failing := filter(nodes, func(node int32) bool { return s.broker(node).Fails() })
+	failing := filter(nodes, s.failingBrokers.Has)
 	if failing == nil {
 		r := notChecked(english.Brokers(nodes), s.broker(nodes[0]).Cause, s.broker(nodes[0]).Advice)
 		r.Brokers = nodes
+		r.suspects = filter(nodes, func(node int32) bool { return s.broker(node).Suspect })
 		return r
 	}
 	r := &Reason{
 		Message: "there is no response from " + english.Brokers(failing) + ", which Kafka still lists",
-		Advice:  partitions.SilentAdvice(failing), Brokers: failing, WaitingHelps: true, isFault: true,
+		Advice:  cmp.Or(s.outage, "Wait until Kafka no longer lists "+english.Brokers(failing)+"."), Brokers: failing, WaitingHelps: true, isFault: true,
 		cause: english.Brokers(failing) + english.Form(len(failing), " is", " are") + " not responding",
 	}
-	r.effects = append(s.failingCommits(), r.Message)
-	if s.facts.Evidence.Frozen {
-		r.action = s.facts.Evidence.Action(nil)
+	r.effects = append(s.damageClauses(), r.Message)
+	if hung := filter(failing, func(node int32) bool { return s.broker(node).Remedy == partitions.CheckHandlers }); hung != nil {
+		r.effects = append(s.damageClauses(), "Kafka won't move any leader away from "+english.Brokers(hung)+", which the controllers still hear")
 	}
 	s.blameDown(r, s.downWith(failing))
 	return r
-}
-
-// failingCommits returns a clause, or none if no partition of an internal topic is known to refuse commits.
-func (s *Stop) failingCommits() []string {
-	n := len(s.Partitions.withHealth(partitions.CannotCommit))
-	if n == 0 {
-		return nil
-	}
-	return []string{"commits fail in " + english.Count(n, "partition") + " of the internal topics"}
 }
 
 func brokerDown(s *Stop) *Reason {
@@ -289,6 +282,9 @@ func brokerDown(s *Stop) *Reason {
 	nodes := partitions.NodesOf(absent, s.down, s.downWith(absent))
 	if nodes != nil {
 		clauses = append(clauses, english.Brokers(nodes)+english.Form(len(nodes), " is", " are")+" not running")
+	}
+	if s.facts.Evidence.HasStarting(nodes) {
+		clauses[0] = s.facts.Evidence.DownClause(nodes)
 	}
 	if s.absentHosts != nil {
 		clauses = append(clauses, "no running broker has the host "+english.Or(s.absentHosts))

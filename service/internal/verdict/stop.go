@@ -42,6 +42,8 @@ type Stop struct {
 	stalledOn []int32
 	// down has all brokers that are down, or none if the verdict depends on none of them.
 	down partitions.Nodes
+	// outage has the steps that come before any other advice, or is "" if the verdict depends on no node that fails.
+	outage string
 }
 
 // LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
@@ -50,7 +52,7 @@ func LeadersOfChanged(nodes []int32) func(*inspect.Topic) partitions.Nodes {
 	return func(topic *inspect.Topic) (leaders partitions.Nodes) {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
-			if _, fate := p.IfStopped(nodes, topic.MinInSync); p.Hosts(nodes) && fate != partitions.Stays && p.Leader >= 0 {
+			if _, fate := topic.IfStopped(p, nodes...); p.Hosts(nodes) && fate != partitions.Stays && p.Leader >= 0 {
 				leaders = append(leaders, p.Leader)
 			}
 		}
@@ -63,7 +65,7 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s.Brokers = filter(s.Nodes, j.facts.IsBroker)
 	s.Controllers = filter(s.Nodes, func(node int32) bool { return !j.facts.IsBroker(node) })
 	s.Ignored = Ignored{
-		Brokers: distinct(j.IgnoreBrokers), Quorum: j.IgnoreQuorum, PartitionCount: j.IgnorePartitionCount, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic),
+		Brokers: distinct(j.IgnoreBrokers), Quorum: s.skipsQuorum(), PartitionCount: j.IgnorePartitionCount, everyTopic: slices.Contains(j.IgnoreTopics, everyTopic),
 	}
 	for i := range j.facts.Topics {
 		s.addInternalTopic(&j.facts.Topics[i])
@@ -85,8 +87,12 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s.lagging = distinct(s.lagging)
 	s.failedDisks = distinct(s.failedDisks)
 	s.down = j.downWith(s.lagging, s.withoutLeader, s.unusable)
-	if j.facts.Evidence.Frozen { // any of them may be a voter
+	mayNeedRestart := slices.ContainsFunc(s.unusable, j.failingBrokers.Has)
+	if j.facts.Evidence.Frozen || mayNeedRestart { // any of them may be a voter, and must be up before a restart
 		s.down = j.in(partitions.BrokerDown)
+	}
+	if j.facts.Evidence.Frozen || mayNeedRestart || s.down != nil {
+		s.outage = j.outageWith(nil)
 	}
 	return s
 }
@@ -98,7 +104,7 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 			continue
 		}
 		p := Partition{placement: placement{Partition: partition, minInSync: topic.MinInSync, move: moves[partition.Index]}, Topic: topic}
-		if p.NextLeader, p.Fate = p.IfStopped(s.Brokers, topic.MinInSync); p.Fate != partitions.Stays {
+		if p.NextLeader, p.Fate = topic.IfStopped(&partition, s.Brokers...); p.Fate != partitions.Stays {
 			p.Keys, p.Counted = count.Keys[p.Index], count.Covers(&partition)
 		}
 		s.Partitions = append(s.Partitions, p)
@@ -109,6 +115,8 @@ func (s *Stop) addInternalTopic(topic *inspect.Topic) {
 		if topic.Health(&partition) == partitions.NotServed {
 			s.unserved = append(s.unserved, p)
 		}
+		// The rules judge the stop as if the quorum were back, which says whether waiting helps.
+		p.NextLeader, p.Fate = p.IfStopped(s.Brokers, topic.MinInSync)
 		effect := s.effectOn(&p.placement)
 		if s.touches(&p.placement) && p.Fate >= partitions.CommitsFail {
 			s.failing, effect = append(s.failing, p), WritesFail
@@ -128,12 +136,15 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 		}
 	}
 	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
+	isStalled := s.noteStalled(topic, p)
 	if effect == NoEffect {
 		return
 	}
 	s.failedDisks = union(s.failedDisks, s.failedDisksOf(p))
 	if effect <= AlreadyFailing {
 		s.count(&s.unsettled[effect], topic, p, effect)
+	}
+	if effect <= AlreadyFailing && !isStalled {
 		s.noteDamage(topic, p)
 	}
 	switch effect {
@@ -164,6 +175,13 @@ func (j *Judge) downWith(lists ...[]int32) partitions.Nodes {
 		return nil
 	}
 	return down
+}
+
+// outageWith returns the steps of the outage. absent are further brokers to start, of which Kafka knows nothing.
+func (j *Judge) outageWith(absent partitions.Nodes) string {
+	o := j.facts.Evidence.Outage(j.IgnoreBrokers)
+	o.Down = partitions.NodesOf(o.Down, absent)
+	return o.Advice()
 }
 
 func (s *Stop) concerns(p *partitions.Partition) bool {

@@ -29,15 +29,22 @@ func (r *Report) Summary() Summary {
 		return r.goodSummary()
 	}
 	lead := r.lead()
+	down := r.facts.Evidence.DownClause(r.down)
 	alsoDown := r.down != nil && lead.toStart == nil && lead.urgency() > urgencyOfStart
-	cause := lead.cause
-	if alsoDown {
-		cause = partitions.DownClause(r.down) + ", and " + cause
-	}
-	s := r.headline(", because ", cause)
-	if alsoDown && s.Cause == "" { // the line has no room for both
-		s = r.headline(", because ", partitions.DownClause(r.down))
-		s.addEffects([]string{lead.cause}, "")
+	var s Summary
+	switch crash := slices.IndexFunc(r.Reasons, func(reason Reason) bool { return reason.suspects != nil }); {
+	case alsoDown:
+		s = r.headline(", because ", down+", and "+lead.cause)
+		if s.Cause == "" { // the line has no room for both
+			s = r.headline(", because ", down)
+			s.addEffects([]string{lead.cause}, "")
+		}
+	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // the crash matters more than a lag
+		lead = r.Reasons[crash]
+		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
+		s.addEffects(lead.effects, "")
+	default:
+		s = r.headline(", because ", lead.cause)
 	}
 	// A lost voter has done no harm yet, so it follows the partitions.
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
@@ -46,17 +53,17 @@ func (r *Report) Summary() Summary {
 		s.addEffects(reason.effects, lead.cause)
 	}
 	if alsoDown {
-		s.Effects = slices.DeleteFunc(s.Effects, func(effect string) bool { return effect == sentence(partitions.DownClause(r.down)) })
+		s.Effects = slices.DeleteFunc(s.Effects, func(effect string) bool { return effect == sentence(down) })
 	} else if r.down != nil && lead.toStart == nil {
-		s.addEffects([]string{partitions.DownClause(r.down)}, "")
+		s.addEffects([]string{down}, "")
 	}
 	s.addNotChecked(r.NotChecked)
 	s.Action = r.action(lead)
-	if alsoDown {
-		s.Action = r.startAdvice() + s.Action
+	if lead.urgency() > urgencyOfStart {
+		s.Action = r.afterOutage(s.Action)
 	}
-	if r.down != nil {
-		loss := partitions.Loss{Brokers: r.down, Leaderless: r.hasLeaderless()}
+	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
+		loss := partitions.Loss{Brokers: stopped, Leaderless: r.hasLeaderless()}
 		s.IfLost = loss.Condition()
 		s.Repair = loss.Repair(r.facts.Evidence)
 	}
@@ -158,7 +165,10 @@ func (r *Report) lead() Reason {
 	return slices.MinFunc(r.leading(), func(a, b Reason) int { return cmp.Compare(a.urgency(), b.urgency()) })
 }
 
-const urgencyOfStart = 1
+const (
+	urgencyOfStart = 1
+	urgencyOfWait  = 3
+)
 
 // urgency returns a lower number for a reason that the operator must deal with earlier.
 func (r Reason) urgency() int {
@@ -170,16 +180,16 @@ func (r Reason) urgency() int {
 	case !r.WaitingHelps:
 		return 2
 	default:
-		return 3
+		return urgencyOfWait
 	}
 }
 
 // action returns the next step. It never advises only to wait if that cannot help.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
-	switch {
-	case lead.toStart != nil && r.Verdict == Wait:
-		return lead.action + " " + r.goOnWithout(english.Form(len(lead.toStart), "it", "them"), lead.toStart)
+	switch stopped := r.facts.Evidence.Stopped(lead.toStart); {
+	case stopped != nil && r.Verdict == Wait && len(stopped) == len(lead.toStart):
+		return lead.action + " " + r.goOnWithout(english.Form(len(stopped), "it", "them"), stopped)
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
 	case lead.WaitingHelps:

@@ -31,6 +31,7 @@ func TestSummaries(t *testing.T) {
 	named := func(c *cluster) { c.options.Cluster = "payments-production-europe-west" }
 	silentQuorum := func(c *cluster) {
 		c.Quorum = &inspect.Quorum{NotSeen: wasReset, Silent: true}
+		c.view.Evidence = &partitions.Evidence{Frozen: true}
 	}
 	failedDisk := func(c *cluster) {
 		c.parts[0].ISR = []int32{1, 2}
@@ -41,7 +42,7 @@ func TestSummaries(t *testing.T) {
 	const (
 		noMoves     = "Without a quorum, Kafka can't elect leaders or update the ISR."
 		askProxy    = "Try again. If this persists, check the broker and any proxy in front of it."
-		checkVoters = "Check that a majority of the controllers are running, and wait until they have elected a leader."
+		checkVoters = "Check that a majority of the controllers are running."
 	)
 
 	for name, c := range map[string]struct {
@@ -52,7 +53,7 @@ func TestSummaries(t *testing.T) {
 			Headline: "The cluster is not healthy, because broker 3 is down.", Cause: "broker 3 is down",
 			Effects: []string{
 				"1 partition of topic __consumer_offsets has no leader.",
-				"1 partition of topic __consumer_offsets has fewer in-sync replicas than min.insync.replicas.",
+				"1 partition of topic __consumer_offsets has fewer in-sync replicas than min.insync.replicas, so writes with acks=all fail.",
 				"1 partition of topic __consumer_offsets is under-replicated, with broker 3 out of the ISR.",
 			},
 			Action: "Start broker 3. To proceed without it, add --ignore-broker 3. The affected partitions will then stay offline or under-replicated.",
@@ -102,7 +103,7 @@ func TestSummaries(t *testing.T) {
 // Another reason comes first here, because waiting doesn't help against it.
 func TestEveryAdviceToStartMentionsAHungProcess(t *testing.T) {
 	j := newJudge(topic("a", "24", "2", 1), topic("b", "2", "2", 1))
-	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, MayHang: true})
+	j.facts.Evidence.Set(4, partitions.Broker{State: partitions.BrokerDown, Remedy: partitions.StartOrRestart})
 	r := j.Stop(two)
 	const want = "Start broker 4. If broker 4 is still running, its process is hung, so restart it."
 	require.Contains(t, r.Summary().Action, want)

@@ -170,9 +170,12 @@ func TestRulesForTheQuorum(t *testing.T) {
 			"It is safe to stop controller 9: the controller quorum will keep its majority.", ""},
 		"two controllers": {judge(nodes("89"), voters("189", "")), NotSafe, "NO_MAJORITY", false,
 			"It is not safe to stop controllers 8 and 9 together: only 1 of 3 voters would be left, and the controller quorum needs 2.", "Stop fewer controllers at the same time."},
-		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) { c.Quorum.Silent = true }), Unknown, "QUORUM_SILENT", true,
+		"silent": {judge(two, quorumNotSeenBy(wasReset), func(c *cluster) {
+			c.Quorum.Silent = true
+			c.view.Evidence = &partitions.Evidence{Frozen: true}
+		}), Unknown, "QUORUM_SILENT", true,
 			"Do not stop broker 2 yet, because the controller quorum is not responding, so Kafka may be unable to elect leaders.",
-			"Check that a majority of the controllers are running, and wait until they have elected a leader."},
+			"Check that a majority of the controllers are running."},
 		"a request has failed": {judge(two, quorumNotSeenBy(wasReset)), Unknown, "QUORUM_SILENT", true,
 			unknown + "it could not check the controller quorum.", "Try again. If this persists, check the broker and any proxy in front of it."},
 		"a release without times": {judge(two, voters("129", ""), func(c *cluster) { c.Quorum.ByOffsets = true }), Safe, "", false,

@@ -65,7 +65,8 @@ type Reason struct {
 	// If a rule leaves one of them empty, Message or Advice takes its place.
 	cause, action string
 	effects       []string
-	toStart       []int32 // the brokers that action says to start
+	toStart       []int32 // the brokers that are down, if they are the cause
+	suspects      []int32 // brokers that are not checked, but look as if they have just failed
 }
 
 // complete fills the fields that a rule has left empty.
@@ -124,14 +125,13 @@ func (j *Judge) clusterName() string { return cmp.Or(j.Cluster, j.facts.ClusterI
 
 // report applies the rules. The worst reason decides.
 func (s *Stop) report(rules []rule) *Report {
-	r := &Report{Stop: s, Verdict: Safe, Gaps: s.gaps(), NotChecked: s.notChecked()}
+	r := &Report{Stop: s, Verdict: Safe, NotChecked: s.notChecked()}
 	for _, rule := range rules {
 		if reason := rule.check(s); reason != nil {
 			reason.complete(rule)
 			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
-	s.cancelElections()
 	r.Outcomes = s.outcomes()
 	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
 	switch {
@@ -142,6 +142,7 @@ func (s *Stop) report(rules []rule) *Report {
 	default:
 		r.Cause = r.safeCause()
 	}
+	r.Gaps = s.gaps(r.Summary().Effects)
 	r.Warnings = s.warnings(r.Verdict)
 	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
 	return r
@@ -161,13 +162,13 @@ func (r *Report) decide() {
 		deciding = lasting
 	}
 	r.Advice = join(deciding, " ", func(reason Reason) string { return reason.adviceAmong(deciding) })
-	if start := r.startAdvice(); !r.WaitingHelps || strings.Contains(r.Advice, start) { // first, and only once
-		r.Advice = start + strings.ReplaceAll(r.Advice, start, "")
+	if !r.WaitingHelps || strings.Contains(r.Advice, r.outage) {
+		r.Advice = r.afterOutage(r.Advice)
 	}
 	if !r.WaitingHelps {
 		r.Advice += " Waiting will not help."
-	} else if r.Verdict == Wait && r.down != nil {
-		r.Advice += " " + r.goOnWithout(english.Brokers(r.down), r.down)
+	} else if stopped := r.facts.Evidence.Stopped(r.down); r.Verdict == Wait && stopped != nil {
+		r.Advice += " " + r.goOnWithout(english.Brokers(stopped), stopped)
 	}
 }
 

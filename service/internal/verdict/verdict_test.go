@@ -26,7 +26,7 @@ type cluster struct {
 
 type change func(*cluster)
 
-var silent = partitions.Broker{State: partitions.BrokerSilent, Cause: "connection refused"}
+var silent = partitions.Broker{State: partitions.BrokerSilent, Cause: "connection refused", Remedy: partitions.CheckProcess}
 
 var release = partitions.Release{Metadata: 10, CapsMinInSync: true}
 
@@ -163,7 +163,7 @@ func TestRules(t *testing.T) {
 			"Check broker 3: start it if it has stopped, or restart it if it is hung."},
 		"NOT_SAFE is worse than UNKNOWN": {judge(two, inSync(0, 1, 2), inSync(1, 2), threeIsSilent), NotSafe, "NO_COORDINATOR COMMITS_FAIL BROKER_SILENT", true,
 			"It is not safe to stop broker 2: 1,000 groups would have no coordinator, and 500 groups would be unable to commit.",
-			"Wait until replicas on brokers 1 and 3 are back in sync."},
+			"Check broker 3: start it if it has stopped, or restart it if it is hung. Wait until replicas on brokers 1 and 3 are back in sync."},
 		"too many together, whatever lags": {judge([]int32{3, 2}, inSync(0, 1, 2), noQuorum), NotSafe, "COMMITS_FAIL", false,
 			"It is not safe to stop brokers 2 and 3 together: 3,000 groups would be unable to commit.", "Stop fewer brokers at the same time."},
 		"one replica, whatever lags": {judge(two, replicas(1, 2), inSync(0, 1, 2)), NotSafe, "NO_COORDINATOR COMMITS_FAIL", false,

@@ -16,6 +16,9 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
+	if s.IgnoreQuorum && !s.skipsQuorum() {
+		list = append(list, "--ignore-quorum doesn't apply while the quorum is down, because no broker could take over.")
+	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
 		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is in the rack that you want to stop, add that controller's id to the command and run it again.")
 	}

@@ -1,0 +1,74 @@
+package inspect
+
+import (
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// BrokerStates returns a view without topics, whose evidence has the states of the brokers. It returns quickly in an
+// outage, because it relies on the dials of the pool, which has already spent the time to find out who is silent.
+func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
+	connections := map[int32]pool.BrokerState{}
+	unreachable := map[int32]error{}
+	for _, b := range i.cluster.Brokers() {
+		connections[b.NodeID] = b.State
+		if b.State == pool.BrokerDown {
+			unreachable[b.NodeID] = b.LastError.Err()
+		}
+	}
+	for _, problem := range i.cluster.AddressProblems() {
+		for _, node := range problem.Nodes {
+			unreachable[node] = &problem
+		}
+	}
+	isSuspect := func(node int32) bool { return connections[node] == pool.BrokerSuspect }
+	view, err := i.currentView(ctx, viewPlan{
+		quorum:    quorumIfQuick,
+		rollWait:  quickQuorum,
+		mayAsk:    func(node int32) bool { return connections[node] == pool.BrokerUp || isSuspect(node) },
+		concerned: func(view *View) partitions.Nodes { return view.Brokers.Where(isSuspect) },
+		read: func(ctx context.Context, roll *rollCall, _ time.Time) (*View, error) {
+			return askAny(ctx, i.cluster, roll.sources, i.readBrokersOnly)
+		},
+		complete: func(context.Context, *View) error { return nil },
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, node := range view.Brokers {
+		if err := unreachable[node]; err != nil {
+			view.Evidence.Set(node, i.observe(view, node, err).Broker())
+		}
+	}
+	i.addMissing(view, roster.Hosts())
+	i.VisitMissing(ctx, view)
+	return view, nil
+}
+
+// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always has all topics, so the view then has
+// the brokers that the pool has discovered.
+func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*View, error) {
+	if speaks(lease, kafkawire.APIKeyMetadata, 1) {
+		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
+		if err != nil {
+			return nil, err
+		}
+		return newView(m, nil), nil
+	}
+	m := new(metadata)
+	for _, b := range i.cluster.Brokers() {
+		if b.NodeID != kafkawire.NoNode {
+			m.running = append(m.running, b.NodeID)
+		}
+	}
+	return newView(m, nil), nil
+}
+
+// StatesGap returns the gap that an error of [Inspector.BrokerStates] leaves.
+func StatesGap(err error) Gap {
+	return Gap{Kind: GapBroker, Fact: "the health of the brokers", Cause: failed(err)}
+}

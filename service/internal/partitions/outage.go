@@ -1,0 +1,182 @@
+package partitions
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// A Remedy is what helps a broker that fails. It must be harmless in every condition that looks the same to coordsvc.
+type Remedy int
+
+// The remedies for BrokerDown come first, and then those for BrokerSilent.
+const (
+	Start Remedy = iota + 1
+	StartOrAwait
+	StartOrRestart
+	StartAwaitOrRestart
+	AwaitStart
+	TryLonger
+	CheckProcess
+	CheckHandlers
+)
+
+// remedyTexts has the advice for one broker and for several. Those that begin with "If" follow "Start broker 3."
+var remedyTexts = []struct {
+	remedy       Remedy
+	one, several string
+}{
+	{StartOrAwait,
+		"If %s is already running, check its log, and wait if it is still starting.",
+		"If %s are already running, check their logs, and wait if they are still starting."},
+	{StartOrRestart,
+		"If %s is still running, its process is hung, so restart it.",
+		"If %s are still running, their processes are hung, so restart them."},
+	{StartAwaitOrRestart,
+		"If %s is already running, check its log: wait if it is still starting, or restart it if it is hung.",
+		"If %s are already running, check their logs: wait if they are still starting, or restart them if they are hung."},
+	{AwaitStart,
+		"Wait until %s has started, and watch its log. If it makes no progress, check its listeners too.",
+		"Wait until %s have started, and watch their logs. If they make no progress, check their listeners too."},
+	{TryLonger,
+		"Try again with a longer --timeout, because %s answers other requests and may only be overloaded. If that fails too, it is probably hung and needs a restart.",
+		"Try again with a longer --timeout, because %s answer other requests and may only be overloaded. If that fails too, they are probably hung and need a restart, one at a time."},
+	{CheckProcess,
+		"Check %s: start it if it has stopped, or restart it if it is hung.",
+		"Check %s: start them if they have stopped, or restart them one at a time if they are hung."},
+	{CheckHandlers,
+		"Check %s: if its other clients time out too, it is hung, so restart it. Otherwise check any proxy or tunnel in front of it.",
+		"Check %s: if their other clients time out too, they are hung, so restart them one at a time. Otherwise check any proxy or tunnel in front of them."},
+}
+
+// An Outage has the nodes that need the operator.
+type Outage struct {
+	// Down and Silent are the brokers in these states.
+	Down, Silent Nodes
+
+	cutOff      Nodes
+	controllers Nodes // dedicated voters that the quorum has lost
+	evidence    *Evidence
+}
+
+// Outage returns the nodes that fail. The ignored ones are known to be lost, so nobody should try to start them.
+func (e *Evidence) Outage(ignored []int32) Outage {
+	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
+	return Outage{
+		Down:        e.In(BrokerDown).Without(ignored),
+		Silent:      e.In(BrokerSilent),
+		cutOff:      e.In(BrokerCutOff).Without(ignored),
+		controllers: e.Voters.Where(isLostController).Without(ignored),
+		evidence:    e,
+	}
+}
+
+// Advice returns the steps that end the outage, in the order in which they work, or "" if nothing fails. Every answer
+// takes them from here, so that they all agree.
+//
+// The quorum or ZooKeeper comes first, because a broker can't start without it. A restart comes last, because the
+// cluster may be unable to spare another node.
+func (o Outage) Advice() string {
+	switch {
+	case o.evidence.ZooKeeperDown:
+		return sequence("Check ZooKeeper, and don't stop any broker until it is back.", "Then", o.repairs(NodesOf(o.Down, o.Silent)))
+	case o.evidence.Frozen:
+		return o.adviceWithoutQuorum()
+	case o.Silent == nil:
+		return o.repairs(o.Down)
+	}
+	first := []string{o.repairs(o.Down)}
+	if n := len(o.controllers); n > 0 {
+		first = append(first, "Start "+english.Nodes(o.controllers, o.controllers)+english.Form(n, " if it is down.", " if they are down."))
+	}
+	if o.cutOff != nil {
+		first = append(first, CutOffAdvice(o.cutOff))
+	}
+	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
+}
+
+// adviceWithoutQuorum begins with the controllers, unless a failing broker is known to be a voter itself.
+func (o Outage) adviceWithoutQuorum() string {
+	failing := NodesOf(o.Down, o.Silent)
+	voters := failing.Where(o.evidence.Voters.Has)
+	first := "Check that a majority of the controllers are running, and start those that are down, because no broker can start without them."
+	switch {
+	case failing == nil:
+		return "Check that a majority of the controllers are running."
+	case o.evidence.Voters == nil:
+		role := english.Form(len(failing), " is a controller too (combined mode), begin with it.", " are controllers too (combined mode), begin with them.")
+		return sequence(first, "Then", o.repairs(failing)) + " If " + english.Brokers(failing) + role
+	case voters != nil:
+		first = o.repairs(voters) + " If that doesn't bring the quorum back, check the other controllers."
+	}
+	return sequence(first, "Once the quorum is back,", o.repairs(failing.Without(voters)))
+}
+
+// repairs returns the remedies of the brokers, with the starts before the restarts.
+func (o Outage) repairs(brokers Nodes) string {
+	var steps []string
+	if stopped := o.evidence.Stopped(brokers.Where(o.Down.Has)); stopped != nil {
+		steps = append(steps, "Start "+english.Brokers(stopped)+".")
+	}
+	for _, text := range remedyTexts {
+		nodes := brokers.Where(func(node int32) bool { return o.evidence.Broker(node).Remedy == text.remedy })
+		if nodes != nil {
+			steps = append(steps, fmt.Sprintf(english.Form(len(nodes), text.one, text.several), english.Brokers(nodes)))
+		}
+	}
+	return strings.Join(steps, " ")
+}
+
+// Before puts the steps of the outage before advice that may restart a broker.
+func (o Outage) Before(advice string) string { return sequence(o.Advice(), "After that,", advice) }
+
+// sequence joins two pieces of advice, of which either may be empty. The words in link go before the second one.
+func sequence(first, link, second string) string {
+	if first == "" || second == "" {
+		return first + second
+	}
+	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
+}
+
+// Stopped returns the brokers that are down without those that are starting. Only they can be started, or be lost.
+func (e *Evidence) Stopped(down []int32) Nodes {
+	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
+}
+
+// DownClause returns "brokers 2 and 3 are down", or "broker 3 is running, but not serving yet", or both.
+func (e *Evidence) DownClause(down []int32) string {
+	var clauses []string
+	stopped := e.Stopped(down)
+	if stopped != nil {
+		clauses = append(clauses, english.Brokers(stopped)+english.Form(len(stopped), " is", " are")+" down")
+	}
+	if starting := NodesOf(down).Without(stopped); starting != nil {
+		clauses = append(clauses, english.Brokers(starting)+english.Form(len(starting), " is", " are")+" running, but not serving yet")
+	}
+	return strings.Join(clauses, ", and ")
+}
+
+// HasStarting reports whether one of the brokers is starting.
+func (e *Evidence) HasStarting(nodes []int32) bool {
+	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
+}
+
+// CutOffClause returns "broker 3 is cut off from the controllers".
+func CutOffClause(nodes []int32) string {
+	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers"
+}
+
+// CutOffAdvice returns the remedy for CutOffClause.
+func CutOffAdvice(nodes []int32) string {
+	return "Check the network between " + english.Brokers(nodes) + " and the controllers."
+}
+
+// FrozenClause says what has frozen the cluster.
+func (e *Evidence) FrozenClause() string {
+	if e.ZooKeeperDown {
+		return "ZooKeeper is probably down"
+	}
+	return "the controller quorum is not responding"
+}

@@ -1,0 +1,292 @@
+package service
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// These tests check that the requests of a call lead to the right row of the table in package partitions.
+
+// stickHandlers loses all requests to a broker except ApiVersions on a new connection, which a network thread answers if
+// the listener uses SASL.
+func (l *link) stickHandlers(node int32) {
+	l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
+		return addr == brokerAddr(node) && key != kafkawire.APIKeyAPIVersions
+	})
+}
+
+func notServed(t *testing.T, s *CoordinatorService) (count int) {
+	for _, k := range s.readHealth(t.Context(), s.inspector.NewWatch(time.Hour)).partitions {
+		count += k.NotServed
+	}
+	return count
+}
+
+func TestHungBrokerRaisesTheAlert(t *testing.T) {
+	for name, c := range map[string]struct {
+		brokers   int32
+		roundTrip time.Duration
+		hang      func(*link, int32)
+	}{
+		"plaintext":   {3, time.Millisecond, (*link).freeze},
+		"SASL":        {3, time.Millisecond, (*link).stickHandlers},
+		"a slow link": {3, 250 * time.Millisecond, (*link).stickHandlers},
+		"150 brokers": {150, time.Millisecond, (*link).freeze},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				layout := democluster.Scene("staging")
+				layout.Brokers = c.brokers
+				l := newLink(t, layout, c.roundTrip)
+				s := l.service(t)
+				askEverything(t, s, 15*time.Second).requireGood(t)
+				c.hang(l, 2)
+				hungAt := time.Now()
+
+				early, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
+				require.NoError(t, err)
+				require.Equal(t, "NOT_CHECKED", early.GetBrokerHealth()[0].GetState())
+				require.Contains(t, early.GetBrokerHealth()[0].GetCause(), "is hung")
+				require.Zero(t, notServed(t, s))
+
+				time.Sleep(time.Until(hungAt.Add(40 * time.Second)))
+				for round := range 3 {
+					require.Positive(t, notServed(t, s))
+					a := askEverything(t, s, 0)
+					require.Equal(t, "SILENT", a.whole.GetBrokerHealth()[0].GetState())
+					require.Regexp(t, `^Check broker 2: .*hung.*proxy`, a.whole.GetSummary().GetAction())
+					require.NotContains(t, fmt.Sprint(a.explained, a.partitions), "should elect")
+					if round == 0 { // its queues fill up, and it stops accepting connections
+						l.dropPackets(2)
+					}
+					time.Sleep(time.Minute)
+				}
+
+				l.repair()
+				time.Sleep(15 * time.Second)
+				require.Zero(t, notServed(t, s))
+			})
+		})
+	}
+}
+
+func TestServiceThatStartsDuringAHangRaisesTheAlert(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		l.freeze(2)
+		s := l.service(t)
+		time.Sleep(45 * time.Second)
+		require.Positive(t, notServed(t, s))
+	})
+}
+
+// The link to every broker is lost, and the one to broker 2 returns last.
+func TestOutageOfTheWholeLinkIsNoHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		s := l.service(t)
+		askEverything(t, s, 0).requireGood(t)
+		l.loseRequests(func(string, kafkawire.APIKey) bool { return true })
+		time.Sleep(2 * time.Minute)
+		l.freeze(2)
+		time.Sleep(10 * time.Second)
+		require.Zero(t, notServed(t, s))
+	})
+}
+
+func TestShortHangsDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		s := l.service(t)
+		askEverything(t, s, 0).requireGood(t)
+		for range 3 {
+			l.freeze(2)
+			time.Sleep(20 * time.Second)
+			require.Zero(t, notServed(t, s))
+			l.repair()
+			time.Sleep(15 * time.Second)
+		}
+	})
+}
+
+func TestStartingBrokerGetsNoRepair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Scene("loading-logs")
+		layout.OneReplica = true
+		s := newLink(t, layout, time.Millisecond).service(t)
+		a := askEverything(t, s, 0)
+		explained, err := Call(t.Context(), s, &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(10), Explain: true}, (*CoordinatorService).FindCoordinators)
+		require.NoError(t, err)
+		require.Contains(t, fmt.Sprint(explained), "Broker 1 has its only replica and is still starting.")
+		require.Equal(t, "DOWN", a.whole.GetBrokerHealth()[0].GetState())
+		require.True(t, a.whole.GetBrokerHealth()[0].GetStarting())
+		wrong := regexp.MustCompile(`(?i).{0,100}(start broker|\d is down|not running|permanently lost|ignore-broker|restart)`)
+		require.Empty(t, wrong.FindString(fmt.Sprint(a.whole.GetSummary(), a.whole.GetReasons(), a.whole.GetAdvice(), a.partitions.GetPartitions()[0], explained)))
+	})
+}
+
+func TestStopOfAStartingBrokerIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Scene("loading-logs")
+		layout.Topics = nil
+		err := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).errs[0]
+		require.Equal(t, codes.InvalidArgument, status.Code(err))
+		require.Contains(t, status.Convert(err).Message(), "broker 1 is running, but not serving yet. Wait until it has started")
+	})
+}
+
+func TestServiceRemembersTheVoters(t *testing.T) {
+	for want, voters := range map[string][]int32{
+		`^Start broker 3\. If that doesn't bring the quorum back`:                      {1, 2, 3},
+		`^Check that a majority of the controllers.* Once the quorum is back, start b`: {7, 8, 9},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var lost atomic.Bool
+			layout := democluster.Scene("staging")
+			layout.Voters = voters
+			layout.Alter = func(_ int32, resp kafkawire.Response) {
+				if q, ok := resp.(*kafkawire.DescribeQuorumResponse); ok && lost.Load() {
+					*q = kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
+				}
+			}
+			l := newLink(t, layout, time.Millisecond)
+			s := l.service(t)
+			askEverything(t, s, 0).requireGood(t)
+			lost.Store(true)
+			l.kill(3)
+			a := askEverything(t, s, 0)
+			for _, advice := range []string{a.stop.GetSummary().GetAction(), a.stop.GetAdvice(), a.whole.GetSummary().GetAction(), a.whole.GetAdvice(), a.explanation().GetAdvice()} {
+				require.Regexp(t, want, advice)
+			}
+		})
+	}
+}
+
+func TestSlowBrokerIsRestartedLast(t *testing.T) {
+	for want, down := range map[string][]int32{
+		`^Try again with a longer --timeout`:                                               nil,
+		`^Start broker 3\. Once every other node is up, try again with a longer --timeout`: {3},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			layout := democluster.Layout{Brokers: 3, Groups: democluster.Names(20), Down: down}
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				if node == 2 && resp.APIKey() == kafkawire.APIKeyOffsetFetch {
+					time.Sleep(6 * time.Second)
+				}
+			}
+			s := newLink(t, layout, time.Millisecond).service(t)
+			a := askEverything(t, s, 0)
+			require.Equal(t, "SILENT", a.whole.GetBrokerHealth()[0].GetState())
+			require.Regexp(t, want, a.whole.GetSummary().GetAction())
+			require.Regexp(t, want, a.explanation().GetAdvice())
+
+			patient := &coordsvcv1.GetCoordinatorRequest{Key: keyOfTwo, Explain: true, Timeout: durationpb.New(30 * time.Second)}
+			resp, err := Call(t.Context(), s, patient, (*CoordinatorService).GetCoordinator)
+			require.NoError(t, err)
+			require.Equal(t, "SERVING", resp.GetResult().GetExplanation().GetFinding(), "the longer timeout has helped")
+		})
+	}
+}
+
+func TestCrashComesFirstAndOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Layout{Brokers: 3, Crashed: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}}
+		whole := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).whole
+		require.Equal(t, "Cluster coordsvc-demo is not healthy, and broker 2 may have just failed.", whole.GetSummary().GetHeadline())
+		require.Contains(t, whole.GetSummary().GetEffects()[0], "Either the broker has just crashed")
+		for _, gap := range whole.GetGaps() {
+			require.Equal(t, gap.GetKind() == "BROKER", gap.GetInSummary(), gap)
+		}
+	})
+}
+
+func TestIgnoreQuorumAcceptsNoQuorumThatIsDown(t *testing.T) {
+	type quorum = kafkawire.DescribeQuorumResponse
+	for name, c := range map[string]struct {
+		alter func(*quorum)
+		want  string
+	}{
+		"too small":            {func(q *quorum) { q.Partition.Voters = q.Partition.Voters[:1] }, "SAFE"},
+		"denied":               {func(q *quorum) { *q = quorum{ErrorCode: kafkawire.ErrClusterAuthorizationFailed} }, "SAFE"},
+		"refused":              {func(q *quorum) { *q = quorum{ErrorCode: kafkawire.ErrUnsupportedVersion} }, "SAFE"},
+		"refused in partition": {func(q *quorum) { q.Partition.ErrorCode = kafkawire.ErrInvalidRequest }, "SAFE"},
+		"silent":               {func(*quorum) { time.Sleep(time.Minute) }, "UNKNOWN"},
+		"timed out":            {func(q *quorum) { *q = quorum{ErrorCode: kafkawire.ErrRequestTimedOut} }, "UNKNOWN"},
+		"leaderless":           {func(q *quorum) { q.Partition.ErrorCode = kafkawire.ErrNotLeaderOrFollower }, "UNKNOWN"},
+		"without a majority": {func(q *quorum) {
+			q.Partition.Voters[1].LastCaughtUpMillis = -1
+			q.Partition.Voters[2].LastCaughtUpMillis = -1
+		}, "NOT_SAFE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				layout := democluster.Layout{Brokers: 3, Voters: []int32{1, 8, 9}}
+				layout.Alter = func(_ int32, resp kafkawire.Response) {
+					if q, ok := resp.(*quorum); ok {
+						c.alter(q)
+					}
+				}
+				s := newLink(t, layout, time.Millisecond).service(t)
+				stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreQuorum: true}, (*CoordinatorService).OkToStop)
+				require.NoError(t, err)
+				require.Equal(t, c.want, stop.GetVerdict().String(), stop.GetMessage())
+				require.Equal(t, c.want != "SAFE", stop.GetWaitingHelps())
+				whole, err := Call(t.Context(), s, &coordsvcv1.IsWholeRequest{IgnoreQuorum: true}, (*CoordinatorService).IsWhole)
+				require.NoError(t, err)
+				require.Equal(t, c.want == "SAFE", whole.GetWhole())
+
+				if c.want != "SAFE" {
+					controller, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{9}, IgnoreQuorum: true}, (*CoordinatorService).OkToStop)
+					require.NoError(t, err)
+					require.Equal(t, "SAFE", controller.GetVerdict().String(), "a dedicated controller leads no partition")
+				}
+			})
+		})
+	}
+}
+
+func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
+	for _, scene := range []string{"staging", "one-down", "crashed", "frozen", "behind", "cut-off", "loading-logs", "no-controllers", "no-listener", "hung", "silent quorum"} {
+		t.Run(scene, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var l *link
+				switch scene {
+				case "hung":
+					l = newLink(t, democluster.Scene("staging"), time.Millisecond)
+					l.freeze(2)
+				case "silent quorum":
+					l = newLink(t, democluster.Scene("crashed"), time.Millisecond)
+					l.loseRequests(func(_ string, key kafkawire.APIKey) bool { return key == kafkawire.APIKeyDescribeQuorum })
+				default:
+					l = newLink(t, democluster.Scene(scene), time.Millisecond)
+				}
+				s := l.service(t)
+				time.Sleep(time.Minute)
+				began := time.Now()
+				list, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
+				require.NoError(t, err)
+				require.Less(t, time.Since(began), time.Second)
+				whole, err := Call(t.Context(), s, new(coordsvcv1.IsWholeRequest), (*CoordinatorService).IsWhole)
+				require.NoError(t, err)
+				sameState := func(a, b *coordsvcv1.BrokerHealth) bool {
+					return a.GetNodeId() == b.GetNodeId() && a.GetState() == b.GetState() && a.GetStarting() == b.GetStarting()
+				}
+				require.True(t, slices.EqualFunc(list.GetBrokerHealth(), whole.GetBrokerHealth(), sameState), "%v, but %v", list.GetBrokerHealth(), whole.GetBrokerHealth())
+			})
+		})
+	}
+}
