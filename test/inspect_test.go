@@ -121,7 +121,7 @@ func onlyReplicaStops(t *testing.T, cluster *kafkatest.Cluster) {
 	o.awaitPage(t, console, "brokers", "Broker 2 has been down since")
 	o.awaitPage(t, console, "brokers", "Down 2 "+cluster.Broker(2).Addr())
 	o.awaitPage(t, console, "explain?key="+group, "Start broker 2")
-	require.Equal(t, "Start broker 2.", o.awaitFinding(group, "NO_LEADER").GetAdvice())
+	require.Regexp(t, `^Start broker 2\.( If broker 2 is already running, check its log.*)?$`, o.awaitFinding(group, "NO_LEADER").GetAdvice())
 	require.Equal(t, "COORDINATOR_NOT_AVAILABLE", o.explainAll(group)[0].GetError().GetReason())
 }
 
