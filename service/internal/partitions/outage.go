@@ -23,7 +23,7 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts has the advice for one broker and for several. Those that begin with "If" follow "Start broker 3."
+// remedyTexts has the advice for one broker and for several. A text that begins with "If" follows the advice to start.
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
