@@ -38,6 +38,9 @@ func (c *Cluster) checkControllerOnly(brokers int) error {
 	if len(ids) > 0 && !c.kraft {
 		return fmt.Errorf("kafka %s uses ZooKeeper here; ControllerOnly needs 3.3 or later", c.oldest.name)
 	}
+	if len(ids) == 0 && c.options.Controllers == NoBrokers {
+		return errors.New("if no broker is a controller, ControllerOnly needs at least one id")
+	}
 	for i, id := range ids {
 		if int(id) <= brokers || slices.Contains(ids[:i], id) {
 			return fmt.Errorf("cannot use id %d in ControllerOnly; give each node its own id above %d", id, brokers)

@@ -91,3 +91,6 @@ func awaitPaused(pid int) error {
 		}
 	}
 }
+
+// makePipe creates a named pipe.
+func makePipe(path string) error { return os.NewSyscallError("mkfifo", syscall.Mkfifo(path, 0o644)) }

@@ -3,6 +3,7 @@
 package kafkatest
 
 import (
+	"errors"
 	"net"
 	"os"
 	"syscall"
@@ -37,3 +38,5 @@ func lockFile(path string) (unlock func(), err error) {
 }
 
 func awaitPaused(int) error { return nil }
+
+func makePipe(string) error { return errors.New("a slow start needs Linux") }

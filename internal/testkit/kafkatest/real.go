@@ -26,6 +26,7 @@ type Options struct {
 
 	// Controllers is how many brokers are KRaft controllers, counted from broker 1. 0 means
 	// all. Without a majority of them no leader moves, so it limits which brokers can stop.
+	// With [NoBrokers], the nodes of ControllerOnly are the only voters.
 	Controllers int
 
 	// ControllerOnly has the ids of further KRaft voters that are not brokers, such as 8 and 9.
@@ -64,6 +65,9 @@ type Options struct {
 	// JVMArgs are added to the brokers' java command.
 	JVMArgs []string
 
+	// Debuggable gives each broker a debug agent on 127.0.0.1, which [Broker.SuspendHandlers] needs.
+	Debuggable bool
+
 	// SessionTimeout is how long a dead broker counts as alive. 0 leaves Kafka's
 	// default (9 s with KRaft, 6 s or 18 s with ZooKeeper). Below 3 s, a busy
 	// machine makes live brokers drop out.
@@ -73,6 +77,9 @@ type Options struct {
 	// Close removes.
 	Dir string
 }
+
+// NoBrokers is the value of [Options.Controllers] for a cluster that has only dedicated controllers.
+const NoBrokers = -1
 
 // FewPartitions is enough for each of three brokers to hand partitions over to both others.
 const FewPartitions = 12
@@ -124,6 +131,7 @@ type Broker struct {
 	dir        string
 	ports      map[string]int // by listener name
 	controller int            // port of the KRaft controller, or 0
+	debugPort  int            // port of the JVM's debug agent, or 0
 
 	mu      sync.Mutex
 	changed map[string]string // settings of this broker alone
@@ -277,6 +285,11 @@ func (c *Cluster) prepare(releases []release) error {
 		}
 		if c.kraft && (c.options.Controllers == 0 || i < c.options.Controllers) {
 			if b.controller, err = c.reserve(); err != nil {
+				return err
+			}
+		}
+		if c.options.Debuggable {
+			if b.debugPort, err = c.reserve(); err != nil {
 				return err
 			}
 		}
@@ -463,7 +476,7 @@ func (b *Broker) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	argv, err := b.cluster.javaCommand(ctx, b.release, append(record, b.cluster.options.JVMArgs...), "kafka.Kafka", config)
+	argv, err := b.cluster.javaCommand(ctx, b.release, slices.Concat(record, b.debugArgs(), b.cluster.options.JVMArgs), "kafka.Kafka", config)
 	if err != nil {
 		return err
 	}
