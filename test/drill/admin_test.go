@@ -213,14 +213,19 @@ func (c *cluster) activeController(usesZooKeeper bool) (id int32, err error) {
 		l, err := layoutAt(c.informed())
 		return l.controller, err
 	}
+	quorum, err := c.describeQuorum()
+	return quorum.LeaderID, err
+}
+
+func (c *cluster) describeQuorum() (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	err = administer(c, request, func(r *kmsg.DescribeQuorumResponse) error {
 		if r.ErrorCode != 0 {
 			return kerr.ErrorForCode(r.ErrorCode)
 		}
-		id = r.Topics[0].Partitions[0].LeaderID
-		return kerr.ErrorForCode(r.Topics[0].Partitions[0].ErrorCode)
+		quorum = r.Topics[0].Partitions[0]
+		return kerr.ErrorForCode(quorum.ErrorCode)
 	})
-	return id, err
+	return quorum, err
 }

@@ -20,6 +20,8 @@ const (
 	// Every topic has 6 partitions, so each broker leads one on each of its two disks.
 	partitions = 2 * brokers
 
+	dedicatedController = 9 // its node id
+
 	offsetsTopic      = "__consumer_offsets"
 	transactionsTopic = "__transaction_state"
 )
@@ -38,29 +40,42 @@ var shortTimeouts = map[string]string{
 	"request.timeout.ms":                            "5000",
 }
 
-// A cluster has three brokers, and serves many states in turn. With KRaft, all are voters.
+// A cluster has three brokers, and serves many states in turn. With KRaft, either all are voters, or the
+// cluster has one dedicated controller.
 type cluster struct {
 	*kafkatest.Cluster
-	ctx     context.Context
-	network *network
-	login   login
-	// outdated has the brokers that are down, frozen or cut off. The witness takes no Metadata from them.
+	ctx       context.Context
+	network   *network
+	login     login
+	dedicated bool // no broker is a controller
+	// outdated has the brokers that are down, starting, frozen or cut off. The witness takes no Metadata from them.
 	outdated map[int32]bool
+	// stuck has the brokers whose request handlers are suspended, each with the function that resumes them.
+	stuck map[int32]func() error
 }
 
-func launch(t *testing.T, release, dir string) (*cluster, error) {
-	c := &cluster{ctx: t.Context(), network: newNetwork(t), outdated: map[int32]bool{}}
-	var err error
-	c.Cluster, err = kafkatest.Launch(c.ctx, kafkatest.Options{
-		Version:        release,
+// launch starts the kind of cluster that a state needs.
+func launch(t *testing.T, s state, dir string) (*cluster, error) {
+	c := &cluster{
+		ctx: t.Context(), network: newNetwork(t), dedicated: s.hasDedicatedController(),
+		outdated: map[int32]bool{}, stuck: map[int32]func() error{},
+	}
+	options := kafkatest.Options{
+		Version:        s.release,
 		Brokers:        brokers,
 		Partitions:     partitions,
 		Listeners:      []kafkatest.Listener{{Name: "INTERNAL", Protocol: "PLAINTEXT"}, {Name: loginListener, Protocol: "SASL_PLAINTEXT"}},
 		SessionTimeout: 4 * time.Second,
 		Edit:           c.configure,
+		Debuggable:     true,
 		Dir:            dir,
-	})
-	if err != nil {
+	}
+	if c.dedicated {
+		options.Controllers = kafkatest.NoBrokers
+		options.ControllerOnly = []int32{dedicatedController}
+	}
+	var err error
+	if c.Cluster, err = kafkatest.Launch(c.ctx, options); err != nil {
 		return nil, err
 	}
 	if err := c.createLogin(t); err != nil {
@@ -76,10 +91,13 @@ func launch(t *testing.T, release, dir string) (*cluster, error) {
 
 func (c *cluster) configure(b *kafkatest.Broker, p map[string]string) {
 	maps.Copy(p, shortTimeouts)
+	p["auto.leader.rebalance.enable"] = "false"
+	if b.ID == dedicatedController {
+		return
+	}
 	p["log.dirs"] = disk(b, 0) + "," + disk(b, 1) // the first has the metadata log
 	p["log.dir.failure.timeout.ms"] = "600000"    // a broker that ends by itself would change the state
 	p["auto.create.topics.enable"] = "false"
-	p["auto.leader.rebalance.enable"] = "false"
 	p["replica.fetch.max.bytes"] = strconv.Itoa(fillerBytes)
 	p["inter.broker.listener.name"] = "INTERNAL"
 	configureLogin(p)
@@ -96,8 +114,9 @@ func (c *cluster) relayNodes(b *kafkatest.Broker, p map[string]string) {
 	}
 	voters := strings.Split(p["controller.quorum.voters"], ",")
 	for i, voter := range voters {
-		id := int32(i + 1)
-		_, addr, _ := strings.Cut(voter, "@")
+		name, addr, _ := strings.Cut(voter, "@")
+		number, _ := strconv.Atoi(name)
+		id := int32(number)
 		addr = c.network.via(route{traffic: toController, to: id}, addr)
 		voters[i] = fmt.Sprintf("%d@%s", id, addr)
 		if id == b.ID {
@@ -122,9 +141,11 @@ func replicasOf(partition int32, count int) (ids []int32) {
 
 // informed returns a broker whose Metadata is up to date, if there is one.
 func (c *cluster) informed() *kafkatest.Broker {
-	index := slices.IndexFunc(c.Brokers(), func(b *kafkatest.Broker) bool { return !c.outdated[b.ID] })
+	index := slices.IndexFunc(c.Brokers(), func(b *kafkatest.Broker) bool { return !c.outdated[b.ID] && !c.isStuck(b.ID) })
 	return c.Brokers()[max(0, index)]
 }
+
+func (c *cluster) isStuck(id int32) bool { return c.stuck[id] != nil }
 
 // eventually repeats try until it succeeds. After the timeout, it returns the last error.
 func eventually(timeout time.Duration, try func() error) error {

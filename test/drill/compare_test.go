@@ -34,22 +34,24 @@ func (r *run) awaitGoodAnswers(when string, timeout time.Duration) error {
 	return nil
 }
 
-// compare asks in the steady state, and notes every disagreement. It returns the last survey, and
-// the SAFE answers in this state.
-func (r *run) compare() (found survey, safe map[int32]string, err error) {
-	safe = map[int32]string{}
+// compare asks in the steady state, and notes every disagreement. It returns the last round.
+func (r *run) compare() (last *round, err error) {
+	last = r.newRound(nil)
 	for range r.rounds() {
-		round, err := r.askSteadily(found, r.askInState)
-		if err != nil {
-			return nil, nil, err
+		if last, err = r.askAgain(last); err != nil {
+			return nil, err
 		}
-		if !round.found.equal(found) {
-			clear(safe)
-		}
-		found = round.found
-		maps.Copy(safe, round.safe)
 	}
-	return found, safe, nil
+	return last, nil
+}
+
+// askAgain asks one more round. That round inherits the earlier SAFE answers, unless the state has changed.
+func (r *run) askAgain(previous *round) (*round, error) {
+	next, err := r.askSteadily(previous.found, r.askInState)
+	if err == nil && next.found.equal(previous.found) {
+		maps.Copy(next.safe, previous.safe)
+	}
+	return next, err
 }
 
 // rounds returns how often the drill asks all questions.
@@ -140,7 +142,7 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 		b := r.broker(role)
 		hit := func(f fault) bool { return f.kind.hitsBroker() && f.broker == role }
 		switch {
-		case safe[b.ID] == "", r.down[b.ID], r.frozen[b.ID]:
+		case safe[b.ID] == "", r.down[b.ID], r.frozen[b.ID], r.isStarting(b.ID):
 		case slices.ContainsFunc(r.faults, hit):
 			faulty = append(faulty, b)
 		default:
@@ -154,14 +156,18 @@ func (r *run) tryStop(before survey, safe map[int32]string) {
 	b := candidates[0]
 	r.stopped = b.ID
 	r.stop(b)
-	err := eventually(changeTimeout, func() error {
+	if err := r.awaitNoHarm(before); err != nil {
+		r.wrong = append(r.wrong, fmt.Sprintf("%s, but after the stop %v", safe[b.ID], err))
+	}
+}
+
+// awaitNoHarm waits until every write that worked before works again, and no acknowledged record is missing.
+func (r *run) awaitNoHarm(before survey) error {
+	return eventually(changeTimeout, func() error {
 		after := r.witness.survey()
 		if err := after.failure(before); err != nil {
 			return err
 		}
 		return r.witness.findRecords(after)
 	})
-	if err != nil {
-		r.wrong = append(r.wrong, fmt.Sprintf("%s, but after the stop %v", safe[b.ID], err))
-	}
 }

@@ -32,11 +32,25 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 	return b.Addr()
 }
 
+// proxied returns the brokers that coordsvc reaches through a proxy. A proxy would accept connections for a dead
+// broker, so the drill uses one only where it must.
+func (r *run) proxied() []*kafkatest.Broker {
+	if r.onlyTroublesCoordsvc() || r.has(forget) || r.secure {
+		return r.Brokers()
+	}
+	for _, f := range r.faults {
+		if f.kind == slowBroker {
+			return []*kafkatest.Broker{r.broker(f.broker)}
+		}
+	}
+	return nil
+}
+
 // startProxies gives each caller its own proxy, so that each gets its share of the trouble. The caller calls closeProxies.
 func (r *run) startProxies() error {
 	r.proxies = map[caller]*proxy{}
-	if !r.onlyTroublesCoordsvc() && !r.has(forget) {
-		return nil // a proxy would accept connections for a dead broker
+	if r.proxied() == nil {
+		return nil
 	}
 	for _, by := range []caller{service, terminal} {
 		p := &proxy{listeners: map[string]net.Listener{}}
@@ -44,7 +58,7 @@ func (r *run) startProxies() error {
 			p.tls = r.login.server
 		}
 		r.proxies[by] = p
-		for _, b := range r.Brokers() {
+		for _, b := range r.proxied() {
 			if err := p.listen(r.listenerOf(b)); err != nil {
 				return err
 			}
@@ -72,7 +86,7 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	if r.proxies[by] == nil {
 		return flags
 	}
-	for _, b := range r.Brokers() {
+	for _, b := range r.proxied() {
 		target := r.listenerOf(b)
 		relays = append(relays, target+"="+r.network.via(route{traffic: fromCoordsvc, to: b.ID}, r.proxies[by].via(target)))
 	}
@@ -95,6 +109,8 @@ func (r *run) terminalFlags() []string {
 // timeout is the timeout of a question.
 func (r *run) timeout(by caller) string {
 	switch {
+	case r.patient:
+		return "30s"
 	case by == service && r.has(forget):
 		return "10s" // coordsvc must replace its connections first
 	case by == terminal && r.has(slowLink):

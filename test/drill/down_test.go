@@ -16,7 +16,8 @@ const brokerList = `brokers? (\d+(?:(?:, | and | or )\d+)*)`
 
 var (
 	downClause  = regexp.MustCompile(`(?i)` + brokerList + ` (?:is|are) down`)
-	startAdvice = regexp.MustCompile(`^Start ` + brokerList)
+	startAdvice = regexp.MustCompile(`(?:^Start|Then start) ` + brokerList)
+	lostClause  = regexp.MustCompile(brokerList + ` (?:is|are) permanently lost`)
 )
 
 // brokersIn returns the ids in all matches of a pattern, in order.
@@ -33,14 +34,16 @@ func brokersIn(pattern *regexp.Regexp, text string) (ids []int32) {
 
 // A blame is the part of an answer that may call brokers down.
 type blame struct {
-	question string
-	by       caller
-	cause    string
-	action   string
-	partial  bool // the question told coordsvc to ignore some brokers
+	question   string
+	by         caller
+	cause      string
+	action     string
+	details    string // the rest of the text, which shows what coordsvc knew
+	lastResort string // its condition
+	partial    bool   // the question told coordsvc to ignore some brokers
 }
 
-// compareBlame checks each broker that an answer calls down or advises starting.
+// compareBlame checks each broker that an answer calls down or advises starting, and the first step of the advice.
 func (r *round) compareBlame(b blame) {
 	text := fmt.Sprintf("%q %q", b.cause, b.action)
 	toStart := brokersIn(startAdvice, b.action)
@@ -58,9 +61,21 @@ func (r *round) compareBlame(b blame) {
 			r.mu.Unlock()
 		}
 	}
+	r.compareStarting(b, toStart)
+	r.compareFirstStep(b)
 	startsFrozen := slices.ContainsFunc(toStart, func(id int32) bool { return r.frozen[id] && !r.addressIsHidden(id, b.by) })
 	if startsFrozen && !strings.Contains(b.action, "is hung") && !strings.Contains(b.action, "are hung") {
 		r.disagree(b.question+" advises starting a frozen broker", "%s, without a word about a process that hangs", text)
+	}
+}
+
+// compareStarting checks that an answer doesn't lead an operator to interrupt or replace a broker that is starting.
+func (r *round) compareStarting(b blame, toStart []int32) {
+	if slices.ContainsFunc(brokersIn(lostClause, b.lastResort), r.isKnownToBeStarting) {
+		r.disagree(b.question+" advises replacing a starting broker", "%q, but the broker is loading its logs", b.lastResort)
+	}
+	if slices.ContainsFunc(toStart, r.isStarting) && !strings.Contains(b.action, "already running") {
+		r.disagree(b.question+" advises starting a starting broker", "%q, without a word about a process that is already running", b.action)
 	}
 }
 
@@ -79,6 +94,10 @@ func (r *round) addressIsHidden(id int32, by caller) bool {
 func (r *round) whyNotDown(id int32) string {
 	switch {
 	case r.down[id]:
+		return ""
+	case r.isKnownToBeStarting(id):
+		return "is running, and is loading its logs"
+	case r.isStarting(id):
 		return ""
 	case r.isCutOff(id):
 		return "is running and cut off"
@@ -113,4 +132,5 @@ func TestBrokersIn(t *testing.T) {
 	assert.Equal(t, []int32{1, 2, 3}, brokersIn(downClause, "Brokers 1, 2 and 3 are down."))
 	assert.Empty(t, brokersIn(downClause, "Broker 3 is cut off."))
 	assert.Equal(t, []int32{2, 3}, brokersIn(startAdvice, "Start brokers 2 and 3. Then stop broker 1."))
+	assert.Equal(t, []int32{1, 3}, brokersIn(startAdvice, "Check ZooKeeper. Then start brokers 1 and 3."))
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -27,10 +28,18 @@ func draw(seed uint64) state {
 	}
 	// Any ten seeds in a row have the same mix, so that a short run misses no family of states.
 	switch seed % 10 {
-	case 0, 3, 6:
+	case 0, 3:
 		s.drawTrouble(random)
-	case 1, 4, 7:
+	case 1, 4:
 		s.drawSpareBroker(random)
+	case 2:
+		s.drawLostController(random)
+	case 5:
+		s.drawStuckHandlers(random)
+	case 6:
+		s.drawSlowBroker(random)
+	case 7:
+		s.drawSlowStart(random)
 	default:
 		s.drawOutage(random)
 	}
@@ -40,12 +49,15 @@ func draw(seed uint64) state {
 
 // drawOutage draws up to two faults of Kafka. One of them may be that coordsvc's connections are forgotten.
 func (s *state) drawOutage(random *rand.Rand) {
+	possibleKinds := []kind{
+		damage, throttle, cutReplication, failDisk, stop, kill, freeze, cutFromControllers, cut, stopZooKeeper, freezeZooKeeper, forget,
+	}
 	count := oneOf(random, 1, 2, 2)
 	if random.IntN(20) == 0 {
 		count = 0
 	}
 	for len(s.faults) < count {
-		f := fault{kind: kind(random.IntN(int(forget) + 1)), broker: role(random.IntN(brokers))}
+		f := fault{kind: oneOf(random, possibleKinds...), broker: role(random.IntN(brokers))}
 		possible := s.usesZooKeeper() || !f.kind.hitsZooKeeper()
 		if possible && !slices.ContainsFunc(s.faults, f.excludes) {
 			s.faults = append(s.faults, f)
@@ -91,7 +103,53 @@ func (s *state) drawTrouble(random *rand.Rand) {
 		s.faults = append(s.faults, fault{kind: slowLink})
 	}
 	s.secure = random.IntN(3) > 0
-	// NOT_SAFE outranks UNKNOWN, so a cluster that cannot spare a broker would hide the trouble.
+	s.leaveRoomForStop()
+}
+
+// inSecondHalf divides any 60 seeds in a row so that each family meets each release once in each half.
+func (s *state) inSecondHalf() bool { return s.seed/30%2 == 1 }
+
+// drawLostController draws the loss of the only dedicated controller, alone or together with a broker.
+func (s *state) drawLostController(random *rand.Rand) {
+	s.release = releases[s.seed/10%2] // these use KRaft
+	s.faults = []fault{{kind: killController}}
+	if s.seed/20%2 == 0 {
+		s.faults = append(s.faults, fault{kind: kill, broker: role(random.IntN(brokers))})
+	}
+	s.leaveRoomForStop()
+}
+
+// drawStuckHandlers draws a broker whose request handlers are stuck. Its network threads still answer a login.
+func (s *state) drawStuckHandlers(random *rand.Rand) {
+	roles := random.Perm(brokers)
+	s.faults = []fault{{kind: suspendHandlers, broker: role(roles[0])}}
+	s.secure = s.inSecondHalf()
+	// TLS needs a proxy for every broker, and a proxy would accept connections for a dead one.
+	if !s.secure && random.IntN(3) == 0 {
+		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
+	}
+	s.leaveRoomForStop()
+}
+
+// drawSlowBroker draws a broker whose coordinator answers late. If another broker is dead, restarting the slow one
+// would lose the quorum.
+func (s *state) drawSlowBroker(random *rand.Rand) {
+	roles := random.Perm(brokers)
+	delay := oneOf(random, 2500*time.Millisecond, lateness)
+	s.faults = []fault{{kind: slowBroker, broker: role(roles[0]), api: kmsg.OffsetFetch, delay: delay}}
+	if s.inSecondHalf() {
+		s.faults = append(s.faults, fault{kind: kill, broker: role(roles[1])})
+	}
+	s.leaveRoomForStop()
+}
+
+// drawSlowStart draws a broker that was restarted, and is still loading its logs.
+func (s *state) drawSlowStart(random *rand.Rand) {
+	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
+}
+
+// leaveRoomForStop lets the healthy cluster spare a broker. NOT_SAFE outranks UNKNOWN, so it would hide the fault.
+func (s *state) leaveRoomForStop() {
 	s.internalMin = min(s.internalMin, brokers-1)
 	for i, t := range s.topics {
 		s.topics[i].replicas = max(t.replicas, 2)
@@ -108,7 +166,7 @@ func TestSeedDeterminesState(t *testing.T) {
 func TestSeedsDrawAllFaults(t *testing.T) {
 	seenKinds := map[kind]bool{}
 	seenCounts := map[int]bool{}
-	for seed := range uint64(150) {
+	for seed := range uint64(300) {
 		s := draw(seed)
 		seenCounts[len(s.faults)] = true
 		for _, f := range s.faults {
@@ -117,4 +175,25 @@ func TestSeedsDrawAllFaults(t *testing.T) {
 	}
 	require.Len(t, seenKinds, int(kinds))
 	require.Equal(t, map[int]bool{0: true, 1: true, 2: true}, seenCounts)
+}
+
+func TestAnySixtySeedsDrawEachBrokerConditionOnEachRelease(t *testing.T) {
+	for first := range uint64(60) {
+		seen := map[string]bool{}
+		for seed := first; seed < first+60; seed++ {
+			s := draw(seed)
+			switch {
+			case s.has(suspendHandlers):
+				seen[fmt.Sprint(suspendHandlers, s.release, s.secure)] = true
+			case s.has(slowBroker):
+				seen[fmt.Sprint(slowBroker, s.release, s.has(kill))] = true
+			case s.has(startSlowly):
+				seen[fmt.Sprint(startSlowly, s.release)] = true
+			case s.has(killController):
+				seen[fmt.Sprint(killController, s.release, s.has(kill))] = true
+			}
+		}
+		const withDedicatedController = 4
+		require.Len(t, seen, 5*len(releases)+withDedicatedController, "from seed %d", first)
+	}
 }

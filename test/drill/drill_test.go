@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,6 +29,9 @@ var (
 var fixedSeeds = []uint64{
 	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
 	48,  // 4.4.0: a damaged partition, and a broker that is cut off
+	45,  // 4.4.0: stuck request handlers, with TLS and SCRAM
+	2,   // 4.4.0: a dedicated controller and a broker that are both dead
+	7,   // 3.9.2: a broker that is loading its logs
 	40,  // 3.9.2: a slow link with TLS and SCRAM
 	49,  // 3.9.2: a lost quorum, with one broker stopped and one cut off
 	31,  // 3.9.2: a stop after SAFE, although a disk has failed
@@ -42,13 +46,7 @@ func TestKafkaDrill(t *testing.T) {
 	d := &drill{path: buildProgram(t), dir: dir, report: report{counts: map[string]int{}}}
 	start := time.Now()
 	for i, release := range releases {
-		queue := make(chan state, len(seeds))
-		for _, seed := range seeds {
-			if s := draw(seed); s.release == release {
-				queue <- s
-			}
-		}
-		close(queue)
+		queue := queueOf(release, seeds)
 		if len(queue) == 0 {
 			continue
 		}
@@ -90,13 +88,31 @@ func chooseSeeds(t *testing.T) (seeds []uint64) {
 	return seeds
 }
 
+// queueOf returns the states of one release. Those with a dedicated controller come together, which saves launches.
+func queueOf(release string, seeds []uint64) <-chan state {
+	const batchSize = 100 // a run that ends after some minutes must have met both kinds of cluster
+	queue := make(chan state, len(seeds))
+	defer close(queue)
+	for batch := range slices.Chunk(seeds, batchSize) {
+		for _, dedicated := range []bool{false, true} {
+			for _, seed := range batch {
+				if s := draw(seed); s.release == release && s.hasDedicatedController() == dedicated {
+					queue <- s
+				}
+			}
+		}
+	}
+	return queue
+}
+
 type drill struct {
 	path   string // of coordsvc
 	dir    string // for the data and the logs
 	report report
 }
 
-// work plays states of one release on one cluster. It replaces the cluster only after an error.
+// work plays states of one release on one cluster. It replaces the cluster only after an error, or if a state
+// needs the other kind of cluster.
 func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time.Time) {
 	var c *cluster
 	discard := func() {
@@ -108,8 +124,11 @@ func (d *drill) work(t *testing.T, p *program, queue <-chan state, deadline time
 	defer discard()
 	for s := range queue {
 		result := newResult()
+		if c != nil && c.dedicated != s.hasDedicatedController() {
+			discard()
+		}
 		if c == nil {
-			c, result.err = launch(t, s.release, fmt.Sprintf("%s/from-seed-%d", d.dir, s.seed))
+			c, result.err = launch(t, s, fmt.Sprintf("%s/from-seed-%d", d.dir, s.seed))
 			result.lap("launch")
 		}
 		if result.err == nil {

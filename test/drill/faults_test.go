@@ -28,6 +28,19 @@ func (r *run) apply(f fault) error {
 		return r.cutReplication(b)
 	case failDisk:
 		return r.failDisk(b)
+	case killController:
+		r.Controller(dedicatedController).Kill()
+		r.controllerIsDown = true
+		return nil
+	case startSlowly:
+		return r.startSlowly(b)
+	case suspendHandlers:
+		return r.suspendHandlers(b)
+	case slowBroker:
+		for _, p := range r.proxies {
+			p.delayAll(f.api, f.delay)
+		}
+		return nil
 	case stopZooKeeper:
 		r.KillZooKeeper()
 		r.revivals = append(r.revivals, func() error { return r.RestartZooKeeper(r.ctx) })
@@ -80,9 +93,37 @@ func (r *run) stop(b *kafkatest.Broker) {
 	if r.outdated[b.ID] {
 		grace = time.Second // a broker that is cut off cannot hand anything over
 	}
+	if r.isStuck(b.ID) {
+		grace = 3 * time.Second // it hands over its partitions, and then waits for its request handlers forever
+	}
 	_ = b.StopWithin(grace)
+	_ = r.resumeHandlers(b.ID) // only closes the debugger's connection
 	r.outdated[b.ID] = true
 	r.down[b.ID] = true
+}
+
+// startSlowly restarts a broker, which then keeps loading its logs.
+func (r *run) startSlowly(b *kafkatest.Broker) error {
+	if err := r.remove(stop, b); err != nil {
+		return err
+	}
+	finish, err := b.StartSlowly(r.ctx)
+	if err != nil {
+		return err
+	}
+	delete(r.down, b.ID)
+	r.starting[b.ID] = finish
+	return nil
+}
+
+func (r *run) suspendHandlers(b *kafkatest.Broker) error {
+	resume, err := b.SuspendHandlers()
+	if err != nil {
+		return err
+	}
+	r.stuck[b.ID] = resume
+	r.stuckSince = time.Now()
+	return nil
 }
 
 // damage makes the broker load a partition of __consumer_offsets with an unreadable record.

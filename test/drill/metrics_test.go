@@ -66,13 +66,11 @@ func (r *run) falseAlerts(s scrape, found survey) map[string]string {
 			counts[state] = s.partitions(keyType, state)
 			failing += counts[state]
 		}
-		if working := found.working(topic); failing > partitions-working {
+		if working := r.surelyWorking(found, topic); failing > partitions-working {
 			wrong["alert on "+keyType] = fmt.Sprintf("%v, but commits work in %d of %d partitions", counts, working, partitions)
 		}
 	}
-	// A broker without ZooKeeper leaves requests for topic configs unanswered, which counts as evidence by design.
-	zooKeeperLooksDown := r.usesZooKeeper() && len(r.cutOff()) > 0
-	if s.alertsOnQuorum() && !r.quorumIsLost() && !zooKeeperLooksDown {
+	if s.alertsOnQuorum() && !r.quorumIsLost() && !r.zooKeeperLooksDown() {
 		wrong[quorumMetric] = "0, but the quorum is up"
 	}
 	for _, b := range r.Brokers() {

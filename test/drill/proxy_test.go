@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"encoding/binary"
 	"io"
+	"math"
 	"net"
 	"sync"
 	"time"
@@ -26,6 +27,7 @@ type proxy struct {
 	listeners map[string]net.Listener // by target
 	how       kind
 	api       kmsg.Key
+	delay     time.Duration
 	left      int // responses still to spoil
 	spoiled   int
 }
@@ -75,7 +77,18 @@ func (p *proxy) spoil(how kind, api kmsg.Key, count int) {
 	defer p.mu.Unlock()
 	p.how = how
 	p.api = api
+	p.delay = lateness
 	p.left = count
+}
+
+// delayAll delays every response of an API, until heal.
+func (p *proxy) delayAll(api kmsg.Key, delay time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.how = delayResponse
+	p.api = api
+	p.delay = delay
+	p.left = math.MaxInt
 }
 
 // heal lets all further responses pass, and returns how many were spoiled.
@@ -87,15 +100,15 @@ func (p *proxy) heal() int {
 }
 
 // fate returns what happens to the next response of an API.
-func (p *proxy) fate(api kmsg.Key) (how kind, spoiled bool) {
+func (p *proxy) fate(api kmsg.Key) (how kind, delay time.Duration, spoiled bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.left == 0 || api != p.api {
-		return 0, false
+		return 0, 0, false
 	}
 	p.left--
 	p.spoiled++
-	return p.how, true
+	return p.how, p.delay, true
 }
 
 func (p *proxy) serve(client net.Conn, target string) {
@@ -123,7 +136,7 @@ func (p *proxy) serve(client net.Conn, target string) {
 			return
 		}
 		api, _ := apis.LoadAndDelete(string(response[4:8]))
-		switch how, spoiled := p.fate(api.(kmsg.Key)); {
+		switch how, delay, spoiled := p.fate(api.(kmsg.Key)); {
 		case !spoiled:
 		case how == loseResponse:
 			continue
@@ -131,7 +144,7 @@ func (p *proxy) serve(client net.Conn, target string) {
 			time.Sleep(cutAfter)
 			return
 		case how == delayResponse:
-			time.Sleep(lateness)
+			time.Sleep(delay)
 		}
 		client.Write(response)
 	}

@@ -20,6 +20,8 @@ type round struct {
 	safe          map[int32]string  // the answer, by broker
 	blamed        map[string]string // an answer, by the list of brokers that it calls down
 	whole         string            // the answer of is-whole, if it passed
+	firstStep     step              // of the advice that the service gives for is-whole
+	doomed        map[int32][]place // the partitions whose commits would fail after a stop without a quorum, by broker
 }
 
 func (r *round) disagree(question, format string, args ...any) {
@@ -38,6 +40,7 @@ func (r *run) newRound(found survey) *round {
 	return &round{
 		run: r, found: found,
 		disagreements: map[string]string{}, complaints: map[string]string{}, safe: map[int32]string{}, blamed: map[string]string{},
+		doomed: map[int32][]place{},
 	}
 }
 
@@ -76,6 +79,15 @@ func (r *run) ask(found survey) *round {
 			ask(fmt.Sprintf("ok-to-stop %d at the terminal", b.ID), func(q string) error { return round.okToStopAtTerminal(q, b) })
 		}
 	}
+	if r.quorumIsLost() && !r.usesZooKeeper() {
+		for _, b := range r.Brokers() {
+			ask(fmt.Sprintf("ok-to-stop %d ignoring the quorum", b.ID), func(q string) error { return round.okToStopIgnoringQuorum(q, b) })
+		}
+		ask("ok-to-stop at the terminal, ignoring the quorum", round.okToStopIgnoringQuorumAtTerminal)
+	}
+	if r.faulty && r.hasOneRemedy() {
+		ask("is-whole at the terminal", round.isWholeAtTerminal)
+	}
 	ask("is-whole", round.isWhole)
 	questions.Wait()
 	round.compareBlames()
@@ -95,6 +107,7 @@ type explanations struct {
 			Message     string
 			Cause       string
 			Advice      string
+			LastResort  struct{ Condition string }
 			Description struct{ Problem string }
 		}
 	}
@@ -128,13 +141,13 @@ func (r *round) compareExplanations(question string, by caller, topic string, an
 		about := question + ", " + result.Key
 		serving := e.Finding == "SERVING" && e.Description.Problem == ""
 		failing := !slices.Contains([]string{"", "SERVING", "NOT_CHECKED", "PARTITIONS_CHANGED"}, e.Finding)
-		r.compareBlame(blame{question: about, by: by, action: e.Advice})
+		r.compareBlame(blame{question: about, by: by, action: e.Advice, details: e.Message, lastResort: e.LastResort.Condition})
 		if e.Finding == "UNREACHABLE" && r.onlyTroublesCoordsvc() {
 			failing = false // its text must name the trouble, like that of every other bad answer
 		}
 		worksThere := found.err == nil && found.leader == result.Coordinator.NodeID
 		tooGood := serving && !worksThere
-		tooBad := failing && found.err == nil
+		tooBad := failing && r.surelyWorks(found)
 		if tooGood || tooBad {
 			r.disagree(about, "%s %q, but a commit in %v %v", e.Finding, e.Message, p, found)
 		}
@@ -172,6 +185,7 @@ type keyPartition struct {
 	Partition      int32
 	Health         string
 	Problem        string
+	Fate           string
 	Leader         *int32
 	InSync         []int32
 	RequiredInSync *int
@@ -203,7 +217,7 @@ func (r *round) partitions(keyType string) error {
 		p := place{listed.Topic, listed.Partition}
 		about := fmt.Sprint("partitions, ", p)
 		switch {
-		case listed.failing() && r.found[p].err == nil:
+		case listed.failing() && r.surelyWorks(r.found[p]):
 			r.disagree(about, "%s %q, but a commit %v", listed.Health, listed.Problem, r.found[p])
 		case !listed.healthy():
 			r.complain(about, fmt.Sprintf("health %s %q", listed.Health, listed.Problem))

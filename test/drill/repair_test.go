@@ -9,12 +9,26 @@ import (
 // repair undoes all faults, and returns once every write works.
 func (r *run) repair() error {
 	r.network.heal()
+	for _, p := range r.proxies {
+		p.heal()
+	}
 	if err := each(r.revivals); err != nil {
 		return err
+	}
+	if err := r.startController(); err != nil {
+		return err
+	}
+	for id := range r.stuck {
+		if err := r.resumeHandlers(id); err != nil {
+			return err
+		}
 	}
 	var starts errgroup.Group // concurrently, because a broker needs a quorum to start
 	for id := range r.frozen {
 		starts.Go(r.Broker(id).Resume)
+	}
+	for _, finish := range r.starting {
+		starts.Go(func() error { return finish(r.ctx) })
 	}
 	for id := range r.down {
 		starts.Go(func() error { return r.restart(r.Broker(id)) })
@@ -25,6 +39,7 @@ func (r *run) repair() error {
 	clear(r.outdated)
 	clear(r.down)
 	clear(r.frozen)
+	clear(r.starting)
 	if r.throttled != nil {
 		if err := setThrottle(r.throttled, 1<<30); err != nil {
 			return err
@@ -45,6 +60,24 @@ func (r *run) repair() error {
 		return err
 	}
 	return r.awaitHealthy()
+}
+
+// startController starts the dedicated controller if it is down.
+func (r *run) startController() error {
+	if !r.controllerIsDown {
+		return nil
+	}
+	r.controllerIsDown = false
+	return r.Controller(dedicatedController).Restart(r.ctx)
+}
+
+// resumeHandlers resumes the request handlers of a broker if they are stuck.
+func (r *run) resumeHandlers(id int32) error {
+	if !r.isStuck(id) {
+		return nil
+	}
+	defer delete(r.stuck, id)
+	return r.stuck[id]()
 }
 
 // restart retries, because a broker does not start while ZooKeeper still has its old session.

@@ -16,6 +16,8 @@ type result struct {
 	controller int32    // the broker with the role A
 	working    string   // what the witness found
 	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
+	followed   string   // the step of the advice that the drill carried out, or ""
+	observed   []string // how the brokers with a fault looked from outside
 	wrong      []string // the disagreements
 	complete   bool     // the drill has made all comparisons
 	err        error
@@ -67,8 +69,15 @@ func (r *report) add(s state, result *result) {
 			r.counts["stops after SAFE in a state with a fault"]++
 		}
 	}
+	if result.followed != "" {
+		facts = append(facts, fmt.Sprintf("followed %q", result.followed))
+		r.counts["advice followed"]++
+	}
 	fmt.Fprintf(os.Stdout, "seed %d: %s: %v [%s] %.0f s (%s)\n", s.seed, result.outcome(), s,
 		strings.Join(facts, ", "), time.Since(result.start).Seconds(), strings.Join(result.laps, ", "))
+	for _, line := range result.observed {
+		fmt.Fprintf(os.Stdout, "    seed %d: %s\n", s.seed, line)
+	}
 	for _, line := range slices.Compact(slices.Sorted(slices.Values(result.wrong))) {
 		fmt.Fprintf(os.Stdout, "    seed %d disagrees: %s\n", s.seed, line)
 	}

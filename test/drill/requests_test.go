@@ -27,7 +27,7 @@ const (
 func send[Response kmsg.Response](b *kafkatest.Broker, request kmsg.Request, options ...kgo.Opt) (Response, error) {
 	var none Response
 	versions := kversion.V2_8_0() // later versions name topics by their ids
-	versions.SetMaxKeyVersion(kmsg.DescribeQuorum.Int16(), 0)
+	versions.SetMaxKeyVersion(kmsg.DescribeQuorum.Int16(), 1)
 	defaults := []kgo.Opt{
 		kgo.SeedBrokers(b.Addr()),
 		kgo.MaxVersions(versions),

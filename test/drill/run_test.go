@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -21,20 +22,26 @@ type run struct {
 	witness *witness
 	proxies map[caller]*proxy // empty if coordsvc connects directly
 
-	faulty      bool // between the faults and their repair
-	forgotten   bool // connections were forgotten at least once
-	steadySince time.Time
-	down        map[int32]bool
-	frozen      map[int32]bool
-	throttled   *kafkatest.Broker
-	created     []string       // topics to delete at the end
-	revivals    []func() error // repairs before the brokers start
-	cleanups    []func() error // repairs that need a whole cluster
+	faulty           bool // between the faults and their repair
+	forgotten        bool // connections were forgotten at least once
+	steadySince      time.Time
+	down             map[int32]bool
+	frozen           map[int32]bool
+	starting         map[int32]func(context.Context) error // lets the broker finish its start
+	controllerIsDown bool                                  // the dedicated one
+	stuckSince       time.Time
+	mustKnowHang     bool // the service has had enough time to notice stuck request handlers
+	patient          bool // the questions have a long timeout
+	throttled        *kafkatest.Broker
+	created          []string       // topics to delete at the end
+	revivals         []func() error // repairs before the brokers start
+	cleanups         []func() error // repairs that need a whole cluster
 }
 
 // play fills the result. After an error, the cluster is of no further use.
 func play(s state, c *cluster, p *program, result *result) error {
 	r := &run{state: s, cluster: c, result: result, program: p, down: map[int32]bool{}, frozen: map[int32]bool{}}
+	r.starting = map[int32]func(context.Context) error{}
 	r.witness = &witness{cluster: c, topics: s.topics, acknowledged: map[place][]string{}}
 	if err := r.prepare(); err != nil {
 		return fmt.Errorf("prepare the cluster: %w", err)
@@ -67,7 +74,8 @@ func play(s state, c *cluster, p *program, result *result) error {
 	return r.deleteTopics()
 }
 
-// playOutage builds the faults of Kafka, compares the answers, tries a stop, and repairs the cluster.
+// playOutage builds the faults of Kafka, compares the answers, tries a stop, follows the advice, and repairs
+// the cluster.
 func (r *run) playOutage() error {
 	for _, f := range r.faults {
 		if err := r.apply(f); err != nil {
@@ -75,13 +83,31 @@ func (r *run) playOutage() error {
 		}
 	}
 	r.lap("faults")
-	found, safe, err := r.compare()
+	last, err := r.compare()
 	if err != nil {
 		return err
 	}
+	if r.has(suspendHandlers) {
+		if last, err = r.compareAfterAlert(last); err != nil {
+			return err
+		}
+	}
+	r.observeBrokers()
+	if r.has(slowBroker) {
+		if err := r.tryLongerTimeout(last); err != nil {
+			return err
+		}
+	}
 	r.lap("questions")
-	r.tryStop(found, safe)
+	r.tryStop(last.found, last.safe)
+	if r.controllerIsDown && len(r.down) == 0 {
+		r.tryStopWithoutQuorum(last)
+	}
 	r.lap("stop")
+	if err := r.follow(last.firstStep); err != nil {
+		return fmt.Errorf("follow the advice: %w", err)
+	}
+	r.lap("advice")
 	if err := r.repair(); err != nil {
 		return fmt.Errorf("repair: %w", err)
 	}
@@ -111,6 +137,10 @@ func (r *run) prepare() (err error) {
 	}
 	if err := r.awaitHealthy(); err != nil {
 		return err
+	}
+	if r.dedicated {
+		r.controller = 1 // all brokers are alike, so any of them can have the role A
+		return nil
 	}
 	r.controller, err = r.activeController(r.usesZooKeeper())
 	return err

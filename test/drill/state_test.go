@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,11 +29,15 @@ const (
 	throttle
 	cutReplication
 	failDisk
+	killController // the dedicated one
 	stop
 	kill
 	freeze
 	cutFromControllers
 	cut
+	startSlowly
+	suspendHandlers
+	slowBroker
 	stopZooKeeper
 	freezeZooKeeper
 	forget // this kind and the next ones leave Kafka healthy
@@ -45,14 +50,15 @@ const (
 )
 
 var kindNames = [kinds]string{
-	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "stop", "kill", "freeze",
-	"cut from the controllers", "cut from all nodes", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
+	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "kill the dedicated controller",
+	"stop", "kill", "freeze", "cut from the controllers", "cut from all nodes", "a slow start", "stuck request handlers",
+	"a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
 	"a slow link", "lose a response", "delay a response", "cut a connection", "a busy day",
 }
 
 func (k kind) String() string { return kindNames[k] }
 
-func (k kind) hitsBroker() bool { return k <= cut }
+func (k kind) hitsBroker() bool { return k <= slowBroker && k != killController }
 
 func (k kind) hitsZooKeeper() bool { return k == stopZooKeeper || k == freezeZooKeeper }
 
@@ -61,18 +67,22 @@ func (k kind) hitsKafka() bool { return k < forget }
 func (k kind) hitsResponse() bool { return k >= loseResponse && k <= cutConnection }
 
 // removesBroker reports whether a working controller drops the broker from Metadata.
-func (k kind) removesBroker() bool { return k >= stop && k <= cut }
+func (k kind) removesBroker() bool { return k >= stop && k <= startSlowly }
 
 type fault struct {
 	kind   kind
 	broker role
-	api    kmsg.Key // whose responses the fault hits
-	count  int      // of these responses
+	api    kmsg.Key      // whose responses the fault hits
+	count  int           // of these responses
+	delay  time.Duration // of the responses of a slow broker
 }
 
 func (f fault) String() string {
 	if f.kind.hitsResponse() {
 		return fmt.Sprintf("%v (%d of %s)", f.kind, f.count, f.api.Name())
+	}
+	if f.kind == slowBroker {
+		return fmt.Sprintf("%v (%v, %v for %s)", f.kind, f.broker, f.delay, f.api.Name())
 	}
 	if !f.kind.hitsBroker() {
 		return f.kind.String()
@@ -107,6 +117,9 @@ type state struct {
 }
 
 func (s state) usesZooKeeper() bool { return s.release == zooKeeperRelease }
+
+// hasDedicatedController reports whether the state needs a cluster in which no broker is a controller.
+func (s state) hasDedicatedController() bool { return s.has(killController) }
 
 func (s state) has(wanted ...kind) bool {
 	return slices.ContainsFunc(s.faults, func(f fault) bool { return slices.Contains(wanted, f.kind) })

@@ -14,6 +14,9 @@ import (
 // failingCommits matches the claim in a summary that commits fail now.
 var failingCommits = regexp.MustCompile(`ommits fail(\.|$| in | for )`)
 
+// alreadyDown matches the claim in an error that a broker is down.
+var alreadyDown = regexp.MustCompile(`is (already )?down|Start it`)
+
 // A verdict is the answer of ok-to-stop or is-whole.
 type verdict struct {
 	Verdict string
@@ -22,9 +25,12 @@ type verdict struct {
 	Summary struct {
 		Headline, Cause, Action string
 		Effects                 []string
+		LastResort              struct{ Condition string }
 	}
-	Reasons []struct{ Name string }
-	Topics  struct {
+	BrokerHealth []brokerHealth
+	Partitions   []keyPartition
+	Reasons      []struct{ Name string }
+	Topics       struct {
 		Worst []struct {
 			Topic, Effect    string
 			ExamplePartition int32
@@ -41,7 +47,10 @@ func (v verdict) sentences() []string {
 }
 
 func (v verdict) blame(question string, by caller) blame {
-	return blame{question: question, by: by, cause: v.Summary.Headline + " " + v.Summary.Cause, action: v.Summary.Action}
+	return blame{
+		question: question, by: by, cause: v.Summary.Headline + " " + v.Summary.Cause, action: v.Summary.Action,
+		details: strings.Join(v.Summary.Effects, " "), lastResort: v.Summary.LastResort.Condition,
+	}
 }
 
 func (r *round) askOkToStop(b *kafkatest.Broker, parameters string) (answer verdict, err error) {
@@ -53,7 +62,11 @@ func (r *round) askOkToStop(b *kafkatest.Broker, parameters string) (answer verd
 func (r *round) okToStop(question string, b *kafkatest.Broker) error {
 	answer, err := r.askOkToStop(b, "")
 	if err != nil {
+		r.compareRefusal(question, b, err)
 		return err
+	}
+	if r.quorumIsLost() && !r.usesZooKeeper() {
+		r.compareFatesWithoutQuorum(question, b, answer)
 	}
 	return r.noteVerdict(b, answer, answer.blame(question, service))
 }
@@ -77,9 +90,17 @@ func (r *round) okToStopAtTerminal(question string, b *kafkatest.Broker) error {
 	var answer verdict
 	args := slices.Concat([]string{"ok-to-stop", fmt.Sprint(b.ID), "--strict"}, r.terminalFlags())
 	if err := r.program.run(r.ctx, &answer, args...); err != nil {
+		r.compareRefusal(question, b, err)
 		return err
 	}
 	return r.noteVerdict(b, answer, answer.blame(question, terminal))
+}
+
+// compareRefusal checks the error with which ok-to-stop refuses to judge a broker that is not serving.
+func (r *round) compareRefusal(question string, b *kafkatest.Broker, err error) {
+	if r.isKnownToBeStarting(b.ID) && alreadyDown.MatchString(err.Error()) {
+		r.disagree(question, "%v, but the broker is running, and is loading its logs", err)
+	}
 }
 
 // noteVerdict remembers a SAFE for the stop. It returns an error if a healthy cluster deserves another verdict.
@@ -103,12 +124,12 @@ func (r *round) noteVerdict(b *kafkatest.Broker, answer verdict, blame blame) er
 
 // compareEffects checks the claims that commits or writes fail already.
 func (r *round) compareEffects(question string, answer verdict) {
-	commitsWork := r.found.working(offsetsTopic)+r.found.working(transactionsTopic) == 2*partitions
+	commitsWork := r.surelyWorking(r.found, offsetsTopic)+r.surelyWorking(r.found, transactionsTopic) == 2*partitions
 	if commitsWork && slices.ContainsFunc(answer.sentences(), failingCommits.MatchString) {
 		r.disagree(question+" on commits", "%v, but all commits work", answer)
 	}
 	alreadyFailing := slices.Contains(answer.Reasons, struct{ Name string }{"ALREADY_FAILING"})
-	if alreadyFailing && r.found.failure(nil) == nil {
+	if alreadyFailing && commitsWork && r.found.failure(nil) == nil {
 		r.disagree(question+" on writes", "%v, but all writes work", answer)
 	}
 	for _, t := range answer.Topics.Worst {
@@ -126,11 +147,29 @@ func (r *round) isWhole(question string) error {
 	if err := r.program.call("/v1/cluster:isWhole?strict=true&timeout="+r.timeout(service), nil, &answer); err != nil {
 		return err
 	}
+	r.firstStep = firstStepOf(answer.Summary.Action)
+	return r.noteHealth(question, service, answer)
+}
+
+func (r *round) isWholeAtTerminal(question string) error {
+	var answer verdict
+	if err := r.program.run(r.ctx, &answer, slices.Concat([]string{"is-whole", "--strict"}, r.terminalFlags())...); err != nil {
+		return err
+	}
+	return r.noteHealth(question, terminal, answer)
+}
+
+// noteHealth compares an answer of is-whole. It returns an error unless the answer is that the cluster is healthy.
+func (r *round) noteHealth(question string, by caller, answer verdict) error {
+	r.compareBrokerHealth(question, by, answer.BrokerHealth)
 	if answer.Whole {
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		r.whole = answer.Message
 		return nil
 	}
-	blame := answer.blame(question, service)
+	blame := answer.blame(question, by)
+	r.requireRemedy(blame)
 	r.compareBlame(blame)
 	r.requireAllDown(question, blame.cause)
 	r.compareEffects(question, answer)

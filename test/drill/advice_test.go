@@ -1,0 +1,185 @@
+package drill
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// This file judges the first step of an advice, because that is the one that an operator takes.
+
+// A remedy is a kind of step.
+type remedy int
+
+const (
+	otherRemedy remedy = iota // it starts and stops no node, such as a change of a topic config
+	startBrokers
+	awaitStart
+	restartBrokers
+	startControllers
+	checkControllers
+	checkZooKeeper
+	askLonger
+)
+
+var remedyPatterns = map[remedy]*regexp.Regexp{
+	startBrokers:     regexp.MustCompile(`^Start ` + brokerList),
+	awaitStart:       regexp.MustCompile(`^Wait until ` + brokerList + ` (?:has|have) started`),
+	restartBrokers:   regexp.MustCompile(`^(?:Check ` + brokerList + `:.*restart|Restart )`),
+	startControllers: regexp.MustCompile(`^Start controllers? `),
+	checkControllers: regexp.MustCompile(`^Check that a majority of the controllers`),
+	checkZooKeeper:   regexp.MustCompile(`^Check ZooKeeper`),
+	askLonger:        regexp.MustCompile(`^Try again with a longer --timeout`),
+}
+
+var namedBrokers = regexp.MustCompile(brokerList)
+
+// A step is the first sentence of an advice.
+type step struct {
+	text    string
+	remedy  remedy
+	brokers []int32
+}
+
+func firstStepOf(advice string) step {
+	text, _, _ := strings.Cut(advice, ". ")
+	s := step{text: strings.TrimSuffix(text, "."), brokers: brokersIn(namedBrokers, text)}
+	for remedy, pattern := range remedyPatterns {
+		if pattern.MatchString(text) {
+			s.remedy = remedy
+		}
+	}
+	return s
+}
+
+// compareFirstStep checks that the first step does no harm, and that it can help as far as coordsvc can know.
+func (r *round) compareFirstStep(b blame) {
+	if r.kafkaIsHealthy() {
+		return // such answers must name the trouble of coordsvc instead
+	}
+	if objection := r.objectionTo(firstStepOf(b.action), b); objection != "" {
+		r.disagree(b.question+" gives bad advice", "%q, but %s", b.action, objection)
+	}
+}
+
+// objectionTo returns "" if an operator may take a step first.
+func (r *round) objectionTo(s step, b blame) string {
+	switch s.remedy {
+	case startBrokers:
+		return r.whyNoBrokerCanStart(b) // compareBlame checks that they are down
+	case restartBrokers:
+		return r.objectionToRestart(s.brokers, b)
+	case awaitStart:
+		if i := slices.IndexFunc(s.brokers, func(id int32) bool { return !r.isStarting(id) }); i >= 0 {
+			return fmt.Sprintf("broker %d is not starting", s.brokers[i])
+		}
+	case checkControllers:
+		// A broker that is cut off can't reach the quorum, and the others may still wait for a frozen controller.
+		looksLost := r.quorumIsLost() || len(r.cutOff())+len(r.frozen) > 0
+		if r.usesZooKeeper() || !looksLost {
+			return "no controller quorum is down"
+		}
+	case checkZooKeeper:
+		looksDown := r.quorumIsLost() || r.zooKeeperLooksDown()
+		if !r.usesZooKeeper() || !looksDown {
+			return "no ZooKeeper is down"
+		}
+	}
+	return ""
+}
+
+// whyNoBrokerCanStart returns "" unless a broker would fail to start, for a reason that coordsvc knows.
+func (r *round) whyNoBrokerCanStart(b blame) string {
+	// Not every question sends a request that needs ZooKeeper.
+	suspectsZooKeeper := strings.Contains(b.cause+b.details+b.action, "ZooKeeper")
+	switch {
+	case r.controllerIsDown:
+		return "a broker can't start while the dedicated controller is down"
+	case r.usesZooKeeper() && r.quorumIsLost() && suspectsZooKeeper:
+		return "a broker can't start while ZooKeeper is down"
+	default:
+		return ""
+	}
+}
+
+func (r *round) objectionToRestart(ids []int32, b blame) string {
+	if objection := r.whyNoBrokerCanStart(b); objection != "" {
+		return objection
+	}
+	for _, id := range ids {
+		switch {
+		case r.isStarting(id):
+			return fmt.Sprintf("broker %d would have to load its logs again", id)
+		case !r.down[id] && !r.frozen[id] && !r.isStuck(id):
+			return fmt.Sprintf("broker %d is serving its clients", id)
+		case r.isStuck(id) && len(r.down) > 0 && !b.partial:
+			return fmt.Sprintf("brokers %v are down, and the cluster needs broker %d until they are back", slices.Sorted(maps.Keys(r.down)), id)
+		}
+	}
+	return ""
+}
+
+// hasOneRemedy reports whether the state has a fault for which the drill knows the step that must come first.
+func (s state) hasOneRemedy() bool {
+	return s.has(killController, startSlowly, suspendHandlers, slowBroker)
+}
+
+// requireRemedy checks that the advice of is-whole begins with a step that helps, and not just with a harmless one.
+func (r *round) requireRemedy(b blame) {
+	if !r.faulty || !r.hasOneRemedy() {
+		return
+	}
+	first := firstStepOf(b.action).remedy
+	var helps bool
+	var need string
+	switch {
+	case first == checkZooKeeper && r.zooKeeperLooksDown():
+		return
+	case r.controllerIsDown:
+		helps = first == checkControllers || first == startControllers
+		need = "start the controller"
+	case len(r.down) > 0:
+		helps = first == startBrokers
+		need = "start the broker that is down"
+	case len(r.starting) > 0:
+		helps = first == awaitStart || first == startBrokers && r.usesZooKeeper()
+		need = "wait for the broker that is starting"
+	case len(r.stuck) > 0:
+		helps = first == restartBrokers || !r.knowsHang(b.by)
+		need = "restart the broker that is hung"
+	default:
+		helps = first == askLonger
+		need = "try again with a longer timeout"
+	}
+	if !helps {
+		r.disagree(b.question+" gives advice that doesn't help", "%q, but the first step is to %s", b.action, need)
+	}
+}
+
+func TestFirstStepOf(t *testing.T) {
+	for _, test := range []struct {
+		advice  string
+		remedy  remedy
+		brokers []int32
+	}{
+		{"Start broker 3. Once every other node is up, check broker 2: restart it if it is hung.", startBrokers, []int32{3}},
+		{"Start controller 9 if it is down.", startControllers, nil},
+		{"Wait until brokers 1 and 3 have started.", awaitStart, []int32{1, 3}},
+		{"Check that a majority of the controllers are running. Then start brokers 1 and 3.", checkControllers, nil},
+		{"Check ZooKeeper, and don't stop any broker until it is back. Then start broker 3.", checkZooKeeper, nil},
+		{"Check broker 2: start it if it has stopped, or restart it if it is hung.", restartBrokers, []int32{2}},
+		{"Check broker 2: if its other clients time out too, it is hung, so restart it.", restartBrokers, []int32{2}},
+		{"Try again with a longer --timeout. If that fails too, restart broker 2.", askLonger, nil},
+		{"Check the network between broker 1 and the controllers.", otherRemedy, []int32{1}},
+		{"", otherRemedy, nil},
+	} {
+		got := firstStepOf(test.advice)
+		assert.Equal(t, test.remedy, got.remedy, test.advice)
+		assert.Equal(t, test.brokers, got.brokers, test.advice)
+	}
+}

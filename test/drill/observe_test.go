@@ -1,0 +1,61 @@
+package drill
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// observeBrokers notes how each broker with a fault looks from outside. These are the facts from which coordsvc must
+// tell the conditions of a broker apart, so they help to explain a disagreement.
+func (r *run) observeBrokers() {
+	for _, id := range r.hitBrokers() {
+		facts := []string{observePort(r.Broker(id)), "is not listed"}
+		if r.isListed(id) {
+			facts[1] = "is listed"
+		}
+		if !r.usesZooKeeper() && !r.quorumIsLost() {
+			facts = append(facts, r.observeFetches(id))
+		}
+		r.observed = append(r.observed, fmt.Sprintf("broker %d %s", id, strings.Join(facts, "; ")))
+	}
+}
+
+func observePort(b *kafkatest.Broker) string {
+	conn, err := net.DialTimeout("tcp", b.Addr(), requestTimeout)
+	if err != nil {
+		return "refuses connections"
+	}
+	conn.Close()
+	if _, err := layoutAt(b); err != nil {
+		return "accepts connections, but doesn't answer"
+	}
+	return "answers"
+}
+
+// observeFetches says when the leader of the quorum last heard from a node. All nodes share the drill's clock.
+func (c *cluster) observeFetches(id int32) string {
+	quorum, err := c.describeQuorum()
+	if err != nil {
+		return fmt.Sprint("the quorum is unknown: ", err)
+	}
+	replicas := slices.Concat(quorum.CurrentVoters, quorum.Observers)
+	i := slices.IndexFunc(replicas, func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool { return r.ReplicaID == id })
+	if i < 0 {
+		return "the quorum doesn't know it"
+	}
+	return fmt.Sprintf("last metadata fetch: %s; last caught up: %s", ago(replicas[i].LastFetchTimestamp), ago(replicas[i].LastCaughtUpTimestamp))
+}
+
+func ago(unixMillis int64) string {
+	if unixMillis < 0 {
+		return "unknown"
+	}
+	return fmt.Sprintf("%.1f s ago", time.Since(time.UnixMilli(unixMillis)).Seconds())
+}
