@@ -85,11 +85,13 @@ func (r *run) ask(found survey) *round {
 		}
 		ask("ok-to-stop at the terminal, ignoring the quorum", round.okToStopIgnoringQuorumAtTerminal)
 	}
-	if r.faulty && r.hasOneRemedy() {
-		ask("is-whole at the terminal", round.isWholeAtTerminal)
-	}
 	ask("is-whole", round.isWhole)
 	questions.Wait()
+	if r.faulty && r.hasOneRemedy() {
+		// Alone, because a command that competes for the CPU may run out of time before it can suspect a hang.
+		ask("is-whole at the terminal", round.isWholeAtTerminal)
+		questions.Wait()
+	}
 	round.compareBlames()
 	round.compareMetrics()
 	if round.whole != "" {
