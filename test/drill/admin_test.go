@@ -218,9 +218,7 @@ func (c *cluster) activeController(usesZooKeeper bool) (id int32, err error) {
 }
 
 func (c *cluster) describeQuorum() (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	err = administer(c, request, func(r *kmsg.DescribeQuorumResponse) error {
+	err = administer(c, quorumRequest(), func(r *kmsg.DescribeQuorumResponse) error {
 		if r.ErrorCode != 0 {
 			return kerr.ErrorForCode(r.ErrorCode)
 		}
@@ -228,4 +226,23 @@ func (c *cluster) describeQuorum() (quorum kmsg.DescribeQuorumResponseTopicParti
 		return kerr.ErrorForCode(quorum.ErrorCode)
 	})
 	return quorum, err
+}
+
+func quorumRequest() kmsg.Request {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	return request
+}
+
+// awaitNoQuorum waits until no leader describes the quorum. A leader that has lost its majority needs some seconds to
+// notice that, and until then, nobody else can know it either.
+func (c *cluster) awaitNoQuorum() error {
+	return eventually(changeTimeout, func() error {
+		response, err := send[*kmsg.DescribeQuorumResponse](c.informed(), quorumRequest())
+		hasLeader := err == nil && response.ErrorCode == 0 && response.Topics[0].Partitions[0].ErrorCode == 0
+		if hasLeader {
+			return errors.New("the quorum still has a leader")
+		}
+		return nil
+	})
 }

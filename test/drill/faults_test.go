@@ -77,7 +77,7 @@ func (r *run) remove(how kind, b *kafkatest.Broker) error {
 	}
 	r.outdated[b.ID] = true
 	if !r.usesZooKeeper() && r.quorumIsLost() {
-		return nil // Metadata no longer changes
+		return r.awaitNoQuorum() // Metadata no longer changes
 	}
 	return r.await(func(l layout) error {
 		if slices.Contains(l.brokers, b.ID) {
