@@ -32,6 +32,11 @@ func (r *run) apply(f fault) error {
 		r.Controller(dedicatedController).Kill()
 		r.controllerIsDown = true
 		return nil
+	case stop:
+		if err := r.remove(stop, b); err != nil {
+			return err
+		}
+		return r.awaitNoFetches(b.ID)
 	case startSlowly:
 		return r.startSlowly(b)
 	case suspendHandlers:

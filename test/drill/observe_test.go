@@ -53,6 +53,24 @@ func (c *cluster) observeFetches(id int32) string {
 	return fmt.Sprintf("last metadata fetch: %s; last caught up: %s", ago(replicas[i].LastFetchTimestamp), ago(replicas[i].LastCaughtUpTimestamp))
 }
 
+// awaitNoFetches waits until the quorum shows that a broker has stopped fetching metadata. Until then, a broker that
+// has just shut down looks exactly like one that is starting.
+func (r *run) awaitNoFetches(id int32) error {
+	const silence = 3 * time.Second // longer than controller.quorum.fetch.timeout.ms
+	if r.usesZooKeeper() || r.quorumIsLost() {
+		return nil
+	}
+	return eventually(changeTimeout, func() error {
+		quorum, err := r.describeQuorum()
+		for _, voter := range quorum.CurrentVoters {
+			if voter.ReplicaID == id && time.Since(time.UnixMilli(voter.LastFetchTimestamp)) < silence {
+				return fmt.Errorf("the quorum has just heard from broker %d", id)
+			}
+		}
+		return err
+	})
+}
+
 func ago(unixMillis int64) string {
 	if unixMillis < 0 {
 		return "unknown"
