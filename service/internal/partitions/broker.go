@@ -116,6 +116,9 @@ func (o Observation) Broker() Broker {
 	case !o.Listed:
 		return Broker{State: BrokerDown, Cause: "Kafka does not list it", Remedy: o.remedyIfDown()}
 
+	case o.Reply == ReplyOutOfTime && o.Quorum == QuorumHears && !o.AnswersOthers:
+		advice := o.Advice + " If that fails too, check whether " + english.Brokers([]int32{o.Node}) + " is hung."
+		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: advice, OutOfTime: true}
 	case o.Reply == ReplyOutOfTime, o.Reply == ReplyOwnTrouble:
 		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime}
 	case o.Reply == ReplyProbesLate:

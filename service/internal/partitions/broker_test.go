@@ -49,7 +49,7 @@ var conditions = []condition{
 	{name: "crashed long ago", replies: []Reply{ReplyUnreachable}, quorum: QuorumOmits, state: BrokerDown, says: `Start broker 2\.$`},
 	{name: "frozen, and still listed", replies: []Reply{ReplyUnanswered, ReplyStalled}, listed: true, quorum: QuorumLost, state: BrokerSilent, says: `restart it`},
 	{name: "frozen", replies: []Reply{ReplyUnanswered}, quorum: QuorumLost, state: BrokerDown, says: `restart it`},
-	{name: "stuck handlers, at first", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: `is hung`},
+	{name: "stuck handlers, at first", replies: []Reply{ReplyUnanswered, ReplyOutOfTime}, listed: true, quorum: QuorumHears, state: BrokerNotChecked, says: `is hung`},
 	{name: "stuck handlers", replies: []Reply{ReplyStalled}, listed: true, quorum: QuorumHears, state: BrokerSilent, says: `probably hung.*proxy.*restart it`},
 	{name: "cut off", replies: []Reply{ReplyAnswered}, quorum: QuorumLost, state: BrokerCutOff, says: "cut off", harms: anyRestart},
 	{
