@@ -15,6 +15,18 @@ type GroupAssignment struct {
 	MoreTopics bool
 	// Pattern is the first regular expression that a member subscribes to. Only ConsumerGroupDescribe has it.
 	Pattern string
+	// SubscriptionsDiffer reports that the members of a classic group don't all subscribe to the same topics. An encoder
+	// then lets the first member subscribe to the first topic, and the other members to the rest.
+	SubscriptionsDiffer bool
+	// Stray is the first case of a member of a classic group that has partitions of a topic to which it doesn't
+	// subscribe, or nil. An encoder ignores it.
+	Stray *StrayAssignment
+}
+
+// A StrayAssignment names a member by its index in the group, and a topic that it didn't ask for.
+type StrayAssignment struct {
+	Member int
+	Topic  string
 }
 
 // A MemberAssignment counts the partitions of a member. In a streams group, it counts the active tasks.
@@ -45,10 +57,16 @@ type summer struct {
 	GroupAssignment
 
 	member      MemberAssignment // has the sums of the current member
+	index       int              // of the current member
+	subscribed  topicSet         // of the current member
+	first       topicSet         // the subscription of the first member
 	unreadable  bool             // a member of a classic group lacks a valid subscription or assignment
 	positions   map[string]int   // in Topics
 	memberLists blocks[GroupMember]
 }
+
+// A topicSet has some of the topics of a group, by their positions in Topics.
+type topicSet [maxGroupTopics]bool
 
 // start begins a group with the assignment a, which is nil while decoding.
 func (s *summer) start(a *GroupAssignment) {
@@ -63,6 +81,8 @@ func (s *summer) start(a *GroupAssignment) {
 // startMember begins member i. If the assignment has too few members, an encoder writes the remaining ones
 // without a subscription or partitions.
 func (s *summer) startMember(i int) {
+	s.index = i
+	s.subscribed = topicSet{}
 	if i < len(s.Members) {
 		s.member = s.Members[i]
 		return
@@ -79,14 +99,14 @@ func (s *summer) result() *GroupAssignment {
 	return new(s.GroupAssignment)
 }
 
-// topic adds a topic if it is new. It returns nil if the list is full.
-func (s *summer) topic(name []byte) *GroupTopic {
+// topic adds a topic if it is new, and returns its position in Topics. It returns -1 if the list is full.
+func (s *summer) topic(name []byte) int {
 	if n, known := s.positions[string(name)]; known {
-		return &s.Topics[n]
+		return n
 	}
 	if len(s.Topics) == maxGroupTopics {
 		s.MoreTopics = true
-		return nil
+		return -1
 	}
 	if s.positions == nil {
 		s.positions = map[string]int{}
@@ -94,7 +114,7 @@ func (s *summer) topic(name []byte) *GroupTopic {
 	topic := GroupTopic{Name: string(name)}
 	s.positions[topic.Name] = len(s.Topics)
 	s.Topics = append(s.Topics, topic)
-	return &s.Topics[len(s.Topics)-1]
+	return len(s.Topics) - 1
 }
 
 // firstTopic returns the topic to which an encoder gives all partitions.
@@ -107,11 +127,17 @@ func (s *summer) firstTopic() string {
 
 // topicNames handles an array of topic names.
 func (s *summer) topicNames(c *codec, field string) {
-	for i := range c.length(field, c.r.minString(), len(s.Topics)) {
-		if c.decoding {
-			s.topic(c.r.stringView(field))
-		} else {
-			c.string(field, &s.Topics[i].Name)
+	topics := s.Topics
+	if split := min(1, len(topics)); s.SubscriptionsDiffer && s.index == 0 {
+		topics = topics[:split]
+	} else if s.SubscriptionsDiffer {
+		topics = topics[split:]
+	}
+	for i := range c.length(field, c.r.minString(), len(topics)) {
+		if !c.decoding {
+			c.string(field, &topics[i].Name)
+		} else if n := s.topic(c.r.stringView(field)); n >= 0 {
+			s.subscribed[n] = true
 		}
 	}
 }
@@ -134,18 +160,21 @@ func (s *summer) assignment(c *codec, count *int32) {
 	c.tags()
 }
 
-// topicPartitions handles the name and the partitions of one topic in an assignment.
-func (s *summer) topicPartitions(c *codec, count *int32) {
-	var topic *GroupTopic
+// topicPartitions handles the name and the partitions of one topic in an assignment. A decoder returns the position of
+// the topic if the list has any partition. Otherwise the result is -1.
+func (s *summer) topicPartitions(c *codec, count *int32) int {
+	n := -1
 	if c.decoding {
-		topic = s.topic(c.r.stringView("TopicName"))
+		n = s.topic(c.r.stringView("TopicName"))
 	} else {
 		c.unusedString("TopicName", s.firstTopic())
 	}
 	end := countPartitions(c, count)
-	if topic != nil {
-		topic.Partitions = max(topic.Partitions, end)
+	if n < 0 || end == 0 {
+		return -1
 	}
+	s.Topics[n].Partitions = max(s.Topics[n].Partitions, end)
+	return n
 }
 
 // countPartitions handles an array of partitions, and returns one more than the highest of them. A decoder adds

@@ -10,6 +10,10 @@ func (s *summer) classicSubscription(c *codec, field string) {
 		s.unreadable = true
 	}
 	s.consumerMessage(c, &inner, func() { s.topicNames(&inner, "Topics") })
+	if s.index == 0 {
+		s.first = s.subscribed
+	}
+	s.SubscriptionsDiffer = s.SubscriptionsDiffer || s.subscribed != s.first
 }
 
 // classicAssignment handles a ConsumerProtocolAssignment. It is empty if the leader of the group has left the
@@ -18,7 +22,12 @@ func (s *summer) classicAssignment(c *codec, field string) {
 	inner := c.embedded(field)
 	count := &s.member.Partitions
 	s.consumerMessage(c, &inner, func() {
-		inner.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() { s.topicPartitions(&inner, count) })
+		inner.summedStructs("TopicPartitions", minTopic, oneIf(*count > 0), func() {
+			n := s.topicPartitions(&inner, count)
+			if n >= 0 && !s.subscribed[n] && s.Stray == nil {
+				s.Stray = &StrayAssignment{Member: s.index, Topic: s.Topics[n].Name}
+			}
+		})
 	})
 }
 

@@ -44,6 +44,36 @@ func TestAssignmentOfAClassicGroup(t *testing.T) {
 	}
 }
 
+func TestSubscriptionsOfAClassicGroup(t *testing.T) {
+	member := func(assigned string, topics ...string) kmsg.DescribeGroupsResponseGroupMember {
+		assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: assigned, Partitions: []int32{0}}, {Topic: "unused"}}}
+		return kmsg.DescribeGroupsResponseGroupMember{
+			ProtocolMetadata: (&kmsg.ConsumerMemberMetadata{Topics: topics}).AppendTo(nil), MemberAssignment: assignment.AppendTo(nil),
+		}
+	}
+	type members = []kmsg.DescribeGroupsResponseGroupMember
+	for name, c := range map[string]struct {
+		members members
+		differ  bool
+		stray   *StrayAssignment
+	}{
+		"the same in another order":   {members{member("a", "a", "b"), member("b", "b", "a", "a")}, false, nil},
+		"different, rightly assigned": {members{member("a", "a"), member("b", "b")}, true, nil},
+		"one has more":                {members{member("a", "a", "b"), member("a", "a"), member("b", "a", "b")}, true, nil},
+		"the leader spreads its own":  {members{member("a", "a"), member("a", "b"), member("a", "c")}, true, &StrayAssignment{Member: 1, Topic: "a"}},
+	} {
+		theirs := kmsg.DescribeGroupsResponse{Groups: []kmsg.DescribeGroupsResponseGroup{
+			{ProtocolType: "consumer", Members: c.members}, {ProtocolType: "consumer", Members: members{member("z", "z")}},
+		}}
+		var got DescribeGroupsResponse
+		require.NoError(t, got.Decode(theirs.AppendTo(nil), 0), name)
+		require.Equal(t, c.differ, got.Groups[0].Assignment.SubscriptionsDiffer, name)
+		require.Equal(t, c.stray, got.Groups[0].Assignment.Stray, name)
+		require.False(t, got.Groups[1].Assignment.SubscriptionsDiffer, "the group after %q", name)
+		require.Nil(t, got.Groups[1].Assignment.Stray, "the group after %q", name)
+	}
+}
+
 func TestAssignmentOfAConsumerGroup(t *testing.T) {
 	of := func(partitions ...int32) kmsg.Assignment {
 		return kmsg.Assignment{TopicPartitions: []kmsg.AssignmentTopicPartition{{Topic: "orders", Partitions: partitions}}}

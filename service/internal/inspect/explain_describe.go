@@ -29,6 +29,13 @@ type Description struct {
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
+	// Leaderless are the topics of the LeaderlessPartitions, which are assigned, but have no working leader.
+	Leaderless           SomeTopics
+	LeaderlessPartitions int
+	// If the members subscribe to different topics, Unread are those that are assigned to nobody, and StrayMember has
+	// partitions of StrayTopic without subscribing to it.
+	Unread, StrayTopic SomeTopics
+	StrayMember        SomeMembers
 	// HasPattern reports that a member subscribes to a pattern. Pattern is "" if the caller may not see it.
 	HasPattern bool
 	Pattern    string
@@ -41,7 +48,9 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	consumed []kafkawire.GroupTopic // only in a full description
+	// These are only in a full description, and the last two only for a stable group.
+	consumed, subscribed []kafkawire.GroupTopic
+	subscriptionsDiffer  bool
 }
 
 const (
@@ -217,6 +226,9 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail)
 	d.addMembers(g, how)
 	if g.Assignment != nil {
 		d.addSubscription(g.Assignment, how)
+	}
+	if g.Assignment != nil && how.full && d.State == "Stable" {
+		d.keepSubscription(g, how)
 	}
 	return d
 }

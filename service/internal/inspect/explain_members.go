@@ -37,6 +37,8 @@ type detail struct {
 	maySeeTopic func(string) bool
 }
 
+func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
+
 // limit returns how many names a description may keep, if a full one may keep so many.
 func (d detail) limit(full int) int {
 	if d.full {
@@ -146,8 +148,7 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 func (d *Description) addTopics(names []string, how detail) {
 	slices.Sort(names)
 	for _, name := range names {
-		visible := IsInternal(name) || how.maySeeTopic(name)
-		if visible && len(d.Topics) < how.limit(maxNamedTopics) {
+		if how.maySee(name) && len(d.Topics) < how.limit(maxNamedTopics) {
 			d.Topics = append(d.Topics, clientText(name))
 		} else {
 			d.MoreTopics = true

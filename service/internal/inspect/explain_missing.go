@@ -45,6 +45,13 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 		return facts{factor, registered(ctx, lease), !lease.UsesZooKeeper()}, nil
 	})
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
+	if isKafka4 := f.brokers > 0; isKafka4 && e.Factor > 0 {
+		e.Cordoned = i.cordoned(ctx, view, int(e.Factor))
+		e.Brokers -= len(e.Cordoned)
+	}
+	if len(e.Cordoned) == len(view.Brokers) { // a new partition needs a running leader
+		e.Brokers = 0
+	}
 	if int(e.Factor) > e.Brokers {
 		e.Finding, e.StoppedNotSeen = TopicCannotBeCreated, f.kraft && f.brokers == 0
 	}

@@ -77,17 +77,23 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 // positive.
 func brokerConfig(name string) request[int32] {
 	return func(ctx context.Context, lease *pool.Lease) (int32, error) {
-		if lease.Node() == kafkawire.NoNode {
-			return 0, errors.New("the node id of this broker is not known yet")
-		}
-		broker := kafkawire.ConfigResource{Type: kafkawire.ConfigResourceBroker, Name: decimal(lease.Node()), Settings: []string{name}}
-		var resp kafkawire.DescribeConfigsResponse
-		err := lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{broker}}, &resp)
-		if err != nil || len(resp.Resources) != 1 || resp.Resources[0].ErrorCode != kafkawire.ErrNone {
-			return 0, err
-		}
-		return positive(resp.Resources[0].Settings, name), nil
+		settings, err := brokerConfigs(ctx, lease, name)
+		return positive(settings, name), err
 	}
+}
+
+// brokerConfigs returns some configs of the broker that responds, or none if Kafka denies them.
+func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]kafkawire.ConfigSetting, error) {
+	if lease.Node() == kafkawire.NoNode {
+		return nil, errors.New("the node id of this broker is not known yet")
+	}
+	broker := kafkawire.ConfigResource{Type: kafkawire.ConfigResourceBroker, Name: decimal(lease.Node()), Settings: names}
+	var resp kafkawire.DescribeConfigsResponse
+	err := lease.Do(ctx, &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{broker}}, &resp)
+	if err != nil || len(resp.Resources) != 1 || resp.Resources[0].ErrorCode != kafkawire.ErrNone {
+		return nil, err
+	}
+	return resp.Resources[0].Settings, nil
 }
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers reports for a topic that inherits it.

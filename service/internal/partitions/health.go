@@ -65,6 +65,16 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 	}
 }
 
+// LacksLeader reports whether no broker serves the partition: it has no leader, or its leader fails. A leader that only
+// lacks the listener of coordsvc still serves, and so does a slow one.
+func (p *Partition) LacksLeader(e *Evidence) bool {
+	if p.Leader == kafkawire.NoNode {
+		return !p.Hidden
+	}
+	leader := e.Broker(p.Leader)
+	return leader.Fails() && leader.Remedy != TryLonger
+}
+
 // SilentFollowers returns the in-sync followers that show no sign of life, neither to coordsvc nor to the quorum.
 func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	return NodesOf(p.InSync).Where(func(node int32) bool {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
 // A damage sorts the partitions that are not in order now, whatever stops, by what their clients notice.
@@ -29,8 +28,8 @@ func (s *Stop) noteStalled(topic string, p *placement) bool {
 	if inspect.IsInternal(topic) {
 		d = &s.damage.internal
 	}
-	switch leader := s.broker(p.Leader); {
-	case leader.Fails() && leader.Remedy != partitions.TryLonger: // a slow broker still serves some requests
+	switch {
+	case p.LacksLeader(s.facts.Evidence):
 		s.addTo(&d.byLeader, topic)
 	case p.Blocking(s.facts.Evidence) != nil:
 		s.addTo(&d.byFollower, topic)

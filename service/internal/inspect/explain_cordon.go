@@ -1,0 +1,63 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// CordonSetting is the broker config that closes log directories to new replicas, from Kafka 4.3 on.
+const CordonSetting = "cordoned.log.dirs"
+
+// cordoned returns the running brokers that can't get a new replica, because all their log directories are cordoned. It
+// stops asking once enough other brokers are left. A broker that doesn't tell counts as open.
+func (i *Inspector) cordoned(ctx context.Context, view *View, enough int) (closed partitions.Nodes) {
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+	open := 0
+	for some := range slices.Chunk(view.Brokers, enough) {
+		results := each(some, func(node int32) bool {
+			isClosed, _ := askNode(ctx, i.cluster, node, readCordon)
+			return isClosed
+		})
+		for n, isClosed := range results {
+			if isClosed {
+				closed = append(closed, some[n])
+			} else {
+				open++
+			}
+		}
+		if open >= enough {
+			break
+		}
+	}
+	return closed
+}
+
+// readCordon reports whether all log directories of the broker are cordoned.
+func readCordon(ctx context.Context, lease *pool.Lease) (bool, error) {
+	settings, err := brokerConfigs(ctx, lease, CordonSetting, "log.dirs", "log.dir")
+	values := map[string]string{}
+	for _, s := range settings {
+		values[s.Name] = s.Value
+	}
+	cordoned := directories(values[CordonSetting])
+	all := directories(cmp.Or(values["log.dirs"], values["log.dir"]))
+	hasOpen := slices.ContainsFunc(all, func(dir string) bool { return !slices.Contains(cordoned, dir) })
+	return slices.Contains(cordoned, "*") || all != nil && !hasOpen, err
+}
+
+// directories splits a list of paths as Kafka does.
+func directories(list string) (dirs []string) {
+	for dir := range strings.SplitSeq(list, ",") {
+		if dir = strings.TrimSpace(dir); dir != "" {
+			dirs = append(dirs, path.Clean(dir))
+		}
+	}
+	return dirs
+}
