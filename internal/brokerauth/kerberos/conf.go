@@ -105,9 +105,20 @@ func isOff(value string) bool {
 	return slices.Contains([]string{"false", "no", "n", "off", "nil", "0"}, strings.ToLower(word(value)))
 }
 
-// kdcs returns host:port of each KDC of a realm. It leaves out KDC proxies, which need HTTPS.
-func (c *conf) kdcs(realm string) (addrs []string) {
-	for _, value := range c.values[pathOf("realms", realm, "kdc")] {
+// kdcs returns host:port of each KDC of a realm.
+func (c *conf) kdcs(realm string) []string { return c.servers(realm, "kdc") }
+
+// primaryKDCs returns the KDCs that get a new key first. master_kdc is the older name of primary_kdc.
+func (c *conf) primaryKDCs(realm string) []string {
+	if addrs := c.servers(realm, "primary_kdc"); addrs != nil {
+		return addrs
+	}
+	return c.servers(realm, "master_kdc")
+}
+
+// servers returns host:port of each server that a realm lists under a name. It leaves out KDC proxies, which need HTTPS.
+func (c *conf) servers(realm, name string) (addrs []string) {
+	for _, value := range c.values[pathOf("realms", realm, name)] {
 		for addr := range strings.FieldsFuncSeq(withoutComment(value), func(r rune) bool { return r == ' ' || r == '\t' || r == ',' }) {
 			addr = strings.TrimPrefix(strings.TrimPrefix(addr, "tcp/"), "udp/")
 			if _, _, err := net.SplitHostPort(addr); err != nil {

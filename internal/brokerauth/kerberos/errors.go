@@ -93,7 +93,8 @@ func explainLogin(err error, k *keys) error {
 		return fmt.Errorf("the KDC does not know the principal %s; check %s and its letter case, or get a keytab for a principal that exists", k.owner, principalSetting)
 	case refusesKey(err):
 		return fmt.Errorf("the keytab has an old or wrong key for %s (key version %d); export a new keytab, and replace %s. "+
-			"Failed logins can lock the account, so a running coordsvc tries again when the key changes, and otherwise only every %g hours",
+			"If the keytab is new, a replica KDC may not have its key yet: wait for replication, or set primary_kdc in krb5.conf. "+
+			"Failed logins can lock the account, so a running coordsvc tries again when the key changes, and otherwise only every %g hours; a restart ends this pause",
 			k.owner, k.version, keytabSetting, refusalPause.Hours())
 	default:
 		return err

@@ -20,6 +20,8 @@ const (
 	kdcTimeout = 5 * time.Second
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
+	// replicaAfter replaces nextKDCAfter for a primary KDC, which may be in a distant data center.
+	replicaAfter = time.Second
 	// maxReply is the size of the largest reply in bytes. Even a ticket with many groups is far smaller.
 	maxReply = 1 << 20
 	// maxDatagram is the size of the largest reply over UDP in bytes.
@@ -30,6 +32,7 @@ const (
 type kdcList struct {
 	realm     string
 	addrs     []string // the KDC that responded last is first
+	primaries []string // those of addrs that get a head start
 	dnsFailed bool     // DNS has not responded, so it may know KDCs
 	useUDP    bool     // no KDC has responded over TCP
 }
@@ -48,6 +51,18 @@ func (c *conf) kdcsOf(realm string) *kdcList {
 	return list
 }
 
+// kdcsForLogin puts the primary KDCs first, because a replica may not have a new key yet. kinit asks the primary after
+// a replica has refused the key, but then a wrong key counts as two failed logins.
+func (c *conf) kdcsForLogin(realm string) *kdcList {
+	list := c.kdcsOf(realm)
+	list.primaries = c.primaryKDCs(realm)
+	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
+	list.addrs = slices.Concat(list.primaries, replicas)
+	return list
+}
+
+func (l *kdcList) isPrimary(addr string) bool { return slices.Contains(l.primaries, addr) }
+
 func (l *kdcList) failure(code int32) *kdcError {
 	return &kdcError{code: code, realm: l.realm, addrs: slices.Sorted(slices.Values(l.addrs))}
 }
@@ -58,7 +73,7 @@ func (l *kdcList) ask(request []byte, patience time.Duration) ([]byte, error) {
 	if l.dnsFailed {
 		return nil, l.failure(noResponse)
 	}
-	if l.addrs == nil {
+	if len(l.addrs) == 0 {
 		return nil, l.failure(noKDC)
 	}
 	reply, err := l.askInTurn(request, patience)
@@ -85,8 +100,12 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 				reply, err := roundTrip(addr, useUDP, request)
 				results <- result{index, reply, err}
 			}(started, l.addrs[started], l.useUDP)
+			wait := patience
+			if l.isPrimary(l.addrs[started]) {
+				wait = max(patience, replicaAfter)
+			}
+			next = time.After(wait)
 			started++
-			next = time.After(patience)
 		}
 		select {
 		case <-next:

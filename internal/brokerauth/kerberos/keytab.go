@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -142,6 +143,26 @@ func (k *keys) firstOf(keyTypes []int32) (key types.EncryptionKey, found bool) {
 		}
 	}
 	return key, false
+}
+
+// typeNames has the names that kadmin and klist use for aesTypes.
+var typeNames = map[int32]string{
+	etypeID.AES256_CTS_HMAC_SHA1_96:    "aes256-cts-hmac-sha1-96",
+	etypeID.AES128_CTS_HMAC_SHA1_96:    "aes128-cts-hmac-sha1-96",
+	etypeID.AES256_CTS_HMAC_SHA384_192: "aes256-cts-hmac-sha384-192",
+	etypeID.AES128_CTS_HMAC_SHA256_128: "aes128-cts-hmac-sha256-128",
+}
+
+// keyForKDC is like firstOf, for the types that the KDC uses. There must be at least one. Its error starts no pause,
+// because the KDC has not counted a failed login.
+func (k *keys) keyForKDC(keyTypes []int32) (types.EncryptionKey, error) {
+	key, found := k.firstOf(keyTypes)
+	if found {
+		return key, nil
+	}
+	name := cmp.Or(typeNames[keyTypes[0]], fmt.Sprint("number ", keyTypes[0]))
+	return key, fmt.Errorf("the keytab has no key for %s with an encryption type that the KDC uses (%s); export a keytab that has this type, and replace %s",
+		k.owner, name, keytabSetting)
 }
 
 // types returns the types to offer the KDC. It takes the first one that the principal has, so those of the keytab lead.

@@ -44,7 +44,7 @@ func (c *conf) logIn(k *keys) (*ticket, error) {
 	if o.refusal != nil && time.Since(o.refusedAt) < refusalPause {
 		return nil, o.refusal
 	}
-	tgt, err := c.kdcsOf(k.owner.realm).logIn(k)
+	tgt, err := c.kdcsForLogin(k.owner.realm).logIn(k)
 	explained := explainLogin(err, k)
 	if refusesKey(err) {
 		o.refusal = explained

@@ -33,6 +33,9 @@ func (l *kdcList) logIn(k *keys) (*ticket, error) {
 	if reply.Unmarshal(encoded) != nil {
 		return nil, l.failure(unreadable)
 	}
+	if _, err := k.keyForKDC([]int32{reply.EncPart.EType}); err != nil {
+		return nil, err
+	}
 	// Keytabs from ktutil often have the right key, but another version.
 	table := k.withVersion(uint32(reply.EncPart.KVNO)).table
 	owner := krbcredentials.New(k.owner.name, k.owner.realm).WithKeytab(table)
@@ -59,7 +62,11 @@ func (l *kdcList) askWithProof(request *messages.ASReq, k *keys) ([]byte, error)
 	if !ok || demand.code != errorcode.KDC_ERR_PREAUTH_REQUIRED {
 		return reply, err
 	}
-	proof, err := k.encryptedTimestamp(demand.data)
+	key, err := k.keyForKDC(acceptedTypes(demand.data, k.types()))
+	if err != nil {
+		return nil, err
+	}
+	proof, err := k.encryptedTimestamp(key)
 	if err != nil {
 		return nil, l.failure(wrongKey)
 	}
@@ -67,12 +74,8 @@ func (l *kdcList) askWithProof(request *messages.ASReq, k *keys) ([]byte, error)
 	return send(kdcTimeout) // one KDC at a time, because each one would count a wrong key as a failed login
 }
 
-// encryptedTimestamp proves that we have the key (RFC 4120, section 5.2.7.2). hints are those of the KDC's demand.
-func (k *keys) encryptedTimestamp(hints []byte) ([]byte, error) {
-	key, found := k.firstOf(acceptedTypes(hints, k.types()))
-	if !found {
-		return nil, errors.New("the keytab has no key of a type that the KDC accepts")
-	}
+// encryptedTimestamp proves that we have the key (RFC 4120, section 5.2.7.2).
+func (k *keys) encryptedTimestamp(key types.EncryptionKey) ([]byte, error) {
 	now, err := types.GetPAEncTSEncAsnMarshalled()
 	if err != nil {
 		return nil, err
@@ -93,7 +96,7 @@ func acceptedTypes(hints []byte, offered []int32) (accepted []int32) {
 		return offered
 	}
 	entries, err := all[index].GetETypeInfo2()
-	if err != nil {
+	if err != nil || len(entries) == 0 {
 		return offered
 	}
 	for _, entry := range entries {

@@ -1,0 +1,80 @@
+package kerberos
+
+import (
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+// withRealmLines adds lines to the realm in the krb5.conf of settingsFor.
+func withRealmLines(t *testing.T, settings config.KafkaKerberos, lines string) config.KafkaKerberos {
+	t.Helper()
+	text, err := os.ReadFile(settings.ConfigFile)
+	require.NoError(t, err)
+	settings.ConfigFile = write(t, t.TempDir(), "krb5.conf", strings.TrimSuffix(string(text), "}\n")+lines+"\n}\n")
+	return settings
+}
+
+func TestThePrimaryKDCGetsTheOnlyProof(t *testing.T) {
+	for name, lines := range map[string]string{
+		"primary_kdc":     "kdc = PRIMARY\nprimary_kdc = PRIMARY",
+		"master_kdc":      "kdc = PRIMARY\nmaster_kdc = PRIMARY",
+		"only as primary": "primary_kdc = PRIMARY",
+		"both names":      "master_kdc = REPLICA\nprimary_kdc = PRIMARY",
+	} {
+		t.Run(name, func(t *testing.T) {
+			var atPrimary, atReplica atomic.Int32
+			replica := strictKDC(t, &atReplica, 0)
+			addrs := strings.NewReplacer("PRIMARY", strictKDC(t, &atPrimary, 0), "REPLICA", replica)
+			client := newClient(t, withRealmLines(t, settingsFor(t, "", replica), addrs.Replace(lines)))
+			for range 3 {
+				_, err := client.Begin(t.Context(), "kafka.test")
+				require.ErrorContains(t, err, "wait for replication")
+				require.ErrorContains(t, err, "a restart ends this pause")
+			}
+			require.EqualValues(t, 1, atPrimary.Load())
+			require.Zero(t, atReplica.Load())
+		})
+	}
+}
+
+func TestAReplicaStandsInForThePrimaryKDC(t *testing.T) {
+	for name, primary := range map[string]string{
+		"down":   kafkatest.ReserveAddr(t),
+		"silent": refusingKDC(t, 0),
+		"sick":   refusingKDC(t, errorcode.KDC_ERR_SVC_UNAVAILABLE),
+	} {
+		t.Run(name, func(t *testing.T) {
+			var failures atomic.Int32
+			client := newClient(t, withRealmLines(t, settingsFor(t, "", strictKDC(t, &failures, 0)), "primary_kdc = "+primary))
+			start := time.Now()
+			for range 2 {
+				_, err := client.Begin(t.Context(), "kafka.test")
+				require.ErrorContains(t, err, "the keytab has an old or wrong key")
+			}
+			require.Less(t, time.Since(start), kdcTimeout, "the login must not wait until the primary times out")
+			require.EqualValues(t, 1, failures.Load())
+		})
+	}
+}
+
+func TestThePrimaryKDCIsNotAskedForTheTicketsOfBrokers(t *testing.T) {
+	primary := serveTCP(t, func(encoded []byte) []byte {
+		assert.Error(t, new(messages.TGSReq).Unmarshal(encoded))
+		return nil
+	})
+	settings := withRealmLines(t, settingsFor(t, "", refusingKDC(t, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN)), "primary_kdc = "+primary)
+	settings.TicketCacheFile = write(t, t.TempDir(), "cache", string(kafkatest.TicketCache("app@A.TEST", someKey, time.Now().Add(time.Hour))))
+	_, err := newClient(t, settings).Begin(t.Context(), "kafka.test")
+	require.ErrorIs(t, err, errUnknownServer)
+}
