@@ -18,6 +18,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
@@ -40,7 +41,8 @@ type tokenEndpoint struct {
 	roots    func() *x509.CertPool // nil: the CAs of the system
 	// style says where the endpoint reads id and secret: in the header or in the body. It is
 	// the one that worked last, or AuthStyleAutoDetect.
-	style oauth2.AuthStyle
+	style   oauth2.AuthStyle
+	backoff outage.Backoff
 }
 
 func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint, error) {
@@ -61,9 +63,12 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 	return e, err
 }
 
-// fetch requests a token. It makes one request if it knows the authentication style. Errors
-// do not contain secrets.
+// fetch requests a token. It makes one request if it knows the authentication style, and none
+// during the pause after an outage. Errors do not contain secrets.
 func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
+	if err := e.backoff.Err(); err != nil {
+		return nil, err
+	}
 	timeout := fetchTimeout
 	refresh := new(refreshToken)
 	if shared := e.grant.sharedRefreshToken(); shared != nil {
@@ -83,10 +88,11 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	if err != nil {
 		failure := e.failed(e.explain(err, request.ClientSecret, secrets...))
 		if isOutage(err) {
-			failure = asOutage(failure)
+			failure = e.backoff.Fail(asOutage(failure), retryAfter(err))
 		}
 		return nil, failure
 	}
+	e.backoff.Reset()
 	refresh.current = cmp.Or(token.RefreshToken, refresh.current)
 	if strings.ContainsAny(token.AccessToken, "\x00\x01\r\n") {
 		return nil, e.failed(errors.New("the token contains a control character"))
@@ -163,6 +169,9 @@ var otherErrors = []string{"invalid_grant", "invalid_scope", "invalid_target", "
 func mayDependOnStyle(err error) bool {
 	var refused *oauth2.RetrieveError
 	if !errors.As(err, &refused) || refused.Response == nil || slices.Contains(otherErrors, refused.ErrorCode) {
+		return false
+	}
+	if isOutage(err) && retryAfter(err) > 0 {
 		return false
 	}
 	switch status := refused.Response.StatusCode; status {

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/oauth2"
 
@@ -68,6 +69,14 @@ func isOutage(err error) bool {
 	default:
 		return outage.InStatus(refused.Response.StatusCode)
 	}
+}
+
+// retryAfter returns the pause that the endpoint has asked for, or 0.
+func retryAfter(err error) time.Duration {
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		return outage.RetryAfter(refused.Response.Header)
+	}
+	return 0
 }
 
 func asOutage(err error) error {

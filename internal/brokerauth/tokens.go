@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/coordsvc/coordsvc/internal/config"
-	"github.com/coordsvc/coordsvc/pool"
 )
 
 const (
@@ -19,8 +18,6 @@ const (
 	freshPart = 0.8
 	// minLifetime is the least remaining lifetime of a token that we send to a broker.
 	minLifetime = 5 * time.Second
-	// outagePause is the least time between two fetches during an outage, however many brokers there are.
-	outagePause = time.Second
 )
 
 // tokens keeps the last token. All connections share it, so the endpoint gets one request
@@ -29,10 +26,6 @@ type tokens struct {
 	endpoint *tokenEndpoint
 	logger   *slog.Logger
 	fetches  singleflight.Group
-
-	// Only the fetch in progress uses these two.
-	outage   error // of the last fetch that had one
-	outageAt time.Time
 
 	mu      sync.Mutex
 	token   *oauth2.Token
@@ -80,14 +73,7 @@ func (t *tokens) fetchIfStale(ctx context.Context) error {
 	if _, fresh := t.last(); fresh {
 		return nil
 	}
-	if time.Since(t.outageAt) < outagePause {
-		return t.outage
-	}
 	token, err := t.endpoint.fetch(ctx)
-	if pool.IsLoginOutage(err) {
-		t.outage = err
-		t.outageAt = time.Now()
-	}
 	if err != nil {
 		return err
 	}

@@ -67,6 +67,7 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked.Add(1)
 		if broken.Load() {
+			w.Header().Set("Retry-After", "120") // the pause lasts, however slow the test is
 			http.Error(w, r.Header.Get("Authorization")+" is out of order hunter2", http.StatusServiceUnavailable)
 			return
 		}
@@ -90,14 +91,13 @@ func TestTokensAreKeptWhileTheEndpointFails(t *testing.T) {
 	require.Equal(t, "one", token)
 	require.Contains(t, log.String(), "cannot fetch a new token for the brokers")
 	tokens.token.Expiry = now.Add(time.Second)
-	tokens.outageAt = time.Now().Add(time.Hour) // the pause lasts, however slow the test is
 	_, err = tokens.current(t.Context())
 	require.ErrorContains(t, err, "it answered 503 Service Unavailable")
 	require.NotContains(t, err.Error()+log.String(), "hunter2")
 	require.EqualValues(t, 2, asked.Load(), "brokers share the pause after an outage")
 
 	broken.Store(false)
-	tokens.outageAt = time.Now().Add(-time.Second)
+	tokens.endpoint.backoff.Reset()
 	_, err = tokens.current(t.Context())
 	require.NoError(t, err)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/pool"
@@ -22,6 +23,7 @@ type Client struct {
 	keytab   *reload.Value[keys]  // nil without one
 	conf     atomic.Pointer[conf] // the last one that could be read
 	tickets  tickets
+	backoff  outage.Backoff
 	dns      resolver
 }
 
@@ -96,7 +98,7 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	}
 	host = cmp.Or(c.settings.DomainName, host)
 	id := slotID{current.owner, host}
-	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetch(current, host) })
+	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetchUnlessPaused(current, host) })
 	if err != nil && ctx.Err() != nil {
 		err = c.silence(current.owner, host)
 	}
@@ -119,6 +121,19 @@ func (c *Client) silence(owner principal, host string) error {
 		addrs = append(addrs, conf.kdcs(realm)...)
 	}
 	return &kdcError{code: noResponse, realm: strings.Join(realms, " or "), addrs: slices.Compact(addrs)}
+}
+
+// fetchUnlessPaused is like fetch, but spares the KDCs during an outage.
+func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, error) {
+	if err := c.backoff.Err(); err != nil {
+		return nil, err
+	}
+	t, err := c.fetch(current, host)
+	if isOutage(err) {
+		return nil, c.backoff.Fail(err, 0)
+	}
+	c.backoff.Reset()
+	return t, err
 }
 
 // fetch gets a ticket for a broker.

@@ -142,3 +142,31 @@ func TestTheBrokerMustKnowTheKey(t *testing.T) {
 		require.ErrorContains(t, err, "has not proved")
 	}
 }
+
+func TestAKDCInTroubleGetsFewRequests(t *testing.T) {
+	var requests, code atomic.Int32
+	code.Store(errorcode.KDC_ERR_SVC_UNAVAILABLE)
+	settings := settingsFor(t, "", serveTCP(t, func([]byte) []byte {
+		requests.Add(1)
+		return sized(refusalWith(t, code.Load()))
+	}))
+	synctest.Test(t, func(t *testing.T) {
+		client := newClient(t, settings)
+		for range 2 {
+			requests.Store(0)
+			for range 60 {
+				for _, broker := range []string{"kafka-1.test", "kafka-2.test", "kafka-3.test"} {
+					_, err := client.Begin(t.Context(), broker)
+					require.True(t, pool.IsLoginOutage(err), "%v", err)
+				}
+				time.Sleep(time.Second)
+			}
+		}
+		require.EqualValues(t, 6, requests.Load(), "in the second minute")
+
+		code.Store(errorcode.KDC_ERR_CLIENT_REVOKED)
+		time.Sleep(10 * time.Second)
+		_, err := client.Begin(t.Context(), "kafka-1.test")
+		require.ErrorContains(t, err, "is locked", "the KDC is asked again")
+	})
+}

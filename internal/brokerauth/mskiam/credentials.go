@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/logging"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
@@ -35,6 +36,7 @@ type source struct {
 	secrets  RoleSecrets
 	logger   *slog.Logger
 	lastURL  atomic.Pointer[url.URL] // of the last request to AWS
+	backoff  outage.Backoff
 
 	mu     sync.Mutex // held only to read files, never during a request
 	loaded inputs
@@ -61,6 +63,7 @@ func (s *source) config(ctx context.Context, region string) (*aws.Config, error)
 	switch {
 	case err == nil:
 		s.cfg = cfg
+		s.backoff.Reset() // the credentials may now come from somewhere else
 	case s.cfg == nil:
 		return nil, err
 	default:
@@ -85,6 +88,7 @@ func (s *source) load(ctx context.Context, region string) (*aws.Config, error) {
 		awsconfig.WithSharedConfigProfile(s.settings.Profile),
 		awsconfig.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout).WithTransportOptions(s.useProxy)),
 		awsconfig.WithDefaultsMode(aws.DefaultsModeStandard), // the mode "auto" would send a request here
+		awsconfig.WithAPIOptions([]func(*middleware.Stack) error{s.limitRetries}),
 		awsconfig.WithLogger(logging.LoggerFunc(s.log)),
 		awsconfig.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
 			o.RoleSessionName = name(o.RoleSessionName)
@@ -152,10 +156,18 @@ func (s *source) explainLoad(err error) error {
 
 // retrieve returns credentials that are valid now.
 func (s *source) retrieve(ctx context.Context, provider aws.CredentialsProvider) (aws.Credentials, error) {
+	if err := s.backoff.Err(); err != nil {
+		return aws.Credentials{}, err
+	}
 	credentials, err := provider.Retrieve(ctx)
+	if err == nil {
+		s.backoff.Reset()
+	}
 	switch {
-	case isOutage(err):
+	case isOutage(err) && ctx.Err() != nil: // the SDK's request goes on, and may still succeed
 		return aws.Credentials{}, s.explainOutage(err)
+	case isOutage(err):
+		return aws.Credentials{}, s.backoff.Fail(s.explainOutage(err), retryAfter(err))
 	case err != nil:
 		return aws.Credentials{}, explain(err, s.route())
 	case credentials.Expired():

@@ -1,4 +1,5 @@
-// Package outage tells the outage of an HTTP service that issues credentials from a refusal or a wrong setting.
+// Package outage tells the outage of a service that issues credentials from a refusal or a wrong setting, and spaces
+// out the requests while the outage lasts.
 package outage
 
 import (

@@ -1,0 +1,51 @@
+package mskiam
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/smithy-go/middleware"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
+)
+
+// A finalError is the failure of a request that the SDK must not repeat.
+type finalError struct {
+	error
+	retryAfter time.Duration
+}
+
+func (e *finalError) Unwrap() error { return e.error }
+
+// RetryableError is how the SDK asks whether it may repeat the request.
+func (*finalError) RetryableError() bool { return false }
+
+// limitRetries lets the SDK repeat a request only at the start of an outage, and only if the response has no
+// Retry-After header, which the SDK ignores. After that, the backoff decides when to try again.
+func (s *source) limitRetries(stack *middleware.Stack) error {
+	limit := func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
+		out, metadata, err := next.HandleDeserialize(ctx, in)
+		if err == nil {
+			return out, metadata, nil
+		}
+		final := &finalError{error: err}
+		if response, ok := out.RawResponse.(*smithyhttp.Response); ok {
+			final.retryAfter = outage.RetryAfter(response.Header)
+		}
+		if final.retryAfter > 0 || s.backoff.InOutage() {
+			err = final
+		}
+		return out, metadata, err
+	}
+	return stack.Deserialize.Add(middleware.DeserializeMiddlewareFunc("LimitRetries", limit), middleware.Before)
+}
+
+// retryAfter returns the pause that AWS has asked for, or 0.
+func retryAfter(err error) time.Duration {
+	if final, ok := errors.AsType[*finalError](err); ok {
+		return final.retryAfter
+	}
+	return 0
+}

@@ -1,0 +1,89 @@
+package outage
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+)
+
+const (
+	// The pause after a failure doubles from minPause to maxPause.
+	minPause = time.Second
+	maxPause = 10 * time.Second
+	// maxRetryAfter limits the pause that a service can ask for, because coordsvc can't notice a recovery during it.
+	maxRetryAfter = 2 * time.Minute
+)
+
+// A Backoff spaces out the requests to a service during an outage, however many brokers need credentials. The zero
+// value is ready, and it is safe for concurrent use.
+type Backoff struct {
+	mu    sync.Mutex
+	err   error         // of the last attempt; nil outside an outage
+	pause time.Duration // without regard to Retry-After
+	until time.Time
+}
+
+// Err returns the last error during a pause, and nil if the service may get a request.
+func (b *Backoff) Err() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if time.Now().Before(b.until) {
+		return b.err
+	}
+	return nil
+}
+
+// InOutage reports whether the last attempt has failed, even if its pause is over.
+func (b *Backoff) InOutage() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.err != nil
+}
+
+// Fail starts a pause of at least retryAfter, which comes from [RetryAfter]. It returns the error to report.
+func (b *Backoff) Fail(err error, retryAfter time.Duration) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := time.Now()
+	if !now.Before(b.until) { // concurrent attempts count as one
+		b.pause = min(max(2*b.pause, minPause), maxPause)
+		b.until = now.Add(b.pause)
+	}
+	if asked := now.Add(retryAfter); asked.After(b.until) {
+		b.until = asked
+	}
+	if retryAfter > b.pause {
+		err = fmt.Errorf("%w (because of its Retry-After header, coordsvc pauses for %s)", err, retryAfter.Round(time.Second))
+	}
+	b.err = err
+	return err
+}
+
+// Reset ends the outage.
+func (b *Backoff) Reset() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.err = nil
+	b.pause = 0
+	b.until = time.Time{}
+}
+
+// RetryAfter returns the pause that a response asks for, up to a limit, or 0 (RFC 9110, section 10.2.3).
+func RetryAfter(header http.Header) time.Duration {
+	value := header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+	end, err := http.ParseTime(value)
+	if err != nil {
+		return 0
+	}
+	now, err := http.ParseTime(header.Get("Date")) // the clock of the service may differ from ours
+	if err != nil {
+		now = time.Now()
+	}
+	return min(max(end.Sub(now), 0), maxRetryAfter)
+}

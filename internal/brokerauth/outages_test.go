@@ -1,0 +1,159 @@
+package brokerauth
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// The clients in this file run in simulated time. It stands still while they wait for a server on a real socket.
+
+// A loginService is a token endpoint, STS and the credentials endpoint of a container.
+type loginService struct {
+	url      string
+	requests atomic.Int32
+	// validTo is when the credentials expire. While it is nil, the service is in trouble.
+	validTo atomic.Pointer[time.Time]
+}
+
+func startLoginService(t *testing.T, status int, header http.Header) *loginService {
+	t.Helper()
+	s := new(loginService)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.requests.Add(1)
+		validTo := s.validTo.Load()
+		switch {
+		case validTo == nil:
+			for name := range header {
+				w.Header().Set(name, header.Get(name))
+			}
+			w.WriteHeader(status)
+			fmt.Fprint(w, `<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>`)
+		case r.URL.Path == "/":
+			fmt.Fprintf(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>A</AccessKeyId><SecretAccessKey>s</SecretAccessKey>`+
+				`<SessionToken>t</SessionToken><Expiration>%s</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`, validTo.UTC().Format(time.RFC3339))
+		default:
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"access_token":"one","token_type":"bearer","AccessKeyId":"A","SecretAccessKey":"s"}`)
+		}
+	}))
+	server.Config.SetKeepAlivesEnabled(false) // an idle connection would stop the simulated time
+	server.Start()
+	t.Cleanup(server.Close)
+	s.url = server.URL
+	return s
+}
+
+func (s *loginService) recover() { s.validTo.Store(new(time.Now().Add(time.Hour))) }
+
+// loginAt returns a function that gets the credentials for one connection.
+func (s *loginService) loginAt(t *testing.T, kind string) func() error {
+	t.Helper()
+	dir := newFolder(t)
+	t.Setenv("AWS_CONFIG_FILE", dir.write("config", []byte("[profile container]\nregion = eu-west-1\n")))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "none"))
+	t.Setenv("AWS_ENDPOINT_URL_STS", s.url)
+	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", s.url+"/container")
+	settings := map[string]config.KafkaSASL{
+		"OAuth":     oauthSettings(s.url+"/token", "hunter2"),
+		"STS":       {Mechanism: pool.MechanismAWSMSKIAM, AWS: config.KafkaAWS{Region: "eu-west-1", RoleARN: "arn:aws:iam::123456789012:role/reader"}},
+		"container": {Mechanism: pool.MechanismAWSMSKIAM, AWS: config.KafkaAWS{Profile: "container"}},
+	}
+	sasl, err := SASL(config.Kafka{SASL: settings[kind]}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	return func() (err error) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if sasl.Sign != nil {
+			_, err = sasl.Sign(ctx, "kafka.test")
+		} else {
+			_, err = sasl.Credential(ctx)
+		}
+		return err
+	}
+}
+
+// requestsInAMinute logs in every second, as the pool does during an outage.
+func (s *loginService) requestsInAMinute(t *testing.T, logIn func() error) int {
+	t.Helper()
+	s.requests.Store(0)
+	for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(time.Second) {
+		err := logIn()
+		require.True(t, pool.IsLoginOutage(err), "the error must be retriable: %v", err)
+	}
+	return int(s.requests.Load())
+}
+
+func timeToLogIn(logIn func() error) time.Duration {
+	start := time.Now()
+	for logIn() != nil && time.Since(start) < time.Hour {
+		time.Sleep(time.Second)
+	}
+	return time.Since(start)
+}
+
+func TestALoginServiceInTroubleGetsFewRequests(t *testing.T) {
+	inSeconds := http.Header{"Retry-After": {"60"}}
+	asDate := http.Header{"Date": {"Mon, 02 Jan 2006 15:04:05 GMT"}, "Retry-After": {"Mon, 02 Jan 2006 15:05:05 GMT"}}
+	for name, c := range map[string]struct {
+		kind     string
+		status   int
+		header   http.Header
+		requests int // in the second minute
+		recovery time.Duration
+	}{
+		"OAuth, 503":              {"OAuth", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
+		"OAuth, 500":              {"OAuth", http.StatusInternalServerError, nil, 12, 10 * time.Second}, // in both styles
+		"OAuth, 429 with seconds": {"OAuth", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
+		"OAuth, 500 with seconds": {"OAuth", http.StatusInternalServerError, inSeconds, 1, time.Minute},
+		"OAuth, 503 with a date":  {"OAuth", http.StatusServiceUnavailable, asDate, 1, time.Minute},
+		"OAuth, no wait":          {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"0"}}, 6, 10 * time.Second},
+		"OAuth, a day":            {"OAuth", http.StatusTooManyRequests, http.Header{"Retry-After": {"86400"}}, 0, 2 * time.Minute},
+		"STS, throttled":          {"STS", http.StatusBadRequest, nil, 6, 10 * time.Second},
+		"STS, 503 with seconds":   {"STS", http.StatusServiceUnavailable, inSeconds, 1, time.Minute},
+		"container, 503":          {"container", http.StatusServiceUnavailable, nil, 6, 10 * time.Second},
+		"container, with seconds": {"container", http.StatusTooManyRequests, inSeconds, 1, time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			service := startLoginService(t, c.status, c.header)
+			synctest.Test(t, func(t *testing.T) {
+				logIn := service.loginAt(t, c.kind)
+				first := service.requestsInAMinute(t, logIn)
+				if c.requests <= 1 {
+					assert.Equal(t, 1, first, "in the first minute")
+				}
+				assert.Equal(t, c.requests, service.requestsInAMinute(t, logIn), "in the second minute")
+				service.recover()
+				assert.LessOrEqual(t, timeToLogIn(logIn), c.recovery)
+			})
+		})
+	}
+}
+
+func TestAnOutageOutlastsTheAWSCredentials(t *testing.T) {
+	service := startLoginService(t, http.StatusServiceUnavailable, nil)
+	synctest.Test(t, func(t *testing.T) {
+		logIn := service.loginAt(t, "STS")
+		service.recover()
+		require.NoError(t, logIn())
+		service.validTo.Store(nil)
+		time.Sleep(2 * time.Hour)
+		service.requestsInAMinute(t, logIn)
+		require.Equal(t, 6, service.requestsInAMinute(t, logIn))
+		service.recover()
+		require.LessOrEqual(t, timeToLogIn(logIn), 10*time.Second)
+	})
+}
