@@ -32,9 +32,12 @@ type instance struct {
 func newInstance(loaded *config.Loaded, build Build, network Network, seen *observation, logger *slog.Logger) (*instance, error) {
 	settings := &loaded.Settings
 	var settingNames func(string) string
+	if loaded.Cluster != "" || loaded.Kafka.PropertiesFile != "" || loaded.Kafka.SASL.JAASFile != "" {
+		settingNames = loaded.WrittenNames
+		logger = slog.New(ownNames{logger.Handler(), loaded})
+	}
 	if loaded.Cluster != "" {
-		settingNames = loaded.OwnNames
-		logger = slog.New(ownNames{logger.Handler(), settingNames}).With("cluster", loaded.Cluster)
+		logger = logger.With("cluster", loaded.Cluster)
 	}
 	secure, sasl, err := brokerAuth(settings, logger)
 	if err != nil {

@@ -2,8 +2,12 @@ package app
 
 import (
 	"bytes"
+	"crypto/tls"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -46,4 +50,34 @@ func TestErrorsOfANamedClusterNameItsSettings(t *testing.T) {
 			require.NotRegexp(t, `kafka\.[a-z]`, lookupErr.Error()+brokers.String()+log.String())
 		})
 	}
+}
+
+func TestARejectedCertificateIsInTheKeystoreOfTheClientFile(t *testing.T) {
+	write := func(name string, content []byte) string {
+		path := filepath.Join(t.TempDir(), name)
+		require.NoError(t, os.WriteFile(path, content, 0o600))
+		return path
+	}
+	authority := kafkatest.NewAuthority(t, "authority")
+	server := authority.Server(t, "127.0.0.1")
+	server.ClientAuth = tls.RequireAndVerifyClientCert
+	server.ClientCAs = authority.Pool()
+	server.MaxVersion = tls.VersionTLS12 // the alert is part of the handshake, so no reset can overtake it
+	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: server})
+	expired := authority.IssueUntil(time.Now().Add(-time.Minute), "client")
+	client := write("client.properties", []byte("bootstrap.servers="+stub.Addr()+"\nsecurity.protocol=SSL\nssl.keystore.type=PEM"+
+		"\nssl.keystore.location="+write("keystore.pem", slices.Concat(expired.KeyPEM, expired.CertPEM))+
+		"\nssl.truststore.location="+write("ca.pem", authority.PEM)))
+	loaded, err := config.Load(config.Sources{Environ: []string{"COORDSVC_KAFKA_PROPERTIES_FILE=" + client}})
+	require.NoError(t, err)
+	var log bytes.Buffer
+	direct, err := Connect(loaded, Build{}, Network{}, slog.New(slog.NewTextHandler(&log, nil)))
+	require.NoError(t, err)
+	_, err = direct.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "orders"})
+	direct.instance.logger.Warn("check kafka.tls.ca-file", "setting", "kafka.tls.ca-file")
+	direct.Close()
+
+	require.ErrorContains(t, err, "the broker rejected the client certificate in the properties file's ssl.keystore.location")
+	require.NotContains(t, err.Error()+log.String(), "cert-file")
+	require.Contains(t, log.String(), `"check the properties file's ssl.truststore.location" setting=kafka.tls.ca-file`)
 }

@@ -99,11 +99,16 @@ func inCluster(name string, err error) error {
 
 // textIn makes a text name the settings of a cluster.
 func textIn(cluster, text string) string {
+	return renamePaths(text, func(path string) string { return pathIn(cluster, path) })
+}
+
+// renamePaths replaces each path of the section kafka in a text.
+func renamePaths(text string, rename func(path string) string) string {
 	var named strings.Builder
 	done := 0
 	for _, at := range kafkaPaths.FindAllStringIndex(text, -1) {
 		if start, end := at[0], at[1]; !strings.ContainsAny(text[max(0, start-1):start], ".-/@") && !restOfAddress.MatchString(text[end:]) {
-			named.WriteString(text[done:start] + pathIn(cluster, text[start:end]))
+			named.WriteString(text[done:start] + rename(text[start:end]))
 			done = end
 		}
 	}

@@ -48,6 +48,7 @@ func (l *Loaded) addJAAS(given map[string][]located, client *clientfile.File) []
 			return []error{&Error{Setting: "serviceName", Origin: origin, Reason: "it differs from sasl.kerberos.service.name in " + propertiesFile + "; remove one of them"}}
 		}
 		if !overridden[setting.Path] {
+			l.noteClientName(setting, origin, "the JAAS file")
 			given[setting.Path] = slices.Insert(given[setting.Path], 0, located{setting.Path, raw{text: setting.Value}, origin})
 		}
 	}

@@ -56,6 +56,8 @@ type Loaded struct {
 	own     map[string][]located // what a named cluster sets itself
 	unnamed *Loaded              // of a named cluster: what the section kafka says
 
+	clientNames map[settingAt]string // see WrittenNames; all clusters share it
+
 	lazy     bool    // Select checks this named cluster
 	mistakes []error // in its settings
 
@@ -82,6 +84,7 @@ func Defaults() Settings {
 
 func load(table []*Setting, sources Sources) (*Loaded, error) {
 	loaded := &Loaded{table: table, environ: sources.Environ, origins: make(map[string]Origin, len(table)), shown: make(map[string]string)}
+	loaded.clientNames = make(map[settingAt]string)
 	var mistakes []error
 	given := make(map[string][]located, len(table))
 	collect := func(values []located, errs []error) {

@@ -70,6 +70,7 @@ func (l *Loaded) addProperties(given map[string][]located, clusters []namedClust
 			if setting.Variable != "" {
 				weakest.origin.Name += " with " + setting.Variable
 			}
+			l.noteClientName(setting, weakest.origin, "the properties file")
 			given[setting.Path] = slices.Insert(given[setting.Path], 0, weakest)
 		}
 	}

@@ -70,7 +70,8 @@ func (t *translator) warn(at entry, format string, args ...any) {
 }
 
 func (t *translator) give(path, value string, from entry) {
-	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Line: from.line, Variable: from.variable})
+	key := strings.TrimPrefix(from.key, jaasConfig+" ")
+	t.file.Settings = append(t.file.Settings, Setting{Path: path, Value: value, Key: key, Line: from.line, Variable: from.variable})
 }
 
 // The next three functions give a setting the first of the named entries, and report whether there is one.

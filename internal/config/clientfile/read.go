@@ -12,7 +12,8 @@ import (
 type Setting struct {
 	Path  string // for example kafka.brokers
 	Value string
-	Line  int // of the file
+	Key   string // the name in the file, such as ssl.keystore.location or "option keyTab"
+	Line  int    // of the file
 	// Variable is the name of the environment variable that has the value in place of a line, or "".
 	Variable string
 }
