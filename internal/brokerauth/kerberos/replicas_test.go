@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
@@ -37,11 +38,13 @@ func TestThePrimaryKDCGetsTheOnlyProof(t *testing.T) {
 			replica := strictKDC(t, &atReplica, 0)
 			addrs := strings.NewReplacer("PRIMARY", strictKDC(t, &atPrimary, 0), "REPLICA", replica)
 			client := newClient(t, withRealmLines(t, settingsFor(t, "", replica), addrs.Replace(lines)))
-			for range 3 {
-				_, err := client.Begin(t.Context(), "kafka.test")
-				require.ErrorContains(t, err, "wait for replication")
-				require.ErrorContains(t, err, "a restart ends this pause")
-			}
+			synctest.Test(t, func(t *testing.T) { // time stands still during I/O, so the primary is never late
+				for range 3 {
+					_, err := client.Begin(t.Context(), "kafka.test")
+					require.ErrorContains(t, err, "wait for replication")
+					require.ErrorContains(t, err, "a restart ends this pause")
+				}
+			})
 			require.EqualValues(t, 1, atPrimary.Load())
 			require.Zero(t, atReplica.Load())
 		})

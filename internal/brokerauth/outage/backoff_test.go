@@ -18,9 +18,9 @@ func TestPausesGrowAndStartOver(t *testing.T) {
 				for range 3 { // brokers that fail together
 					require.Equal(t, io.EOF, backoff.Fail(io.EOF, 0))
 				}
-				time.Sleep(seconds*time.Second - 1)
+				time.Sleep(seconds*time.Second - time.Nanosecond)
 				require.Equal(t, io.EOF, backoff.Err())
-				time.Sleep(1)
+				time.Sleep(time.Nanosecond)
 				require.NoError(t, backoff.Err())
 			}
 			backoff.Reset()
