@@ -146,9 +146,10 @@ func (c *Cluster) reach(now int64) int64 {
 }
 
 // keepsWarm reports whether the pool always keeps a connection to the broker. While discovery works, the pool keeps no
-// such connection to an address that is only a bootstrap address.
+// such connection to an address that is only a bootstrap address, unless that address seems to be cut off.
 func (c *Cluster) keepsWarm(b *broker) bool {
-	return b.discovered || !c.cfg.DiscoverBrokers || c.onBootstrap()
+	needsRecheck := b.cutOff && b.health.failedDials == 0
+	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
 }
 
 // onBootstrap reports whether the pool uses the bootstrap addresses, because it cannot discover brokers or cannot

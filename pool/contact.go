@@ -77,13 +77,14 @@ type LostBroker struct {
 }
 
 // Lost returns the brokers that have stopped responding while another broker still responds. A failed login does not
-// count, because the broker may work for other clients. Lost sends no request.
+// count, because the broker may work for other clients. Neither does a broker that has left the cluster. Lost sends no
+// request.
 func (c *Cluster) Lost() (lost []LostBroker) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
 	for _, b := range c.brokers {
-		if cause := c.whyLost(b, now); cause != "" {
+		if cause := c.whyLost(b, now); cause != "" && c.keepsWarm(b) {
 			lost = append(lost, LostBroker{Host: b.host, Port: b.port, Cause: cause})
 		}
 	}

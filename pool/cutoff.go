@@ -9,6 +9,9 @@ import (
 // A broker that is cut off from the controllers keeps answering from old Metadata, so it names old coordinators.
 // Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the lists that
 // its pings and refreshes return anyway, and uses such a broker only if no other one is healthy.
+//
+// A bootstrap address can also look cut off merely because its list is from before a broker left. So the pool pings
+// such an address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
 
 // A witness is a list of brokers, and the broker that returned it.
 type witness struct {
@@ -34,11 +37,16 @@ func (c *Cluster) noteList(from *broker, list brokerList) {
 		list = c.lastList
 	}
 	c.lastList = list
-	if from.listed != nil && !maps.Equal(list, from.listed) { // its list has changed, so it still gets updates and is not cut off
+	unchanged := maps.Equal(list, from.listed)
+	if from.listed != nil && !unchanged { // its list has changed, so it still gets updates and is not cut off
 		from.witness = witness{}
 	}
 	from.listed = list
 	from.cutOff = from.isOmittedFrom(from.witness.list)
+	if from.cutOff && unchanged { // its old list must not count against brokers that have joined since
+		c.publishCutOff()
+		return
+	}
 	for _, b := range c.brokers {
 		if b == from || b.listed != nil && !overlap(b.listed, list) { // address_mixed.go handles separate clusters
 			continue
@@ -75,7 +83,7 @@ func (b *broker) isOmittedFrom(list brokerList) bool {
 func (c *Cluster) publishCutOff() {
 	var addrs []string
 	for _, b := range c.brokers {
-		if b.cutOff {
+		if b.cutOff && c.keepsWarm(b) {
 			addrs = append(addrs, b.addr)
 		}
 	}

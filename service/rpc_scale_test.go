@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -108,6 +109,30 @@ func leastCost(l *link, call func()) cost {
 		least = cost{min(least.requests, c.requests), min(least.bytes, c.bytes), min(least.roundTrips, c.roundTrips)}
 	}
 	return least
+}
+
+// The bootstrap address is one that no broker advertises, and it has returned a list with the broker that leaves.
+func TestExplainStaysCheapAfterABrokerHasLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hasLeft atomic.Bool
+		layout := democluster.Large(30, 10, 10, 10)
+		layout.Alter = func(_ int32, resp kafkawire.Response) {
+			withDefaults(resp)
+			if m, ok := resp.(*kafkawire.MetadataResponse); ok && !hasLeft.Load() {
+				m.Brokers = append(slices.Clone(m.Brokers), kafkawire.MetadataBroker{NodeID: 99, Host: "broker-99", Port: 9092})
+			}
+		}
+		l := newLink(t, layout, farAway)
+		s := l.service(t, func(cfg *pool.Config) {
+			cfg.Bootstrap = []string{"bootstrap:9092"}
+			cfg.AddressMap = map[string]string{"bootstrap:9092": brokerAddr(1)}
+		})
+		time.Sleep(10 * time.Second)
+		hasLeft.Store(true)
+		time.Sleep(20 * time.Second)
+		explain := leastCost(l, func() { callsOfCommands["explain"](t, s) })
+		require.Less(t, explain.requests, float64(layout.Brokers), "explain has asked every broker")
+	})
 }
 
 // The second cluster has five times the brokers and topics of the first.

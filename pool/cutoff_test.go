@@ -1,0 +1,106 @@
+package pool
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+const (
+	// alias is a bootstrap address that no broker advertises. It leads to the first broker.
+	alias = "bootstrap:9092"
+	// noticeWithin is enough simulated time for the pool to compare the lists of all brokers.
+	noticeWithin = 3*refreshInterval + pingInterval
+)
+
+// behindAlias runs a test on a pool that has found three brokers through the alias, and has not needed it since.
+func behindAlias(t *testing.T, test func(*testing.T, *Cluster, []*kafkatest.Stub)) {
+	t.Helper()
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, []string{alias}, func(cfg *Config) { cfg.AddressMap = map[string]string{alias: stubs[0].Addr()} })
+		c.Start()
+		time.Sleep(10 * time.Minute)
+		require.Empty(t, c.CutOff())
+		test(t, c, stubs)
+	})
+}
+
+// formCluster makes the brokers list only each other.
+func formCluster(stubs ...*kafkatest.Stub) {
+	var brokers []kafkawire.MetadataBroker
+	for _, s := range stubs {
+		brokers = append(brokers, s.Broker())
+	}
+	for _, s := range stubs {
+		s.SetBrokers(brokers...)
+	}
+}
+
+func TestAliasIsNotCutOffAfterAnotherBrokerHasLeft(t *testing.T) {
+	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
+		stubs[2].Down()
+		formCluster(stubs[:2]...)
+		time.Sleep(noticeWithin)
+		require.Empty(t, c.CutOff())
+
+		time.Sleep(10 * time.Minute)
+		require.Empty(t, c.CutOff())
+		require.Equal(t, 1, stubs[0].Open(), "the connection to the alias expires again")
+	})
+}
+
+func TestAliasOfACutOffBrokerIsAvoided(t *testing.T) {
+	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
+		formCluster(stubs[1:]...)
+		time.Sleep(noticeWithin)
+		for range 20 {
+			require.Equal(t, []string{alias}, c.CutOff())
+			lease, err := c.AcquireFor(t.Context(), Want{Avoid: kafkatest.Addrs(stubs[1:]...)})
+			require.NoError(t, err)
+			require.Contains(t, kafkatest.Addrs(stubs[1:]...), lease.Addr(), "even an unwelcome broker is better")
+			lease.Release()
+			time.Sleep(time.Minute)
+		}
+
+		formCluster(stubs...)
+		time.Sleep(noticeWithin)
+		require.Empty(t, c.CutOff())
+	})
+}
+
+func TestCutOffBrokerDoesNotDiscreditANewOne(t *testing.T) {
+	behindAlias(t, func(t *testing.T, c *Cluster, stubs []*kafkatest.Stub) {
+		stubs[2].Down()
+		formCluster(stubs[:2]...)
+		time.Sleep(time.Minute)
+		stubs[2].Up()
+		formCluster(stubs[1:]...) // the first broker is cut off, and never learns that the third one is back
+		time.Sleep(time.Minute)
+		for range 100 {
+			require.Equal(t, []string{alias}, c.CutOff())
+			time.Sleep(200 * time.Millisecond)
+		}
+	})
+}
+
+func TestBootstrapAddressOfARetiredBrokerIsNoFault(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs...))
+		c.Start()
+		time.Sleep(time.Minute)
+		stubs[2].Down()
+		time.Sleep(noticeWithin)
+		require.Len(t, c.Lost(), 1, "Kafka still lists the broker")
+
+		formCluster(stubs[:2]...)
+		time.Sleep(noticeWithin)
+		require.Empty(t, c.CutOff())
+		require.Empty(t, c.Lost())
+	})
+}
