@@ -67,16 +67,25 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 		observers := filter(s.Nodes, s.facts.OnlyObserves)
 		add(inspect.GapTopics, "whether node "+english.Or(observers)+" hosts replicas of any topic", why, why.Failed || deniedButWanted)
 	}
-	if s.Ignored.everyTopic || !s.readsTopics() {
+	if !s.readsTopics() {
 		return doubts
 	}
-	if s.facts.TopicsNotSeen != (inspect.Cause{}) {
+	hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] })
+	noList := s.facts.TopicsNotSeen != (inspect.Cause{})
+	switch {
+	case noList && !s.Ignored.everyTopic:
 		add(inspect.GapTopics, "the user topics", s.facts.TopicsNotSeen, true)
-	}
-	if hidden := filter(s.hiddenTopics(), func(topic string) bool { return !s.ignored[topic] }); hidden != nil {
+	case noList && !s.ignored[remoteLogMetadata]: // most clusters don't have this topic, so only a strict question waits for it
+		add(inspect.GapTopics, "whether topic "+remoteLogMetadata+" exists", s.facts.TopicsNotSeen, s.Strict)
+	case slices.Equal(hidden, []string{remoteLogMetadata}):
+		add(inspect.GapTopics, "topic "+remoteLogMetadata, inspect.DescribeTopics, s.Strict)
+	case hidden != nil:
 		add(inspect.GapTopics, english.Count(len(hidden), "topic")+" hidden by ACLs", inspect.DescribeTopics, s.Strict)
 	}
 	for _, node := range s.concerned() {
+		if s.Ignored.everyTopic { // a star accepts the topics of which coordsvc doesn't even know the names
+			break
+		}
 		if v := s.facts.Visibility[node]; v.NoACLs {
 			add(inspect.GapTopics, "topics that the brokers may hide", v.Unlisted, s.Strict && !v.Likely)
 		} else if v.Likely {

@@ -53,11 +53,18 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	for _, pattern := range j.IgnoreTopics {
 		given[pattern] = true
 	}
-	var internal, visible []string
+	var own, visible []string
 	for _, topic := range facts.Topics {
-		internal = append(internal, topic.Name)
+		own = append(own, topic.Name)
+	}
+	if facts.TopicsNotSeen != (inspect.Cause{}) { // the topic may exist
+		own = append(own, remoteLogMetadata)
 	}
 	for _, topic := range facts.UserTopics {
+		if isKafkasOwn(topic.Name) {
+			own = append(own, topic.Name)
+			continue
+		}
 		if given[everyTopic] {
 			j.ignore(topic.Name, everyTopic)
 		}
@@ -68,6 +75,10 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 	}
 	for _, v := range facts.Visibility {
 		for _, topic := range v.Hidden {
+			if isKafkasOwn(topic) {
+				own = append(own, topic)
+				continue
+			}
 			if given[everyTopic] {
 				j.ignore(topic, everyTopic)
 			}
@@ -76,8 +87,8 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 			}
 		}
 	}
-	// A star alone must not give up the groups.
-	j.ignoreMatches(internal, filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
+	// A star alone must not give up the groups, or tiered storage.
+	j.ignoreMatches(distinct(own), filter(j.IgnoreTopics, func(pattern string) bool { return strings.HasPrefix(pattern, "__") }))
 	for topics := range slices.Chunk(visible, batchSize) {
 		if err := interrupted(); err != nil {
 			return nil, err
@@ -89,6 +100,13 @@ func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (
 
 // everyTopic is the pattern for all user topics, even those that coordsvc cannot see.
 const everyTopic = "*"
+
+// remoteLogMetadata is the topic in which tiered storage tracks its segments. Kafka doesn't mark it as internal, and it
+// stores no keys, so the facts have it among the user topics.
+const remoteLogMetadata = "__remote_log_metadata"
+
+// isKafkasOwn reports whether Kafka itself writes a topic. The prefix __ doesn't show that, because users may use it too.
+func isKafkasOwn(topic string) bool { return inspect.IsInternal(topic) || topic == remoteLogMetadata }
 
 func (j *Judge) ignore(topic, pattern string) {
 	j.ignored[topic] = true
@@ -113,7 +131,7 @@ func (j *Judge) ignoreMatches(topics, patterns []string) {
 }
 
 func (j *Judge) maySee(topic string) bool {
-	return j.MaySee == nil || inspect.IsInternal(topic) || j.MaySee(topic)
+	return j.MaySee == nil || isKafkasOwn(topic) || j.MaySee(topic)
 }
 
 // Ignored is what the exceptions left out of a verdict.
@@ -134,7 +152,7 @@ func (i Ignored) String() string {
 	if i.everyTopic {
 		parts = append(parts, "all user topics")
 	}
-	if i.Topics.Count > 0 && (!i.everyTopic || slices.ContainsFunc(i.Topics.Names, inspect.IsInternal)) {
+	if i.Topics.Count > 0 && (!i.everyTopic || slices.ContainsFunc(i.Topics.Names, isKafkasOwn)) {
 		parts = append(parts, i.Topics.String())
 	}
 	if i.Brokers != nil {

@@ -75,7 +75,7 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s.addUserTopics()
 	for _, topic := range s.hiddenTopics() {
 		if s.ignored[topic] {
-			s.Ignored.Topics.add(topic, false)
+			s.Ignored.Topics.add(topic, isKafkasOwn(topic))
 		}
 	}
 	if whole {

@@ -118,6 +118,49 @@ func TestRulesForTopics(t *testing.T) {
 	})
 }
 
+// Tiered storage keeps its metadata in a topic that Kafka does not mark as internal.
+func TestOnlyUnderscoresIgnoreKafkasOwnTopics(t *testing.T) {
+	const (
+		name    = "__remote_log_metadata"
+		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
+		advice  = `Raise the replication factor of topic "` + name + `", or accept the risk with --ignore-topic ` + name + "."
+		ignored = `topic "` + name + `".`
+		grant   = "Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it. To proceed anyway, drop --strict. " +
+			"If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
+	)
+	atRisk := topic(name, "2", "2", 1)
+	hidden := visibility(inspect.Visibility{Hidden: []string{name, "x"}})
+	star := ignoreTopics("*")
+	starAndName := ignoreTopics("*", name)
+	policy := func(c *cluster) { c.options.MaySee = func(string) bool { return false } }
+	noList := func(c *cluster) { c.TopicsNotSeen = wasReset }
+	checkRulings(t, map[string]ruling{
+		"a star":          {judge(two, atRisk, star), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"other patterns":  {judge(two, atRisk, ignoreTopics("*metadata", "_*", "?_remote*")), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"two underscores": {judge(two, atRisk, ignoreTopics("__r*")), Safe, "", false, excepted + ignored, ""},
+		"the advice":      {judge(two, atRisk, starAndName), Safe, "", false, excepted + "all user topics and " + ignored, ""},
+
+		"a user's topic and a star":    {judge(two, topic("__mine", "2", "2", 1), star), Safe, "", false, excepted + "all user topics.", ""},
+		"a user's topic and a pattern": {judge(two, topic("__mine", "2", "2", 1), ignoreTopics("*mine")), Safe, "", false, excepted + `topic "__mine".`, ""},
+
+		"a policy":                {judge(two, atRisk, star, policy), NotSafe, "TOPICS_OFFLINE", false, offline, advice},
+		"a policy and the advice": {judge(two, atRisk, starAndName, policy), Safe, "", false, excepted + "all user topics and " + ignored, ""},
+
+		"hidden by ACLs": {judge(two, hidden, star, strict), Unknown, "TOPICS_NOT_SEEN", false, unknown + "it could not check topic " + name + ".", grant},
+		"hidden, but ignored": {judge(two, hidden, ignoreTopics("*", "__r*"), strict), Safe, "", false,
+			excepted + `all user topics and topics "` + name + `" and 1 more.`, ""},
+		"ACLs may hide any topic": {judge(two, visibility(inspect.Visibility{Unlisted: noACL}), star, strict), Safe, "", false, excepted + "all user topics.", ""},
+		"hidden configs": {judge(two, topic(name, "12", "12", 0), star), Safe, "", false,
+			asFarAs + `min.insync.replicas of topic "` + name + `" (grant more), and this check ignored all user topics.`, ""},
+
+		"no list of topics": {judge(two, noList, star), Safe, "", false,
+			asFarAs + "whether topic " + name + " exists (the connection was reset), and this check ignored all user topics.", ""},
+		"no list, strict": {judge(two, noList, star, strict), Unknown, "TOPICS_NOT_SEEN", true,
+			unknown + "it could not check whether topic " + name + " exists.", askAgain},
+		"no list, but ignored": {judge(two, noList, starAndName, strict), Safe, "", false, excepted + "all user topics.", ""},
+	})
+}
+
 func TestRulesForHiddenFacts(t *testing.T) {
 	const accept = " To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
 	hidden := visibility(inspect.Visibility{Hidden: []string{"x", "y"}})
