@@ -23,7 +23,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		byAddr:   make(map[string]*broker),
 		departed: make(map[int32]departure),
 
-		zooKeeper: newZooKeeperLane(),
+		zooKeeper: newZooKeeperLane(cfg.OneHandler),
 	}
 	c.connections = c.cfg.connections()
 	c.connections.Check, c.id.saw = c.id.check, c.sawCluster

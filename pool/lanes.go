@@ -21,14 +21,30 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
 	if l.broker.lanes[kind.api] == nil {
-		l.broker.lanes[kind.api] = newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", kind.api))
+		l.broker.lanes[kind.api] = newBrokerLane(kind.api, l.cluster.cfg.OneHandler)
 	}
 	return l.broker.lanes[kind.api]
 }
 
-func newZooKeeperLane() *lane {
+// newBrokerLane returns the lane for one API of one broker. A command, which sets [Config.OneHandler], has no instance
+// that could be restarted.
+func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
+	ln := newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", api))
+	ln.wayOut = "; if that response was lost, a restart of this coordsvc instance ends the wait"
+	if isCommand {
+		ln.wayOut = "; if that response was lost, run the command again"
+	}
+	return ln
+}
+
+// newZooKeeperLane returns the lane that all brokers share. It doesn't suggest running a command again, because each
+// run blocks another thread while ZooKeeper is down.
+func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
+	if !isCommand {
+		ln.wayOut = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
+	}
 	return ln
 }
 

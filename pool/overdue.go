@@ -13,7 +13,8 @@ import (
 //
 //  1. Each such request passes a lane, which admits one request at a time. kinds.go says which requests these are.
 //  2. If the caller leaves before the response, the request keeps its lane. Its connection leaves the pool and
-//     waits for the response, without a time limit. The next callers get an [OverdueError].
+//     waits for the response, without a time limit. The next callers get an [OverdueError]. A lost response
+//     looks the same as a blocked thread, so the error says how the user can end the wait.
 //  3. If that connection is lost, the request may still hold its thread. So the lane pauses, longer after each loss.
 //
 // All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
@@ -47,6 +48,7 @@ func (e *OverdueError) Error() string { return e.text }
 type lane struct {
 	zooKeeper bool
 	stuck     string        // the error text for an overdue request
+	wayOut    string        // follows stuck while the request's connection is open, and says how to end the wait
 	turn      chan struct{} // has an element while a request is open
 
 	mu        sync.Mutex
@@ -115,7 +117,7 @@ func (ln *lane) startTimer(b *broker) {
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
 		if ln.sent.Equal(sent) {
-			b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck)
+			b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck+ln.wayOut)
 			ln.isOverdue = true
 			close(ln.overdue)
 		}
@@ -149,7 +151,7 @@ func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
 	}
-	return ln.overdueError(ln.stuck)
+	return ln.overdueError(ln.stuck + ln.wayOut)
 }
 
 func (ln *lane) overdueError(text string) error {

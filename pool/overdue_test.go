@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An outage has three brokers with ZooKeeper. Their requests for settings and log directories wait until it ends.
+// An outage has three brokers with ZooKeeper. Their requests for configs, log directories and transactions wait until it ends.
 type outage struct {
 	*Cluster
 
@@ -32,6 +32,7 @@ func inOutage(t *testing.T, test func(*testing.T, *outage), adjust ...func(*Conf
 			stub.SetAPI(4, kafkawire.VersionRange{Max: 7}) // LeaderAndIsr
 			o.hold(stub, &kafkawire.DescribeConfigsResponse{Resources: []kafkawire.DescribedConfigs{{Name: "orders"}}})
 			o.hold(stub, new(kafkawire.DescribeLogDirsResponse))
+			o.hold(stub, new(kafkawire.ListTransactionsResponse))
 		}
 		o.Cluster = newCluster(t, network, kafkatest.Addrs(o.stubs...), adjust...)
 		o.Start()
@@ -119,6 +120,39 @@ func TestEveryOtherAPIHasALaneAtEachBroker(t *testing.T) {
 		synctest.Wait()
 		require.NoError(t, o.logDirs(t.Context(), 0))
 	})
+}
+
+// A lost response looks like a blocked thread, so the pool keeps waiting, and the error says how to end the wait.
+func TestErrorSaysWhatEndsTheWaitForALostResponse(t *testing.T) {
+	const (
+		heldBack  = "coordsvc is holding the request back, because the broker has not responded to an earlier request (ListTransactions)"
+		zooKeeper = "ZooKeeper is probably down: a broker has not responded to a request that needs it"
+	)
+	for name, c := range map[string]struct {
+		isCommand             bool
+		forList, forZooKeeper string
+	}{
+		"service": {false, heldBack + "; if that response was lost, a restart of this coordsvc instance ends the wait",
+			zooKeeper + "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"},
+		"command": {true, heldBack + "; if that response was lost, run the command again", zooKeeper},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inOutage(t, func(t *testing.T, o *outage) {
+				list := func() error {
+					return o.send(t.Context(), 0, new(kafkawire.ListTransactionsRequest), new(kafkawire.ListTransactionsResponse))
+				}
+				requireKind(t, list(), Timeout)
+				requireKind(t, o.settings(t.Context(), 1), Timeout)
+				time.Sleep(2 * time.Hour) // longer than any connection lives
+				require.EqualError(t, requireOverdue(t, list(), heldBack), c.forList)
+				require.EqualError(t, requireOverdue(t, o.settings(t.Context(), 1), zooKeeper), c.forZooKeeper)
+				require.EqualValues(t, 2, o.held.Load())
+
+				o.cut()
+				require.NotContains(t, requireOverdue(t, list(), "its connection was lost").Error(), "response was lost")
+			}, func(cfg *Config) { cfg.OneHandler = c.isCommand })
+		})
+	}
 }
 
 func TestOverdueRequestLeavesItsPlaceToLookups(t *testing.T) {

@@ -290,3 +290,27 @@ func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
 		})
 	}
 }
+
+// The connection stays open, so a lost response looks like a blocked thread, and only a new instance asks again.
+func TestLostListOfTransactionsSaysToRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		list := func(s *CoordinatorService) *coordsvcv1.ListKeysResponse {
+			resp, err := Call(t.Context(), s, &coordsvcv1.ListKeysRequest{KeyType: coordsvcv1.KeyType_TRANSACTION}, (*CoordinatorService).ListKeys)
+			require.NoError(t, err)
+			return resp
+		}
+		s := l.service(t)
+		l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
+			return addr == brokerAddr(2) && key == kafkawire.APIKeyListTransactions
+		})
+		require.True(t, list(s).GetIncomplete())
+
+		l.repair()
+		time.Sleep(10 * time.Minute)
+		stuck := list(s)
+		require.True(t, stuck.GetIncomplete())
+		require.Contains(t, stuck.String(), "if that response was lost, a restart of this coordsvc instance ends the wait")
+		require.False(t, list(l.service(t)).GetIncomplete())
+	})
+}

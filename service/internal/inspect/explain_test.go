@@ -247,7 +247,7 @@ func TestOverdueProbeIsNotRepeated(t *testing.T) {
 			all, err := i.Explain(t.Context(), question(kafkawire.KeyTypeGroup, "g1"))
 			require.NoError(t, err)
 			require.Equal(t, NotChecked, all[0].Finding)
-			require.Equal(t, "coordsvc is holding the request back, because the broker has not responded to an earlier request (OffsetFetch)", all[0].Coordinator.Cause)
+			require.Contains(t, all[0].Coordinator.Cause, "coordsvc is holding the request back, because the broker has not responded to an earlier request (OffsetFetch)")
 		}
 		require.Equal(t, 1, s.stubs[2].Count(kafkawire.APIKeyOffsetFetch))
 	})
