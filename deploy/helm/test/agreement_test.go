@@ -1,12 +1,13 @@
 package test
 
 import (
-	"math/rand/v2"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
+	"regexp"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -15,73 +16,43 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
-// choices are right and wrong values of settings, to be mixed at random.
+// choices are right and wrong spellings that the table of settings can't suggest.
 var choices = map[string][]any{
-	"kafka.brokers":                          {"a:9092", []string{"a:9092", "[::1]:9093"}, "a", "", "a:0", "a:9092,", "http://a:9092", "a b:1", "[::1:9092", ":9092", []string{"a:1,b:2"}, []string{}, " a:1 , b:2\n", "a:09092", "a;b:1"},
-	"kafka.client-id":                        {"a", "", strings.Repeat("a", 256), "ä"},
-	"kafka.discover-brokers":                 {true, false, "no", "maybe", "", 1, 2, `"on`},
-	"kafka.address-map":                      {"a:1=b:2", []string{"a:1=b:2", "[::1]:1=c:3"}},
-	"kafka.proxy":                            {"a:1080", "socks5h://a:1080"},
-	"kafka.dial-timeout":                     {"1s", "1ms", "6m", "1", "-1s", "", 0, "500 milliseconds", ".5s", `"1s`, "400 sec"},
-	"kafka.max-api-versions":                 {0, 4, 5, -1, 2.5, "4", "5", "-1", "2.5", "", `"4"`, "4_0"},
-	"kafka.tls.enabled":                      {true, false, "off", "Yes", "'0'"},
-	"kafka.tls.ca-file":                      {"/a", ""},
-	"kafka.tls.cert-file":                    {"/a", ""},
-	"kafka.tls.key-file":                     {"/a", ""},
-	"kafka.tls.server-name":                  {"a", ""},
-	"kafka.tls.skip-host-name-check":         {true, false},
-	"kafka.tls.insecure-skip-verify":         {true, false, "on", "n"},
-	"kafka.sasl.mechanism":                   {"PLAIN", "SCRAM-SHA-256", "OAUTHBEARER", "GSSAPI", "NTLM", "", "plain", "AWS_MSK_IAM", "aws-msk-iam"},
-	"kafka.sasl.username":                    {"a", ""},
-	"kafka.sasl.password-file":               {"/a", ""},
-	"kafka.sasl.token-file":                  {"/a", ""},
-	"kafka.sasl.oauth.token-endpoint-url":    {"https://a/b", "a", "", "https://u:p@a", "ftp://a", "https://"},
-	"kafka.sasl.oauth.client-id":             {"a", ""},
-	"kafka.sasl.oauth.client-secret-file":    {"/a", ""},
-	"kafka.sasl.oauth.scope":                 {"a", ""},
-	"kafka.sasl.oauth.audience":              {"a", ""},
-	"kafka.sasl.oauth.ca-file":               {"/a", ""},
-	"kafka.sasl.oauth.extensions":            {"a=b", []string{"a=b", "c=d"}, []string{}, "a", "1=b", "a=b,a=c", "auth=b"},
-	"kafka.sasl.kerberos.service-name":       {"a", "kafka", ""},
-	"kafka.sasl.kerberos.domain-name":        {"a", ""},
-	"kafka.sasl.kerberos.principal":          {"a", ""},
-	"kafka.sasl.kerberos.keytab-file":        {"/a", ""},
-	"kafka.sasl.kerberos.use-default-keytab": {true, false},
-	"kafka.sasl.kerberos.ticket-cache-file":  {"/a", ""},
-	"kafka.sasl.kerberos.use-ticket-cache":   {true, false},
-	"kafka.sasl.kerberos.config-file":        {"/a", ""},
-	"kafka.sasl.aws.region":                  {"a", ""},
-	"kafka.sasl.aws.profile":                 {"a", ""},
-	"kafka.sasl.aws.role-arn":                {"a", ""},
-	"kafka.sasl.aws.role-session-name":       {"a", "coordsvc"},
-	"kafka.sasl.aws.role-external-id":        {"a", ""},
-	"pool.max-connections-per-broker":        {1, 1000, 0, 1001},
-	"pool.max-idle-time":                     {"1s", "24h", "25h", "0s"},
-	"lookup.max-keys":                        {1, 1000000, 0},
-	"lookup.default-timeout":                 {"1s", "1h", "61m"},
-	"lookup.max-timeout":                     {"1s", "1h"},
-	"grpc.address":                           {":1", ":8080", "0.0.0.0:9090", "[::]:9090", "a", ":70000", ":0", "127.0.0.1:1"},
-	"http.address":                           {":8080", ":8081", "", ":08081", "a b:8080", " :8080", "a(b):8080", "[zzz]:8080"},
-	"admin.address":                          {":8081", ":1", "localhost:8081"},
-	"tls.enabled":                            {true, false, "t", "OFF"},
-	"tls.cert-file":                          {"/a", ""},
-	"tls.key-file":                           {"/a", ""},
-	"tls.client-auth":                        {"off", "require", "request"},
-	"tls.client-ca-file":                     {"/a", ""},
-	"auth.allowed-subjects":                  {"a", []string{"a", "b*"}, []string{}, "", "a*b"},
-	"auth.token-file":                        {"/a", ""},
-	"auth.oidc.issuer":                       {"https://a", "http://localhost:1", "http://a", "a", "", "https://a?b", "https://a#b"},
-	"auth.oidc.audience":                     {"a", "", []string{}},
-	"auth.oidc.ca-file":                      {"/a", ""},
-	"auth.oidc.clock-skew":                   {"0s", "11m"},
-	"auth.policy-file":                       {"/a", ""},
-	"limits.max-message-bytes":               {"65_536", "1_000", `"1MiB"`, "64KiB", "1GiB", "2GiB", "1KiB", "8MB", "8 MiB"},
-	"limits.max-waiting-keys":                {1, 10000, 100000000, 0, "1", "1e5", "2e8"},
-	"log.level":                              {"debug", "trace"},
-	"tracing.endpoint":                       {"http://a:1", "a:1", "", "http://u:p@a:1", "https://a", "http://a?b", "http://a/b#c", "http://a:70000"},
-	"tracing.sample-ratio":                   {0, 1, 0.5, 1.1, -0.1, "10%", "101%", "1.1"},
-	"shutdown.drain-delay":                   {"0s", "10m", "11m", "1m30s"},
-	"shutdown.drain-timeout":                 {"100ms", "99ms", "1h", "0s"},
+	"kafka.brokers":                       {"a:9092", []string{"a:9092", "[::1]:9093"}, "a", "", "a:0", "a:9092,", "http://a:9092", "a b:1", "[::1:9092", ":9092", []string{"a:1,b:2"}, []string{}, " a:1 , b:2\n", "a:09092", "a;b:1", "a=b:1"},
+	"kafka.client-id":                     {"a", "", strings.Repeat("a", 256), "ä"},
+	"kafka.discover-brokers":              {true, false, "no", "maybe", "", 1, 2, `"on`},
+	"kafka.address-map":                   {"a:1", "a=b:2", "a:1=b:0", "a:1=b:70000", "a:1=ssl://b:2", "a:1=b:2,A:1=c:3", []string{}},
+	"kafka.proxy":                         {"a", "a:0", "http://a:1080", "socks5://a:1080/b"},
+	"kafka.dial-timeout":                  {"1s", "1ms", "6m", "1", "-1s", "", 0, "500 milliseconds", ".5s", `"1s`, "400 sec"},
+	"kafka.max-api-versions":              {0, 4, 5, -1, 2.5, "4", "5", "-1", "2.5", "", `"4"`, "4_0"},
+	"kafka.tls.enabled":                   {true, false, "off", "Yes", "'0'"},
+	"kafka.tls.insecure-skip-verify":      {true, false, "on", "n"},
+	"kafka.sasl.mechanism":                {"PLAIN", "SCRAM-SHA-256", "OAUTHBEARER", "GSSAPI", "NTLM", "", "plain", "AWS_MSK_IAM", "aws-msk-iam"},
+	"kafka.sasl.oauth.token-endpoint-url": {"https://a/b", "a", "", "https://u:p@a", "ftp://a", "https://", "https://a#b"},
+	"kafka.sasl.oauth.extensions":         {"a=b", []string{"a=b", "c=d"}, []string{}, "a", "1=b", "a=b,a=c", "a=", "auth=b"},
+	"kafka.sasl.kerberos.service-name":    {"a", "kafka", ""},
+	"kafka.sasl.aws.role-session-name":    {"a", "coordsvc"},
+	"pool.max-connections-per-broker":     {1, 1000, 0, 1001},
+	"pool.max-idle-time":                  {"1s", "24h", "25h", "0s"},
+	"lookup.max-keys":                     {1, 1000000, 0},
+	"lookup.default-timeout":              {"1s", "1h", "61m"},
+	"lookup.max-timeout":                  {"1s", "1h"},
+	"grpc.address":                        {":1", ":8080", "0.0.0.0:9090", "[::]:9090", "a", ":70000", ":0", "127.0.0.1:1"},
+	"http.address":                        {":8080", ":8081", "", ":08081", "a b:8080", " :8080", "a(b):8080", "[zzz]:8080"},
+	"admin.address":                       {":8081", ":1", "localhost:8081"},
+	"tls.enabled":                         {true, false, "t", "OFF"},
+	"tls.client-auth":                     {"off", "require", "request"},
+	"auth.allowed-subjects":               {"a", []string{"a", "b*"}, []string{}, "", "a*b"},
+	"auth.oidc.issuer":                    {"https://a", "http://localhost:1", "http://a", "a", "", "https://a?b", "https://a#b"},
+	"auth.oidc.audience":                  {"a", "", []string{}},
+	"auth.oidc.clock-skew":                {"0s", "11m"},
+	"limits.max-message-bytes":            {"65_536", "1_000", `"1MiB"`, "64KiB", "1GiB", "2GiB", "1KiB", "8MB", "8 MiB"},
+	"limits.max-waiting-keys":             {1, 10000, 100000000, 0, "1", "1e5", "2e8"},
+	"log.level":                           {"debug", "trace"},
+	"tracing.endpoint":                    {"http://a:1", "a:1", "", "http://u:p@a:1", "https://a", "http://a?b", "http://a/b#c", "http://a:70000"},
+	"tracing.sample-ratio":                {0, 1, 0.5, 1.1, -0.1, "10%", "101%", "1.1"},
+	"shutdown.drain-delay":                {"0s", "10m", "11m", "1m30s"},
+	"shutdown.drain-timeout":              {"100ms", "99ms", "1h", "0s"},
 }
 
 // complete are settings that need each other, so that of a choice on top of them nothing else is wrong.
@@ -100,68 +71,203 @@ auth:
   oidc: {issuer: "https://a", audience: a, ca-file: /j}
 `
 
-// TestAgreesWithService: what the service would refuse at its start never gets past helm
-// template, one choice at a time and some mixed at random. (The reverse may be: the chart
-// knows the Pod.)
+// bases are valid settings, with one entry for each way to log in. Each setting of the table is tried on each of them.
+var bases = []string{
+	complete,
+	`kafka: {brokers: [a:9092]}`,
+	withSASL(`mechanism: PLAIN, username: a, password-file: /a`),
+	withSASL(`mechanism: OAUTHBEARER, token-file: /a`),
+	withOAuth(`client-assertion-file: /a`),
+	withOAuth(`username: a, password-file: /a`),
+	withOAuth(`refresh-token-file: /a`),
+	withSASL(`mechanism: AWS_MSK_IAM`),
+	withSASL(`mechanism: AWS_MSK_IAM, aws: {role-arn: a}`),
+	withSASL(`mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a, role-secret-access-key-file: /a}`),
+	withSASL(`mechanism: GSSAPI, kerberos: {keytab-file: /a, config-file: /b}`),
+}
+
+func withSASL(settings string) string { return "kafka: {brokers: [a:9092], sasl: {" + settings + "}}" }
+
+func withOAuth(login string) string {
+	return withSASL(`mechanism: OAUTHBEARER, oauth: {token-endpoint-url: "https://a", client-id: a, ` + login + "}")
+}
+
+// filesWithSettings name files that contain more settings. Only the service can read them.
+var filesWithSettings = []string{"kafka.properties-file", "kafka.sasl.jaas-file"}
+
+// tableSettings returns the settings on which the chart and the service must agree.
+func tableSettings() []*config.Setting {
+	return slices.DeleteFunc(slices.Collect(config.All()), func(s *config.Setting) bool { return slices.Contains(filesWithSettings, s.Path) })
+}
+
+// usualValue returns a valid value of a setting, which differs from the default if the table offers one.
+func usualValue(s *config.Setting) any {
+	switch {
+	case s.Type() == "boolean":
+		return s.Default != "true"
+	case s.Example != "":
+		return s.Example
+	default:
+		return s.Default
+	}
+}
+
+// oddValue returns a value that is outside the limits of a setting, if it has any.
+func oddValue(s *config.Setting) string {
+	if s.Limit.Max != "" {
+		return "1" + s.Limit.Max
+	}
+	return "a\tb"
+}
+
+// casesFor returns settings that the service may refuse because of one setting: each base with it and without it, and
+// an odd value where the usual one fits.
+func casesFor(t *testing.T, service serviceIn, s *config.Setting) (cases []string) {
+	t.Helper()
+	for _, base := range bases {
+		cases = append(cases, with(t, base, s.Path, usualValue(s)))
+	}
+	fits := slices.IndexFunc(cases, func(settings string) bool { return service.mistakes(t, settings) == nil })
+	if fits >= 0 && s.Type() != "boolean" {
+		cases = append(cases, with(t, bases[fits], s.Path, oddValue(s)))
+	}
+	for _, base := range bases {
+		if strings.Contains(base, s.Path[strings.LastIndex(s.Path, ".")+1:]+":") {
+			cases = append(cases, with(t, base, s.Path, nil))
+		}
+	}
+	return cases
+}
+
+// TestAgreesWithService checks that helm template refuses the settings that the service would refuse when it starts.
+// Helm is slow, so the service sees all cases first, and Helm gets one case for each mistake that the service reports.
 func TestAgreesWithService(t *testing.T) {
-	var paths []string
-	for s := range config.All() {
-		if choices[s.Path] != nil {
-			paths = append(paths, s.Path)
+	service := serviceIn(t.TempDir())
+	refused := map[string]string{} // the settings, by the service's complaint
+	for _, s := range tableSettings() {
+		for _, settings := range casesFor(t, service, s) {
+			if mistakes := service.mistakes(t, settings); len(mistakes) == 1 { // a second mistake could hide a missing check
+				refused[circumstances.ReplaceAllString(mistakes[0], "")] = settings
+			}
 		}
 	}
-	require.Len(t, paths, len(choices))
-	var cases []map[string]any
-	for _, path := range paths {
-		for _, choice := range choices[path] {
-			settings := map[string]any{}
-			require.NoError(t, yaml.Unmarshal([]byte(complete), &settings))
-			set(settings, path, choice)
-			cases = append(cases, settings)
+	require.Greater(t, len(refused), 100)
+
+	var accepted []string // the nth entry has the nth accepted choice of each setting
+	for _, s := range tableSettings() {
+		n := 0
+		for _, choice := range choices[s.Path] {
+			if settings := with(t, complete, s.Path, choice); service.mistakes(t, settings) != nil {
+				refused[fmt.Sprintf("%s: %q", s.Path, fmt.Sprint(choice))] = settings
+				continue
+			}
+			if n == len(accepted) {
+				accepted = append(accepted, complete)
+			}
+			accepted[n] = with(t, accepted[n], s.Path, choice)
+			n++
 		}
 	}
-	random := rand.New(rand.NewPCG(1, 2))
-	for range 60 {
-		settings := map[string]any{}
-		set(settings, "kafka.brokers", "a:9092")
-		for range 1 + random.IntN(6) {
-			path := paths[random.IntN(len(paths))]
-			set(settings, path, choices[path][random.IntN(len(choices[path]))])
+	for path := range choices {
+		require.True(t, slices.ContainsFunc(tableSettings(), func(s *config.Setting) bool { return s.Path == path }), "%s is not a setting", path)
+	}
+
+	for complaint, settings := range refused {
+		path, _, _ := strings.Cut(complaint, ":")
+		t.Run(path, func(t *testing.T) {
+			t.Parallel()
+			require.Error(t, template(t, settings), "the chart accepts what the service refuses: %s\n%s", complaint, settings)
+		})
+	}
+	for _, settings := range accepted {
+		t.Run("accepted", func(t *testing.T) {
+			t.Parallel()
+			_ = template(t, settings) // the chart may refuse more, because it knows the Pod, but no template may break
+		})
+	}
+}
+
+// circumstances matches the parts of a complaint that differ between cases of the same mistake.
+var circumstances = regexp.MustCompile(` \(.*\)|, but kafka.sasl.mechanism is .*`)
+
+// TestAcceptsWhatServiceAccepts renders each base with as many other settings as the service allows.
+func TestAcceptsWhatServiceAccepts(t *testing.T) {
+	service := serviceIn(t.TempDir())
+	cases := []string{
+		`kafka: {brokers: [a:9092], proxy: "a:1080", address-map: "a:1=b:2", tls: {crl-file: ""}}`,
+		`kafka: {brokers: [a:9092], proxy: "SOCKS5H://u:p%40@[::1]:1080/", address-map: ["a:1 = b:2,a:1=b:2", "[::1]:1=[::1]:3"]}`,
+		`kafka: {brokers: [a:9092], proxy: " 'u:p@a:1080'\n", address-map: "[\"a:1=b:2\", \"[::1]:1=c:3\"]\n"}`,
+		`kafka: {brokers: [a:9092], proxy: "", address-map: "a:1=b:2,\nc:1=d:2\n", sasl: {mechanism: PLAIN, username: "a\n", password-file: /a}}`,
+		// A named cluster ignores the shared settings that don't fit it.
+		`{kafka: {tls: {crl-file: /a}, sasl: {mechanism: AWS_MSK_IAM, aws: {role-arn: a, role-access-key-id: a}}}, clusters: {a: {brokers: [a:1], sasl: {aws: {profile: a}}}}}`,
+	}
+	for _, settings := range bases {
+		for _, s := range tableSettings() {
+			more := with(t, settings, s.Path, usualValue(s))
+			if !s.Secret && service.mistakes(t, more) == nil { // the chart takes secrets only from Secrets
+				settings = more
+			}
 		}
 		cases = append(cases, settings)
 	}
-	var refused atomic.Int64
-	t.Run("each", func(t *testing.T) {
-		for i, settings := range cases {
-			t.Run(strconv.Itoa(i), func(t *testing.T) {
-				t.Parallel()
-				if refuses(t, settings) {
-					refused.Add(1)
-				}
-			})
-		}
-	})
-	t.Logf("of %d settings files the service refuses %d", len(cases), refused.Load())
-	require.Greater(t, refused.Load(), int64(100))
-	require.Less(t, refused.Load(), int64(len(cases)-60))
+	for _, settings := range cases {
+		require.Empty(t, service.mistakes(t, settings), settings)
+		t.Run("", func(t *testing.T) {
+			t.Parallel()
+			require.NoError(t, template(t, settings), settings)
+		})
+	}
 }
 
-// refuses reports whether the service refuses settings; the chart must do so then too.
-func refuses(t *testing.T, settings map[string]any) bool {
+// Addresses such as SSL://a:9093 in a Secret turn on TLS without the chart's knowledge.
+func TestAcceptsTLSSettingsForUnknownBrokers(t *testing.T) {
+	const values = `{configFrom: {kafkaBrokers: {secretKeyRef: {name: a, key: b}}}, config: {kafka: {tls: {crl-file: /a, version: TLSv1.3}}}}`
+	render(t, helms["Helm 4"], "release", file(t, values)...)
+}
+
+// serviceIn loads settings as the service does, from a file in this directory.
+type serviceIn string
+
+// mistakes returns the service's complaints about the settings, each as "path: reason".
+func (dir serviceIn) mistakes(t *testing.T, settings string) (list []string) {
 	t.Helper()
-	text, err := yaml.Marshal(settings)
-	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), "coordsvc.yaml")
-	require.NoError(t, os.WriteFile(path, text, 0o600))
+	path := filepath.Join(string(dir), "coordsvc.yaml")
+	require.NoError(t, os.WriteFile(path, []byte(settings), 0o600))
 	_, refusal := config.Load(config.Sources{File: path, Listens: true, Require: []string{"kafka.brokers"}})
-	values, err := yaml.Marshal(map[string]any{"config": settings})
-	require.NoError(t, err)
-	_, errs, err := helm(helms["Helm 4"], append([]string{"template", "release", chart}, file(t, string(values))...)...)
-	require.NotContains(t, errs, "error calling", "a template broke\n%s", text)
-	if refusal != nil {
-		require.Error(t, err, "the chart lets through what the service refuses: %v\n%s", refusal, text)
+	if refusal == nil {
+		return nil
 	}
-	return refusal != nil
+	var joined interface{ Unwrap() []error }
+	require.ErrorAs(t, refusal, &joined)
+	for _, err := range joined.Unwrap() {
+		mistake, ok := errors.AsType[*config.Error](err)
+		require.True(t, ok, err)
+		list = append(list, mistake.Setting+": "+mistake.Reason)
+	}
+	return list
+}
+
+// template renders the chart with the settings as its config, and returns Helm's error.
+func template(t *testing.T, settings string) error {
+	t.Helper()
+	values := "config:\n  " + strings.ReplaceAll(settings, "\n", "\n  ")
+	_, errs, err := helm(helms["Helm 4"], append([]string{"template", "release", chart}, file(t, values)...)...)
+	require.NotRegexp(t, "error calling|failed to parse", errs, "a template or the values are broken\n%s", settings)
+	if err != nil {
+		return fmt.Errorf("%w: %s", err, errs)
+	}
+	return nil
+}
+
+// with returns the settings with another value for one of them.
+func with(t *testing.T, settings, path string, value any) string {
+	t.Helper()
+	tree := map[string]any{}
+	require.NoError(t, yaml.Unmarshal([]byte(settings), &tree))
+	set(tree, path, value)
+	text, err := yaml.Marshal(tree)
+	require.NoError(t, err)
+	return string(text)
 }
 
 // set puts a value into nested maps.

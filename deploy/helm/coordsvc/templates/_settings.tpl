@@ -21,6 +21,9 @@
 {{- end -}}
 {{- end }}
 
+{{/* A setting without the blanks and quotes around it, which the service removes too, or nothing: (list . "kafka.proxy") */}}
+{{- define "coordsvc.plain" }}{{ include "coordsvc.setting" (append . "") | trim | trimAll "\"'" | trim }}{{ end }}
+
 {{/* The text of a number or a boolean without blanks, quotes and underscores, in lower case. The schema allows them only where the service does. */}}
 {{- define "coordsvc.bare" }}{{ regexReplaceAll "[\\s\"'_]+" . "" | lower }}{{ end }}
 

@@ -1,7 +1,7 @@
 {{/* Each coordsvc.check template prints one line per error: the path of the value, a colon, the reason and the fix. */}}
 
 {{/* A character of a host name, as a class for regular expressions. */}}
-{{- define "coordsvc.hostCharacter" }}[^][:/@\\,;"'()<>{}?#\s\pC]{{ end }}
+{{- define "coordsvc.hostCharacter" }}[^][:/@\\,;"'()<>{}?#=\s\pC]{{ end }}
 
 {{- define "coordsvc.check.brokers" -}}
 {{- $brokers := include "coordsvc.brokers" . | fromJson }}
@@ -57,9 +57,9 @@ config.clusters.{{ .name }}: another cluster has the same name; cluster names ar
 {{- if not (or $own.brokers (index $own "properties-file") $secrets.kafkaProperties) }}
 config.clusters.{{ .name }}.brokers: is empty; set it to Kafka's bootstrap servers
 {{- end }}
-{{- range list "brokers" "inlineSecrets" "kafkaTLS" "kafkaSASL" }}
+{{- range list "brokers" "inlineSecrets" "kafkaTLS" "kafkaSASL" "tunnels" "loginTexts" }}
 {{- range include (printf "coordsvc.check.%s" .) $cluster | splitList "\n" }}
-{{- if regexMatch ": (needs|the port of|everybody)|is not host:port|is not a Kafka security protocol|several protocols|[A-Z0-9_-]+ needs a" . }}
+{{- if regexMatch ": (needs|the port of|everybody)|is not (socks5://)?host:port|has two targets|a control character|is not a Kafka security protocol|several protocols|[A-Z0-9_-]+ needs a" . }}
 {{ . | replace "config.kafka." (printf "config.clusters.%s." $cluster.name) | replace "secrets.kafka" (printf "clusterSecrets.%s.kafka" $cluster.name) }}
 {{- end }}
 {{- end }}
@@ -226,6 +226,13 @@ policy: has no rules, so nobody could look up any key; add a list of rules
 config.{{ $path }}: {{ $why }}
 {{- end }}
 {{- end }}
+{{- /* Addresses from configFrom can turn on TLS with a prefix such as SSL://, which the chart can't see. */}}
+{{- $mayUseTLS := and (include "coordsvc.reference" (list . "kafkaBrokers")) (not (include "coordsvc.plain" (list . "kafka.tls.enabled"))) }}
+{{- range list "kafka.tls.crl-file" "kafka.tls.version" }}
+{{- if and (include "coordsvc.plain" (list $ .)) (not $mayUseTLS) }}
+config.{{ . }}: {{ $why }}
+{{- end }}
+{{- end }}
 {{- else if not .Values.secrets.kafkaClientTLS.name }}
 {{- $cert := include "coordsvc.setting" (list . "kafka.tls.cert-file" "") }}
 {{- $key := include "coordsvc.setting" (list . "kafka.tls.key-file" "") }}
@@ -234,6 +241,14 @@ config.kafka.tls.cert-file: needs config.kafka.tls.key-file
 {{- else if and $key (not $cert) }}
 config.kafka.tls.key-file: needs config.kafka.tls.cert-file
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A setting that works only together with another one: (list . PATH OTHER-PATH) */}}
+{{- define "coordsvc.check.pair" -}}
+{{- $root := index . 0 }}
+{{- if and (include "coordsvc.plain" (list $root (index . 1))) (not (include "coordsvc.setting" (list $root (index . 2) ""))) }}
+config.{{ index . 1 }}: has no effect without config.{{ index . 2 }}
 {{- end }}
 {{- end }}
 
@@ -266,6 +281,16 @@ config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client
 {{- end }}
 {{- if and $endpoint (not $clientSecret) (not $otherLogin) }}
 config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
+{{- end }}
+{{- if $endpoint }}
+{{- include "coordsvc.check.pair" (list . "kafka.sasl.oauth.username" "kafka.sasl.oauth.password-file") }}
+{{- include "coordsvc.check.pair" (list . "kafka.sasl.oauth.password-file" "kafka.sasl.oauth.username") }}
+{{- if and (include "coordsvc.plain" (list . "kafka.sasl.oauth.username")) (include "coordsvc.plain" (list . "kafka.sasl.oauth.refresh-token-file")) }}
+config.kafka.sasl.oauth.refresh-token-file: config.kafka.sasl.oauth.username is set too; remove one of them
+{{- end }}
+{{- if and $clientSecret (include "coordsvc.plain" (list . "kafka.sasl.oauth.client-assertion-file")) }}
+config.kafka.sasl.oauth.client-assertion-file: {{ $clientSecretAt }} is set too; remove one of them
+{{- end }}
 {{- end }}
 {{- else if not (has $mechanism (list "" "AWS_MSK_IAM" "GSSAPI")) }}
 {{- if not $username }}
@@ -309,8 +334,13 @@ config.{{ . }}: {{ $why }}
 config.{{ . }}: has no effect unless config.kafka.sasl.mechanism is AWS_MSK_IAM
 {{- end }}
 {{- end }}
-{{- else if and (include "coordsvc.setting" (list . "kafka.sasl.aws.role-external-id" "")) (not (include "coordsvc.setting" (list . "kafka.sasl.aws.role-arn" ""))) }}
-config.kafka.sasl.aws.role-external-id: has no effect without config.kafka.sasl.aws.role-arn
+{{- else }}
+{{- range list "kafka.sasl.aws.role-external-id" "kafka.sasl.aws.sts-region" "kafka.sasl.aws.role-access-key-id" "kafka.sasl.aws.role-secret-access-key-file" "kafka.sasl.aws.role-session-token-file" }}
+{{- include "coordsvc.check.pair" (list $ . "kafka.sasl.aws.role-arn") }}
+{{- end }}
+{{- include "coordsvc.check.pair" (list . "kafka.sasl.aws.role-access-key-id" "kafka.sasl.aws.role-secret-access-key-file") }}
+{{- include "coordsvc.check.pair" (list . "kafka.sasl.aws.role-secret-access-key-file" "kafka.sasl.aws.role-access-key-id") }}
+{{- include "coordsvc.check.pair" (list . "kafka.sasl.aws.role-session-token-file" "kafka.sasl.aws.role-access-key-id") }}
 {{- end }}
 {{- if ne $mechanism "OAUTHBEARER" }}
 {{- if $token }}
@@ -401,8 +431,48 @@ config.kafka.sasl.kerberos.config-file: {{ $conf }} sets this too; remove one of
 {{- end }}
 {{- end }}
 
+{{/* "true" if a text is host:port, with a port between 1 and 65535. */}}
+{{- define "coordsvc.isAddress" -}}
+{{- $hasForm := regexMatch (printf "^(\\[[^\\]]+\\]|%s+):[0-9]+$" (include "coordsvc.hostCharacter" .)) . -}}
+{{- $port := include "coordsvc.portOf" . | atoi -}}
+{{- if and $hasForm (ge $port 1) (le $port 65535) }}true{{ end -}}
+{{- end }}
+
+{{- define "coordsvc.check.tunnels" -}}
+{{- with include "coordsvc.plain" (list . "kafka.proxy") }}
+{{- /* The message doesn't quote the value, because it may contain a password. */}}
+{{- if not (regexReplaceAll "^(?i:socks5h?://)?([^/?#]*@)?|/*[?]?#?$" . "" | include "coordsvc.isAddress") }}
+config.kafka.proxy: is not socks5://host:port; percent-encode special characters in the user name and the password
+{{- end }}
+{{- end }}
+{{- /* The service also accepts a list in JSON or YAML as one text. */}}
+{{- $entries := regexReplaceAll "(?s)^\\[(.*)\\]$" (include "coordsvc.plain" (list . "kafka.address-map")) "${1}" }}
+{{- $targets := dict }}
+{{- range regexSplit "[,\r\n]" $entries -1 }}
+{{- with regexReplaceAll "[\\s\"']" . "" }}
+{{- $sides := splitList "=" . }}
+{{- $address := first $sides | lower }}
+{{- $target := rest $sides | join "=" }}
+{{- if not (and (include "coordsvc.isAddress" $address) (include "coordsvc.isAddress" $target)) }}
+config.kafka.address-map: {{ quote . }} is not host:port=host:port; use a value such as kafka-0.kafka:9092=127.0.0.1:19092
+{{- else if ne (get $targets $address | default $target) $target }}
+config.kafka.address-map: {{ quote $address }} has two targets; remove one of them
+{{- end }}
+{{- $_ := set $targets $address $target }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "coordsvc.check.loginTexts" -}}
+{{- range list "kafka.sasl.username" "kafka.sasl.oauth.client-id" "kafka.sasl.oauth.username" "kafka.sasl.oauth.audience" "kafka.sasl.kerberos.service-name" "kafka.sasl.kerberos.domain-name" "kafka.sasl.kerberos.principal" "kafka.sasl.aws.region" "kafka.sasl.aws.profile" "kafka.sasl.aws.role-arn" "kafka.sasl.aws.role-session-name" "kafka.sasl.aws.role-external-id" "kafka.sasl.aws.role-access-key-id" "kafka.sasl.aws.sts-region" }}
+{{- if regexMatch "\\p{Cc}" (include "coordsvc.plain" (list $ .)) }}
+config.{{ . }}: contains a control character, such as a tab or a line break
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "coordsvc.check.texts" -}}
-{{- range $path := list "kafka.sasl.oauth.extensions" "auth.allowed-subjects" "auth.oidc.audience" }}
+{{- range $path := list "kafka.address-map" "kafka.sasl.oauth.extensions" "auth.allowed-subjects" "auth.oidc.audience" }}
 {{- $entries := include "coordsvc.entries" (list $ $path) | fromJsonArray }}
 {{- if and (not $entries) (not (kindIs "invalid" (include "coordsvc.given" (list $ $path) | fromJson).value)) }}
 config.{{ $path }}: is an empty list; remove it
@@ -417,6 +487,11 @@ config.kafka.sasl.oauth.extensions: {{ $name }} is not name=value; a name consis
 config.kafka.sasl.oauth.extensions: has {{ $name }} twice
 {{- end }}
 {{- $names = append $names $name }}
+{{- end }}
+{{- range include "coordsvc.entries" (list . "kafka.sasl.oauth.extensions") | fromJsonArray }}
+{{- if regexMatch "^[A-Za-z]+=$" . }}
+config.kafka.sasl.oauth.extensions: {{ trimSuffix "=" . }} has no value
+{{- end }}
 {{- end }}
 {{- range include "coordsvc.entries" (list . "auth.allowed-subjects") | fromJsonArray | compact }}
 {{- include "coordsvc.check.subject" (list "config.auth.allowed-subjects" .) }}
@@ -434,6 +509,8 @@ config.kafka.sasl.oauth.extensions: has {{ $name }} twice
 config.{{ . }}: is not a URL, or contains a user name; use a value such as https://login.example/path
 {{- else if and (contains "?" $url | or (contains "#" $url)) (ne . "kafka.sasl.oauth.token-endpoint-url") }}
 config.{{ . }}: has a query or a fragment; remove the part after ? or #
+{{- else if regexMatch "#." $url }}
+config.{{ . }}: has a fragment; remove the part after #
 {{- else if gt (regexFind ":[0-9]+" (trimPrefix "https:" $url | trimPrefix "http:" | regexFind "^//[^/?#]*") | trimPrefix ":" | atoi) 65535 }}
 config.{{ . }}: has a port above 65535, the highest port
 {{- end }}
