@@ -812,7 +812,8 @@ type Explanation struct {
 	//   - `BROKER_STARTING`: the brokers have just started and don't have the cluster's metadata yet.
 	//   - `NOT_ALLOWED`: Kafka does not allow coordsvc to see the key or the internal topic.
 	//   - `TOPIC_CANNOT_BE_CREATED`: the replication factor of the internal topic is higher than the
-	//     number of brokers. With KRaft, that number includes stopped brokers.
+	//     number of brokers. With KRaft, that number includes stopped brokers, but not those whose
+	//     log directories are all cordoned.
 	//   - `TOPIC_MISSING`: the internal topic does not exist.
 	//   - `INVALID_ANSWER`: Kafka's response omits the key, or has no usable address for its
 	//     coordinator.
