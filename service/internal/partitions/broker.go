@@ -103,6 +103,8 @@ func (o Observation) Broker() Broker {
 	isBehind := o.Quorum == QuorumCatchingUp || o.Quorum == QuorumLost
 	isFetching := o.Quorum == QuorumCatchingUp || o.Quorum == QuorumHears
 	addressIsRight := o.HasWorked || isBehind || o.Quorum == QuorumSilent
+	name := english.Brokers([]int32{o.Node})
+	ifHung := " If that fails too, check whether " + name + " is hung."
 	switch {
 	case o.Reply == ReplyAnswered && o.Listed && !isBehind:
 		return Broker{State: BrokerUp}
@@ -117,16 +119,18 @@ func (o Observation) Broker() Broker {
 		return Broker{State: BrokerDown, Cause: "Kafka does not list it", Remedy: o.remedyIfDown()}
 
 	case o.Reply == ReplyOutOfTime && o.Quorum == QuorumHears && !o.AnswersOthers:
-		advice := o.Advice + " If that fails too, check whether " + english.Brokers([]int32{o.Node}) + " is hung."
-		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: advice, OutOfTime: true}
+		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice + ifHung, OutOfTime: true}
 	case o.Reply == ReplyOutOfTime, o.Reply == ReplyOwnTrouble:
 		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime}
 	case o.Reply == ReplyProbesLate:
 		return Broker{State: BrokerSilent, Cause: o.Cause, Remedy: TryLonger}
 	case o.Reply == ReplyStalled && o.Quorum == QuorumHears:
 		return Broker{State: BrokerSilent, Cause: stalledCause, Remedy: CheckHandlers}
+	case o.Reply == ReplyUnanswered && o.Quorum == QuorumHears && o.AnswersOthers:
+		cause := name + " answered some requests, but left another one unanswered, so it may be overloaded"
+		return Broker{State: BrokerNotChecked, Cause: cause, Advice: "Try again with a longer --timeout." + ifHung}
 	case o.Quorum == QuorumHears:
-		return o.suspect()
+		return o.suspect(name)
 	case o.Reply == ReplyRefused && addressIsRight:
 		return Broker{State: BrokerDown, Cause: o.Cause, Remedy: o.remedyIfDown()}
 	case o.Reply == ReplyUnanswered && o.AnswersOthers:
@@ -156,8 +160,7 @@ func (o Observation) remedyIfDown() Remedy {
 }
 
 // suspect returns the state of a broker that the quorum has just heard, but that coordsvc can't reach.
-func (o Observation) suspect() Broker {
-	name := english.Brokers([]int32{o.Node})
+func (o Observation) suspect(name string) Broker {
 	symptom, failure := " is not responding", "is hung or has just crashed"
 	switch o.Reply { //nolint:exhaustive // the others are timeouts
 	case ReplyRefused:

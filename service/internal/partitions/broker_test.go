@@ -37,6 +37,10 @@ var conditions = []condition{
 		state: BrokerSilent, says: `Try again with a longer --timeout`, harms: outrightRestart,
 	},
 	{
+		name: "short of CPU for the rest of the call", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumHears, answersOthers: true,
+		state: BrokerNotChecked, says: `overloaded Try again with a longer --timeout.*is hung`, harms: outrightRestart,
+	},
+	{
 		name: "too short of CPU to keep up with the quorum", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumCatchingUp, answersOthers: true,
 		state: BrokerSilent, says: `Try again with a longer --timeout`, harms: outrightRestart,
 	},
