@@ -52,7 +52,7 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 		contact.Connecting = time.Duration(now - at)
 	}
 	if at := b.activity.servedAt.Load(); at != 0 {
-		contact.LastServed = c.clock.start.Add(time.Duration(at))
+		contact.LastServed = c.clock.start.Add(time.Duration(at - 1)) // the clock starts at 1
 	}
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
 		dialed := b.activity.unansweredDial()

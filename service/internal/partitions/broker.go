@@ -127,7 +127,7 @@ func (o Observation) Broker() Broker {
 	case o.Reply == ReplyStalled && o.Quorum == QuorumHears:
 		return Broker{State: BrokerSilent, Cause: stalledCause, Remedy: CheckHandlers}
 	case o.Reply == ReplyUnanswered && o.Quorum == QuorumHears && o.AnswersOthers:
-		cause := name + " answered some requests, but left another one unanswered, so it may be overloaded"
+		cause := name + " answered some requests, but left another one unanswered, so either it is hung now, or it is only overloaded"
 		return Broker{State: BrokerNotChecked, Cause: cause, Advice: "Try again with a longer --timeout." + ifHung}
 	case o.Quorum == QuorumHears:
 		return o.suspect(name)
