@@ -75,16 +75,28 @@ func (p *plan) headline() string {
 	return fmt.Sprintf("seed %d fails; replay it with\n\tgo test ./internal/testkit/simulation -run TestSimulation -seed=%d -v", p.seed, p.seed)
 }
 
-// watchdog ends the process when a plan's time does not pass: it spins, or waits for a
-// mutex that is held by what waits for time. It runs outside of the bubble, on real
-// time. Who waits for what stands in the stacks.
-func watchdog(p *plan) (stop func() bool) {
-	const patience = 3 * time.Minute // real time, of a machine that others use too
-	return time.AfterFunc(patience, func() {
-		fmt.Fprintf(os.Stderr, "%s\nit has run for %v\n%v\n", p.headline(), patience, p)
+// watchdog ends the process if a plan's time does not pass, because it spins, or waits for a mutex whose holder waits
+// for time. The stacks show who waits for what. The watchdog runs outside of the bubble. It counts ticks instead of
+// reading the clock, because a process with a low priority may get no CPU for minutes, and then it gets no ticks either.
+func watchdog(p *plan) (stop func()) {
+	const (
+		tick     = 50 * time.Millisecond
+		patience = 3 * time.Minute
+	)
+	ended := make(chan struct{})
+	go func() {
+		for range patience / tick {
+			select {
+			case <-ended:
+				return
+			case <-time.After(tick):
+			}
+		}
+		fmt.Fprintf(os.Stderr, "%s\nit has run for at least %v\n%v\n", p.headline(), patience, p)
 		debug.SetTraceback("all")
 		panic("simulation: a seed does not end")
-	}).Stop
+	}()
+	return func() { close(ended) }
 }
 
 // sums is what all seeds together were made of.
