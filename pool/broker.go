@@ -153,7 +153,7 @@ func (b *broker) trouble() error {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
 		return b.dialer.NoResponseYet()
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
-		return &Error{Kind: Unreachable, Addr: b.addr, Err: errors.New("still connecting")}
+		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // these two kinds are still accurate during a dial
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:

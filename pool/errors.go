@@ -1,6 +1,10 @@
 package pool
 
-import "github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
+import (
+	"errors"
+
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
+)
 
 // Error is the type of all errors that this package returns, except for a canceled context: then
 // errors.Is(err, context.Canceled) holds, and there is no *Error. Its fields:
@@ -44,6 +48,10 @@ const (
 // ErrListTooLarge says that a broker's list of groups or transactional ids exceeds [Config.MaxListBytes]. The error
 // around it has the kind [InvalidAnswer], but the broker remains healthy.
 var ErrListTooLarge = kafkaconn.ErrListTooLarge
+
+// ErrStillConnecting says that a caller's wait ended during a dial that has shown no sign of failing. The error around it
+// has the kind [Unreachable].
+var ErrStillConnecting = errors.New("still connecting")
 
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }

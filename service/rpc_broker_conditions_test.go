@@ -2,8 +2,10 @@ package service
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"regexp"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -202,6 +204,35 @@ func TestSlowBrokerIsRestartedLast(t *testing.T) {
 	}
 }
 
+// The calls wait for each other's connections to the slow broker, and some of these waits end during a dial.
+func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
+	for seed := range uint64(30) {
+		synctest.Test(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 1))
+			layout := democluster.Layout{Brokers: 3, Groups: democluster.Names(20)}
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				if node == 2 && resp.APIKey() == kafkawire.APIKeyOffsetFetch {
+					time.Sleep(6 * time.Second)
+				}
+			}
+			s := newLink(t, layout, time.Duration(1+random.IntN(50))*time.Millisecond).service(t)
+			actions := make([]string, 12)
+			var calls sync.WaitGroup
+			for n := range actions {
+				calls.Go(func() {
+					whole, _ := Call(t.Context(), s, &coordsvcv1.IsWholeRequest{Timeout: durationpb.New(4 * time.Second)}, (*CoordinatorService).IsWhole)
+					actions[n] = whole.GetSummary().GetAction()
+				})
+				time.Sleep(time.Duration(random.IntN(5)) * time.Millisecond)
+			}
+			calls.Wait()
+			for _, action := range actions {
+				require.Contains(t, action, "with a longer --timeout", "seed %d", seed)
+			}
+		})
+	}
+}
+
 func TestCrashComesFirstAndOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		layout := democluster.Layout{Brokers: 3, Crashed: []int32{2}, Lagging: map[int32][]int32{43: {1, 3}}}
@@ -289,6 +320,20 @@ func TestListBrokersAgreesWithIsWholeAtOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestListBrokersIsQuickIfMetadataHasJustStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t, democluster.Scene("staging"), time.Millisecond)
+		s := l.service(t)
+		askEverything(t, s, 0).requireGood(t)
+		l.loseRequests(func(_ string, key kafkawire.APIKey) bool { return key == kafkawire.APIKeyMetadata })
+		began := time.Now()
+		list, err := s.ListBrokers(t.Context(), new(coordsvcv1.ListBrokersRequest))
+		require.NoError(t, err)
+		require.Less(t, time.Since(began), 2*listBrokersWait+time.Second/2)
+		require.Contains(t, fmt.Sprint(list.GetGaps()), "the health of the brokers")
+	})
 }
 
 // The connection stays open, so a lost response looks like a blocked thread, and only a new instance asks again.

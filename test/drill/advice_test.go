@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// This file judges the first step of an advice, because that is the one that an operator takes.
+// This file judges the first step of the advice, because that is the one that an operator takes.
 
 // A remedy is a kind of step.
 type remedy int
@@ -39,7 +39,7 @@ var remedyPatterns = map[remedy]*regexp.Regexp{
 
 var namedBrokers = regexp.MustCompile(brokerList)
 
-// A step is the first sentence of an advice.
+// A step is the first sentence of a piece of advice.
 type step struct {
 	text    string
 	remedy  remedy

@@ -14,7 +14,7 @@ import (
 
 // failed returns the cause of a gap that a failed request leaves.
 func failed(err error) Cause {
-	cause := Cause{Text: reason(err), Failed: true, throttled: isThrottled(err), late: timedOut(err)}
+	cause := Cause{Text: reason(err), Failed: true, throttled: isThrottled(err), late: timedOut(err), unsent: lackedConnection(err)}
 	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
 		cause.Overdue = true
 		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final
@@ -56,6 +56,11 @@ func isPlainTimeout(err error) bool {
 	return timedOut(err) && !isThrottled(err) && !failed(err).Overdue
 }
 
+// lackedConnection reports whether a request failed because coordsvc's own connections were busy or not open yet.
+func lackedConnection(err error) bool {
+	return pool.KindOf(err) == pool.Exhausted || errors.Is(err, pool.ErrStillConnecting)
+}
+
 func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) }
 
 // isFinal reports whether another broker would not help: the Kafka version cannot serve the request, the
@@ -74,6 +79,8 @@ func (c Cause) Advice() string {
 		return "Try again with a longer --timeout, or raise the quota if the broker has spare capacity."
 	case c.late:
 		return "Try again with a longer --timeout."
+	case c.unsent:
+		return "Try again with a longer --timeout. If this persists, send fewer calls at once, or raise pool.max-connections-per-broker."
 	default:
 		return "Try again. If this persists, check the broker and any proxy in front of it."
 	}

@@ -50,6 +50,7 @@ type Cause struct {
 	Overdue, ZooKeeper, Final bool
 
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
+	unsent          bool // the request got no connection in time
 	loading         bool // the broker is still loading its keys
 	unserved        bool // the broker returned its list, but refuses some partitions that it leads
 	unlisted        bool // the broker cannot or will not list keys of this type at all

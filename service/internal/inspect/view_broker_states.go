@@ -83,7 +83,7 @@ func (view *View) replyOf(node int32, err error, contact pool.Contact) (_ partit
 		return partitions.ReplyUnreachable, contact.DialError.Cause, ""
 	case silence >= view.pace().enoughForBroker():
 		return partitions.ReplyUnanswered, noResponse, ""
-	case timedOut(err), pool.KindOf(err) == pool.Exhausted:
+	case timedOut(err), lackedConnection(err):
 		return partitions.ReplyOutOfTime, reason(err), failed(err).Advice()
 	default:
 		return partitions.ReplyOwnTrouble, reason(err), failed(err).Advice()
