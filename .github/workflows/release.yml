@@ -25,6 +25,8 @@ jobs:
           check-latest: true
           cache: false # no other run can influence a release
       - run: make release
+        env:
+          MAINTAINER: ${{ vars.MAINTAINER }}
       - run: bash tools/release/publish
         env:
           GH_TOKEN: ${{ github.token }}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"io/fs"
 	"os"
@@ -21,6 +22,13 @@ const docDir = "usr/share/doc/coordsvc"
 const compression = "gzip:-1"
 
 // writePackages writes a deb and an rpm for each Linux target.
+const homepage = "https://github.com/coordsvc/coordsvc"
+
+// maintainer returns the contact in the packages. The release workflow sets MAINTAINER from a repository variable.
+func maintainer() string {
+	return cmp.Or(strings.TrimSpace(os.Getenv("MAINTAINER")), "coordsvc <"+homepage+">")
+}
+
 func writePackages(dist string, src *checkout, programs []*program) error {
 	for _, p := range programs {
 		if p.os != "linux" {
@@ -54,9 +62,9 @@ func writePackage(dist string, src *checkout, p *program, packager nfpm.Packager
 		Version:     p.version(),
 		Section:     "net",
 		Priority:    "optional",
-		Maintainer:  "The coordsvc maintainers <maintainers@coordsvc.example>",
+		Maintainer:  maintainer(),
 		Vendor:      "coordsvc",
-		Homepage:    "https://github.com/coordsvc/coordsvc",
+		Homepage:    homepage,
 		License:     "Apache-2.0",
 		Description: "Tells which Kafka broker coordinates a consumer group\ncoordsvc answers over REST, over gRPC and at the terminal. It also knows the\ncoordinators of transactional ids and share partitions.",
 		MTime:       src.time,

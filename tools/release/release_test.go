@@ -273,6 +273,7 @@ func requireDeb(t *testing.T, path string, src *checkout, p *program) {
 	settings := filepath.Join(root, "etc/coordsvc/coordsvc.yaml")
 
 	require.Equal(t, "/etc/coordsvc/coordsvc.yaml\n", shell(t, "dpkg-deb", "-I", path, "conffiles"))
+	require.Equal(t, maintainer()+"\n", shell(t, "dpkg-deb", "-f", path, "Maintainer"))
 	dpkg("-i", path)
 	installed := filesIn(t, root)
 	require.Subset(t, installed, []string{
@@ -532,3 +533,10 @@ repeat 200; do
 done
 print -r -- $after
 `
+
+func TestMaintainer(t *testing.T) {
+	t.Setenv("MAINTAINER", "") // GitHub passes a variable that isn't set as an empty one
+	require.Equal(t, "coordsvc <https://github.com/coordsvc/coordsvc>", maintainer())
+	t.Setenv("MAINTAINER", "Platform team <kafka@corp.example>\n")
+	require.Equal(t, "Platform team <kafka@corp.example>", maintainer())
+}
