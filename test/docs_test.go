@@ -98,6 +98,7 @@ var (
 	code       = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`")
 	linkTarget = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading    = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	oldAnchor  = regexp.MustCompile(`<a id="([^"]+)"></a>\n\n#`)
 	notAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
@@ -133,7 +134,8 @@ func TestDocumentLinks(t *testing.T) {
 	}
 }
 
-// anchorsOf returns the anchors that GitHub gives the headings of a document.
+// anchorsOf returns the anchors that GitHub gives the headings of a document, followed by the former anchors of renamed
+// headings.
 func anchorsOf(t *testing.T, document string) []string {
 	t.Helper()
 	text, err := os.ReadFile(document)
@@ -141,6 +143,9 @@ func anchorsOf(t *testing.T, document string) []string {
 	var anchors []string
 	for _, h := range heading.FindAllStringSubmatch(string(text), -1) {
 		anchors = append(anchors, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	for _, old := range oldAnchor.FindAllStringSubmatch(string(text), -1) {
+		anchors = append(anchors, old[1])
 	}
 	return anchors
 }

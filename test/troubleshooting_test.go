@@ -55,22 +55,6 @@ func TestAlertsHaveRunbooks(t *testing.T) {
 	require.Subset(t, alerts, alertName.FindAllString(string(page), -1))
 }
 
-// TestRepairsKeepTheirHeadings guards the anchors that messages link to, including those of earlier versions.
-func TestRepairsKeepTheirHeadings(t *testing.T) {
-	require.Subset(t, anchorsOf(t, troubleshooting), []string{
-		"add-replicas-to-an-internal-topic",
-		"replace-a-permanently-lost-broker",
-		"repair-a-failed-disk",
-		"retire-the-broker-instead",
-		"if-the-disk-is-only-full-or-unmounted",
-		"if-the-disk-is-dead",
-		"partitions-were-added-to-an-internal-topic",
-	})
-	page, err := os.ReadFile(troubleshooting)
-	require.NoError(t, err)
-	require.Contains(t, string(page), `<a id="replace-a-broker-that-is-gone-for-good"></a>`)
-}
-
 // TestRepairLinksLandOnConditions checks that a reader who follows a link from a message learns what the repair needs.
 func TestRepairLinksLandOnConditions(t *testing.T) {
 	source, err := os.ReadFile("../service/internal/partitions/repairs.go")

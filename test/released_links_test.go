@@ -1,0 +1,76 @@
+package test
+
+import (
+	"flag"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// releasedLinks has each link into the manual that a released binary, alert or chart contains.
+const releasedLinks = "testdata/released-links.txt"
+
+var recordLinks = flag.String("record-links", "", "add the links of the checkout in this directory to "+releasedLinks)
+
+var (
+	manualLink = regexp.MustCompile(`\bdocs/[a-z-]+\.md(?:#[a-z0-9_-]+)?`)
+	// pageConstant matches a Go constant that holds the address of a page, to which other constants add an anchor.
+	pageConstant = regexp.MustCompile(`(\w+) += "https://\S+/(docs/[a-z-]+\.md)"`)
+)
+
+// TestLinksIntoTheManual checks the links that users can meet outside of the manual, in this version and all earlier ones.
+func TestLinksIntoTheManual(t *testing.T) {
+	content, err := os.ReadFile(releasedLinks)
+	require.NoError(t, err)
+	links := strings.Fields(string(content))
+	if *recordLinks != "" {
+		links = append(links, shippedLinks(t, *recordLinks)...)
+		slices.Sort(links)
+		links = slices.Compact(links)
+		require.NoError(t, os.WriteFile(releasedLinks, []byte(strings.Join(links, "\n")+"\n"), 0o600))
+	}
+	current := shippedLinks(t, "..")
+	require.Contains(t, current, "docs/repairs.md#replace-a-permanently-lost-broker", "a link that a message puts together")
+	for _, link := range slices.Concat(links, current) {
+		page, anchor, _ := strings.Cut(link, "#")
+		if assert.FileExists(t, "../"+page) && anchor != "" {
+			assert.Contains(t, anchorsOf(t, "../"+page), anchor, page)
+		}
+	}
+}
+
+// shippedLinks returns the links in the sources of the binary, the alerts, the chart and the packages of a checkout.
+func shippedLinks(t *testing.T, checkout string) (links []string) {
+	t.Helper()
+	for _, dir := range []string{"api", "cmd", "deploy", "internal", "kafkawire", "pool", "service"} {
+		err := filepath.WalkDir(filepath.Join(checkout, dir), func(path string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case entry.Name() == "testdata":
+				return filepath.SkipDir
+			case entry.IsDir(), strings.HasSuffix(path, "_test.go"), strings.HasSuffix(path, ".binpb"):
+				return nil
+			}
+			content, err := os.ReadFile(path)
+			links = append(links, linksIn(string(content))...)
+			return err
+		})
+		require.NoError(t, err)
+	}
+	return links
+}
+
+func linksIn(source string) []string {
+	for _, constant := range pageConstant.FindAllStringSubmatch(source, -1) {
+		source = strings.ReplaceAll(source, constant[1]+` + "`, constant[2])
+	}
+	return manualLink.FindAllString(source, -1)
+}
