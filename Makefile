@@ -73,8 +73,8 @@ test-rest: build python-schemathesis ## Have schemathesis (Python) search the RE
 	SCHEMATHESIS=$(TOOL_CACHE)/schemathesis/bin/schemathesis bash tools/schemathesis/run
 
 .PHONY: test-grpc-python
-test-grpc-python: python-grpcio ## Check that a gRPC client in Python retries failed calls (Python 3.10 or later)
-	COORDSVC_TEST_PYTHON=$(TOOL_CACHE)/grpcio/bin/python go test -count=1 -v -run '^TestClientsRetry$$' ./internal/server
+test-grpc-python: python-grpcio ## Run the Python program of docs/grpc.md, and check that it can retry calls (Python 3.10 or later)
+	COORDSVC_TEST_PYTHON=$(TOOL_CACHE)/grpcio/bin/python go test -count=1 -v -run '^Test(ClientsRetry|DocumentedPython)$$' ./internal/server ./api
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (20s)
@@ -149,9 +149,9 @@ test-release: $(TOOLS)/helm4 ## Check the release: install, upgrade and purge th
 	go test -C tools/release -count=1 -timeout 30m -v -skip '^TestImage$$' .
 
 .PHONY: generate
-generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README
+generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README (jq)
 	$(BUF) generate
-	sed -i 's/^      "description": "FindCoordinatorsRequest names keys of one type.",$$/&\n      "additionalProperties": false,/' $(OPENAPI) # the plugin has no option for it
+	jq -s '.[0] * .[1]' $(OPENAPI) api/openapi/additions.json >$(OPENAPI).new && mv $(OPENAPI).new $(OPENAPI) # what the plugin can't express
 	go test -run Aliases ./api -update
 	go test -run 'Docs|Markdown|Documentation' ./api/openapi ./internal/config ./service ./internal/telemetry -update
 	cd deploy/helm/test && go test ./generate -update
@@ -174,8 +174,9 @@ vuln: $(TOOLS)/.built ## Scan for known vulnerabilities (govulncheck); says so w
 	bash tools/vuln/run
 
 .PHONY: release-contract
-release-contract: $(TOOLS)/.built ## Record the API as it is as what must not break
+release-contract: $(TOOLS)/.built ## Record the API and the links into the manual as released, so that they must not break
 	$(BUF) build -o api/released.binpb
+	go test -count=1 ./test -run '^TestLinksIntoTheManual$$' -record-links ..
 
 .PHONY: tools
 tools: $(TOOLS)/.built $(TOOLS)/helm4 $(TOOLS)/helm3 ## Build the pinned developer tools into .tools

@@ -93,8 +93,55 @@ func TestDocumentedProgram(t *testing.T) {
 	})
 }
 
-// serveSecurely runs coordsvc with TLS and a token until the test ends, and returns its gRPC address.
+// TestDocumentedPython generates the client with the command of docs/grpc.md, and runs the page's program.
+func TestDocumentedPython(t *testing.T) {
+	python := os.Getenv("COORDSVC_TEST_PYTHON")
+	if python == "" {
+		t.Skip("needs a Python with grpcio: make test-grpc-python")
+	}
+	dir := t.TempDir()
+	require.NoError(t, os.CopyFS(filepath.Join(dir, "api", "proto"), os.DirFS("proto")))
+	run := func(args ...string) (string, error) {
+		cmd := exec.CommandContext(t.Context(), python, args...)
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	_, generate, _ := strings.Cut(documented(t, "sh"), "\npython ")
+	out, err := run(strings.Fields(generate)...)
+	require.NoError(t, err, out)
+	require.FileExists(t, filepath.Join(dir, "coordinators_pb2.pyi"))
+	lookUp := func(address string, groups ...string) (string, error) {
+		program := strings.ReplaceAll(documented(t, "python"), "127.0.0.1:9090", address)
+		return run(append([]string{"-c", program}, groups...)...)
+	}
+
+	address := serve(t)
+	out, err = lookUp(address, "orders", "audit")
+	require.NoError(t, err, out)
+	require.Equal(t, "orders: broker 2\naudit failed: GROUP_AUTHORIZATION_FAILED (retriable: False)\n", out)
+	out, err = lookUp(address)
+	require.Error(t, err, out)
+	require.Contains(t, out, "the call failed: INVALID_ARGUMENT (retriable: False): ")
+	out, err = lookUp("unix:"+filepath.Join(dir, "missing"), "orders")
+	require.Error(t, err, out)
+	require.Contains(t, out, "the call failed: UNAVAILABLE: ")
+}
+
+// serveSecurely is like serve, with TLS and a token.
 func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
+	t.Helper()
+	own := ca.Issue("coordsvc", "127.0.0.1")
+	return serve(t,
+		"COORDSVC_TLS_ENABLED=true",
+		"COORDSVC_TLS_CERT_FILE="+writeFile(t, "tls.crt", own.CertPEM),
+		"COORDSVC_TLS_KEY_FILE="+writeFile(t, "tls.key", own.KeyPEM),
+		"COORDSVC_AUTH_TOKEN_FILE="+writeFile(t, "tokens", []byte("reader:"+readerToken)),
+	)
+}
+
+// serve runs coordsvc until the test ends, and returns its gRPC address.
+func serve(t *testing.T, settings ...string) string {
 	t.Helper()
 	layout := democluster.Scene("staging")
 	layout.Alter = democluster.Scene("outage").Alter // denies the group "audit"
@@ -102,18 +149,13 @@ func serveSecurely(t *testing.T, ca *kafkatest.Authority) string {
 	require.NoError(t, err)
 	t.Cleanup(kafka.Close)
 
-	own := ca.Issue("coordsvc", "127.0.0.1")
-	loaded, err := config.Load(config.Sources{Environ: []string{
-		"COORDSVC_KAFKA_BROKERS=" + strings.Join(kafka.Addrs(), ","),
+	loaded, err := config.Load(config.Sources{Environ: append(settings,
+		"COORDSVC_KAFKA_BROKERS="+strings.Join(kafka.Addrs(), ","),
 		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0",
 		"COORDSVC_HTTP_ADDRESS=127.0.0.1:0",
 		"COORDSVC_ADMIN_ADDRESS=127.0.0.1:0",
 		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s",
-		"COORDSVC_TLS_ENABLED=true",
-		"COORDSVC_TLS_CERT_FILE=" + writeFile(t, "tls.crt", own.CertPEM),
-		"COORDSVC_TLS_KEY_FILE=" + writeFile(t, "tls.key", own.KeyPEM),
-		"COORDSVC_AUTH_TOKEN_FILE=" + writeFile(t, "tokens", []byte("reader:"+readerToken)),
-	}})
+	)})
 	require.NoError(t, err)
 	service, err := app.Open(loaded, app.Build{}, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)

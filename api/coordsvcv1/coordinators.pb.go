@@ -358,7 +358,7 @@ type FindCoordinatorsRequest struct {
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
 	// `lookup.max-timeout` (30s). If the call has an earlier deadline, coordsvc responds shortly
 	// before that deadline. The margin is 10% of the remaining time, but at most 100ms. The timeout
-	// must be greater than zero. Over REST, write seconds with the suffix s. Example: `2.5s`.
+	// must be greater than zero. Over REST, write it with a unit, such as 500ms. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Never create an internal topic. If the topic for this type of key does not exist
 	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
@@ -448,8 +448,10 @@ func (x *FindCoordinatorsRequest) GetCluster() string {
 }
 
 // FindCoordinatorsResponse has one result for each requested key. By default, gRPC clients
-// accept responses of up to 4 MiB. Raise this limit if you look up 10,000 keys that are each 300
-// bytes or longer.
+// reject a response above 4 MiB. A result takes up to 150 bytes plus its key. With `explain`, it
+// takes 500 bytes or more, and several kilobytes for a group with many members. So raise the
+// client's limit before you explain more than about 1,000 keys in one call, or look up 10,000 keys
+// that are longer than 100 bytes.
 type FindCoordinatorsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The results, in the order of the requested keys. A duplicate key gets one result per
@@ -2929,9 +2931,12 @@ type OkToStopRequest struct {
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
 	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
 	// cluster. ListClusters returns the names. Example: `prod-eu`.
-	Cluster       string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cluster string `protobuf:"bytes,15,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// Leave `partitions` of the response empty, which makes it much shorter. All other fields stay
+	// the same.
+	OmitPartitions bool `protobuf:"varint,11,opt,name=omit_partitions,json=omitPartitions,proto3" json:"omit_partitions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OkToStopRequest) Reset() {
@@ -3034,6 +3039,13 @@ func (x *OkToStopRequest) GetCluster() string {
 	return ""
 }
 
+func (x *OkToStopRequest) GetOmitPartitions() bool {
+	if x != nil {
+		return x.OmitPartitions
+	}
+	return false
+}
+
 // OkToStopResponse says what happens if the brokers stop together.
 type OkToStopResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3045,7 +3057,7 @@ type OkToStopResponse struct {
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
 	// The coordinator partitions that have a replica on the stopping brokers. `next_leader` and
 	// `fate` say what happens if all of these brokers stop. `keys` is 0 if nothing changes for the
-	// partition.
+	// partition. Empty if the request has `omit_partitions`.
 	Partitions []*KeyPartition `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// What coordsvc could not check, and which permission it would need. Keys that are hidden from
 	// coordsvc make the counts too low, but don't change the verdict.
@@ -4933,7 +4945,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\anode_id\x18\x02 \x01(\x05R\x06nodeId\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"\xe6\x02\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\x8f\x03\n" +
 	"\x0fOkToStopRequest\x12\x19\n" +
 	"\bnode_ids\x18\x01 \x03(\x05R\anodeIds\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
@@ -4945,7 +4957,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x05racks\x18\t \x03(\tR\x05racks\x124\n" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xc3\a\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\x12'\n" +
+	"\x0fomit_partitions\x18\v \x01(\bR\x0eomitPartitions\"\xc3\a\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +

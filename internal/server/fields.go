@@ -77,7 +77,7 @@ func (f *requestFields) add(field protoreflect.FieldDescriptor, value string) er
 		if err := protojson.Unmarshal([]byte(strconv.Quote(value)), d); err != nil {
 			other, err := spelling.Duration(value)
 			if err != nil {
-				return refuseField("INVALID_ARGUMENT", name, "%s is %q: write seconds with the suffix s, such as 2.5s", field.JSONName(), clip(value))
+				return refuseField("INVALID_ARGUMENT", name, "%s is %q: write a number with a unit, such as 2.5s or 500ms", field.JSONName(), clip(value))
 			}
 			value = other.String()
 		}
@@ -135,7 +135,7 @@ func refuseTwice(field protoreflect.FieldDescriptor) error {
 func valueOf(field protoreflect.FieldDescriptor) string {
 	switch {
 	case isDuration(field):
-		return "a number of seconds with the suffix s, such as 2.5s"
+		return "a number with a unit, such as 2.5s or 500ms"
 	case field.Enum() != nil:
 		return english.Or(enumNames(field))
 	case field.Kind() == protoreflect.BoolKind:

@@ -13,6 +13,7 @@ cases, each for one reason:
   groupId:topicId:partition; random text is refused, and is meant to be. A cluster,
   a broker and a partition must exist, a page token must come from a response, and the document
   cannot limit a number in a query (pageSize), or the entries of a list (ignoreTopics, states).
+  The pattern of timeout allows every spelling of a unit, and so also units that don't exist.
 - described_not_a_server_error, "no answer is 5xx":
   a call may give a timeout, of microseconds too. 504 is what it asked for then.
 """
@@ -52,6 +53,8 @@ def is_wider_than_its_schema(case, _):
 
 def depends_on_more_than_its_schema(case, response):
     if case.operation.path == "/v1/keys" and ("is not running" in response.text or "has no partition" in response.text):
+        return True
+    if response.status_code == 400 and "write a number with a unit" in response.text:
         return True
     query = as_dict(case.query)
     if query.get("cluster") or as_dict(case.body).get("cluster"):

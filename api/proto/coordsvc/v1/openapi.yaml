@@ -6,7 +6,7 @@ openapiOptions:
         info:
           title: coordsvc
           version: v1
-          description: "coordsvc tells you which Kafka broker coordinates a consumer group, a transactional id or a share partition. It has no cache, so it asks Kafka on every call. Every error is a google.rpc.Status whose details contain an ErrorInfo with a stable `reason`."
+          description: "coordsvc tells you which Kafka broker coordinates a consumer group, a transactional id or a share partition. It has no cache, so it asks Kafka on every call. Every error is a google.rpc.Status whose details contain an ErrorInfo with a stable `reason`. Convert that entry to the schema ErrorInfo to read it."
           license:
             name: Apache-2.0
             url: https://www.apache.org/licenses/LICENSE-2.0
@@ -206,23 +206,24 @@ openapiOptions:
         maxLength: 32767
     - field: coordsvc.v1.FindCoordinatorsRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        # A number above zero and a unit. The server knows too many spellings of units to list them here.
+        pattern: &duration "^[^1-9-]*[1-9][0-9.]* *[^0-9. -][^-]*$"
         example: '"2.5s"'
     - field: coordsvc.v1.GetCoordinatorRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        pattern: *duration
     - field: coordsvc.v1.ListPartitionsRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        pattern: *duration
     - field: coordsvc.v1.OkToStopRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        pattern: *duration
     - field: coordsvc.v1.IsWholeRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        pattern: *duration
     - field: coordsvc.v1.ListKeysRequest.timeout
       option:
-        pattern: "^(0\\.([0-9]{0,8}[1-9]|[0-9]{0,7}[1-9]0|[0-9]{0,6}[1-9]00)|[1-9][0-9]{0,10}(\\.[0-9]{1,9})?)s$"
+        pattern: *duration
     - field: coordsvc.v1.ListKeysRequest.page_size
       option:
         minimum: 0
