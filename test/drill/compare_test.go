@@ -71,13 +71,39 @@ func (r *run) rounds() int {
 // steady waits for a steady state. If the drill has not touched Kafka, that state must be a healthy one.
 func (r *run) steady() (found survey, err error) {
 	err = eventually(changeTimeout, func() error {
-		if found, err = r.witness.steady(); err != nil || !r.kafkaIsHealthy() {
+		if found, err = r.witness.steady(); err != nil {
+			return err
+		}
+		if err := r.lateBroker(found); err != nil || !r.kafkaIsHealthy() {
 			return err
 		}
 		return r.flaw(found)
 	})
 	r.steadySince = time.Now()
 	return found, err
+}
+
+// lateBroker returns an error if a working broker has yet to learn of a leader change. The witness asks only one broker,
+// and on a busy machine another one can be half a second behind. No client can notice that, so the state isn't steady yet.
+func (r *run) lateBroker(found survey) error {
+	if r.quorumIsLost() { // the last change may never arrive
+		return nil
+	}
+	for _, b := range r.Brokers() {
+		if r.outdated[b.ID] || r.isStuck(b.ID) {
+			continue
+		}
+		l, err := layoutAt(b)
+		if err != nil {
+			return err
+		}
+		for p, a := range found {
+			if leader := l.partitions[p].Leader; leader != a.leader {
+				return fmt.Errorf("broker %d still names %d as the leader of %v, and not %d", b.ID, leader, p, a.leader)
+			}
+		}
+	}
+	return nil
 }
 
 // askSteadily asks until the witness finds the same before and after a round, and notes the
