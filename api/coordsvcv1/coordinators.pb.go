@@ -448,10 +448,10 @@ func (x *FindCoordinatorsRequest) GetCluster() string {
 }
 
 // FindCoordinatorsResponse has one result for each requested key. By default, gRPC clients
-// reject a response above 4 MiB. A result takes up to 150 bytes plus its key. With `explain`, it
-// takes 500 bytes or more, and several kilobytes for a group with many members. So raise the
-// client's limit before you explain more than about 1,000 keys in one call, or look up 10,000 keys
-// that are longer than 100 bytes.
+// reject a response above 4 MiB. A result takes 50 to 150 bytes plus its key. With `explain`, it
+// takes about 500 bytes, and more in an outage, so 10,000 explanations don't fit. Raise the
+// client's limit before you explain more than 2,000 keys in one call, or look up 10,000 keys that
+// are longer than 100 bytes.
 type FindCoordinatorsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The results, in the order of the requested keys. A duplicate key gets one result per
@@ -667,6 +667,83 @@ func (x *GetCoordinatorResponse) GetWarning() string {
 	return ""
 }
 
+// LookupError says why one key has no coordinator.
+type LookupError struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable name for programs: Kafka's name for the error (for example
+	// `COORDINATOR_NOT_AVAILABLE`), `KAFKA_<code>` if coordsvc does not know the code, or one of
+	// coordsvc's own reasons (for example `BROKER_UNREACHABLE`).
+	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Kafka's error code, or 0 if no broker returned one.
+	KafkaCode int32 `protobuf:"varint,2,opt,name=kafka_code,json=kafkaCode,proto3" json:"kafka_code,omitempty"`
+	// A message for people that says what failed, for which key or broker, and how to fix it. If a
+	// response has thousands of errors, only the errors at the start of the response and the first
+	// error for each reason have a full message.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// Whether the same lookup may succeed if you retry it later.
+	Retriable     bool `protobuf:"varint,4,opt,name=retriable,proto3" json:"retriable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LookupError) Reset() {
+	*x = LookupError{}
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LookupError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LookupError) ProtoMessage() {}
+
+func (x *LookupError) ProtoReflect() protoreflect.Message {
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LookupError.ProtoReflect.Descriptor instead.
+func (*LookupError) Descriptor() ([]byte, []int) {
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *LookupError) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *LookupError) GetKafkaCode() int32 {
+	if x != nil {
+		return x.KafkaCode
+	}
+	return 0
+}
+
+func (x *LookupError) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *LookupError) GetRetriable() bool {
+	if x != nil {
+		return x.Retriable
+	}
+	return false
+}
+
 // CoordinatorResult has the coordinator of one key, or the error.
 type CoordinatorResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -698,7 +775,7 @@ type CoordinatorResult struct {
 
 func (x *CoordinatorResult) Reset() {
 	*x = CoordinatorResult{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[4]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -710,7 +787,7 @@ func (x *CoordinatorResult) String() string {
 func (*CoordinatorResult) ProtoMessage() {}
 
 func (x *CoordinatorResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[4]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -723,7 +800,7 @@ func (x *CoordinatorResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoordinatorResult.ProtoReflect.Descriptor instead.
 func (*CoordinatorResult) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{4}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CoordinatorResult) GetKey() string {
@@ -862,7 +939,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[5]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +951,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[5]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +964,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{5}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Explanation) GetFinding() string {
@@ -1006,7 +1083,7 @@ type KeyDescription struct {
 
 func (x *KeyDescription) Reset() {
 	*x = KeyDescription{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1095,7 @@ func (x *KeyDescription) String() string {
 func (*KeyDescription) ProtoMessage() {}
 
 func (x *KeyDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[6]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1108,7 @@ func (x *KeyDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyDescription.ProtoReflect.Descriptor instead.
 func (*KeyDescription) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{6}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *KeyDescription) GetExists() bool {
@@ -1149,7 +1226,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1238,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[7]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1251,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{7}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Member) GetClientId() string {
@@ -1236,7 +1313,7 @@ type Coordinator struct {
 
 func (x *Coordinator) Reset() {
 	*x = Coordinator{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1248,7 +1325,7 @@ func (x *Coordinator) String() string {
 func (*Coordinator) ProtoMessage() {}
 
 func (x *Coordinator) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[8]
+	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1261,7 +1338,7 @@ func (x *Coordinator) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Coordinator.ProtoReflect.Descriptor instead.
 func (*Coordinator) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{8}
+	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Coordinator) GetNodeId() int32 {
@@ -1283,83 +1360,6 @@ func (x *Coordinator) GetPort() int32 {
 		return x.Port
 	}
 	return 0
-}
-
-// LookupError says why one key has no coordinator.
-type LookupError struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// A stable name for programs: Kafka's name for the error (for example
-	// `COORDINATOR_NOT_AVAILABLE`), `KAFKA_<code>` if coordsvc does not know the code, or one of
-	// coordsvc's own reasons (for example `BROKER_UNREACHABLE`).
-	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Kafka's error code, or 0 if no broker returned one.
-	KafkaCode int32 `protobuf:"varint,2,opt,name=kafka_code,json=kafkaCode,proto3" json:"kafka_code,omitempty"`
-	// A message for people that says what failed, for which key or broker, and how to fix it. If a
-	// response has thousands of errors, only the errors at the start of the response and the first
-	// error for each reason have a full message.
-	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// Whether the same lookup may succeed if you retry it later.
-	Retriable     bool `protobuf:"varint,4,opt,name=retriable,proto3" json:"retriable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LookupError) Reset() {
-	*x = LookupError{}
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LookupError) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LookupError) ProtoMessage() {}
-
-func (x *LookupError) ProtoReflect() protoreflect.Message {
-	mi := &file_coordsvc_v1_coordinators_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LookupError.ProtoReflect.Descriptor instead.
-func (*LookupError) Descriptor() ([]byte, []int) {
-	return file_coordsvc_v1_coordinators_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *LookupError) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *LookupError) GetKafkaCode() int32 {
-	if x != nil {
-		return x.KafkaCode
-	}
-	return 0
-}
-
-func (x *LookupError) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *LookupError) GetRetriable() bool {
-	if x != nil {
-		return x.Retriable
-	}
-	return false
 }
 
 // ListBrokersRequest selects a cluster.
@@ -4746,7 +4746,13 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x06result\x18\x01 \x01(\v2\x1e.coordsvc.v1.CoordinatorResultR\x06result\x12\x1d\n" +
 	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
 	"\n" +
-	"\b_warning\"\xc9\x02\n" +
+	"\b_warning\"|\n" +
+	"\vLookupError\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x1d\n" +
+	"\n" +
+	"kafka_code\x18\x02 \x01(\x05R\tkafkaCode\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
+	"\tretriable\x18\x04 \x01(\bR\tretriable\"\xc9\x02\n" +
 	"\x11CoordinatorResult\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12<\n" +
 	"\vcoordinator\x18\x02 \x01(\v2\x18.coordsvc.v1.CoordinatorH\x00R\vcoordinator\x120\n" +
@@ -4805,13 +4811,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vCoordinator\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\x05R\x04port\"|\n" +
-	"\vLookupError\x12\x16\n" +
-	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x1d\n" +
-	"\n" +
-	"kafka_code\x18\x02 \x01(\x05R\tkafkaCode\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
-	"\tretriable\x18\x04 \x01(\bR\tretriable\"O\n" +
+	"\x04port\x18\x03 \x01(\x05R\x04port\"O\n" +
 	"\x12ListBrokersRequest\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\x12\x1f\n" +
 	"\vomit_health\x18\x01 \x01(\bR\n" +
@@ -5187,12 +5187,12 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 	(*FindCoordinatorsResponse)(nil), // 6: coordsvc.v1.FindCoordinatorsResponse
 	(*GetCoordinatorRequest)(nil),    // 7: coordsvc.v1.GetCoordinatorRequest
 	(*GetCoordinatorResponse)(nil),   // 8: coordsvc.v1.GetCoordinatorResponse
-	(*CoordinatorResult)(nil),        // 9: coordsvc.v1.CoordinatorResult
-	(*Explanation)(nil),              // 10: coordsvc.v1.Explanation
-	(*KeyDescription)(nil),           // 11: coordsvc.v1.KeyDescription
-	(*Member)(nil),                   // 12: coordsvc.v1.Member
-	(*Coordinator)(nil),              // 13: coordsvc.v1.Coordinator
-	(*LookupError)(nil),              // 14: coordsvc.v1.LookupError
+	(*LookupError)(nil),              // 9: coordsvc.v1.LookupError
+	(*CoordinatorResult)(nil),        // 10: coordsvc.v1.CoordinatorResult
+	(*Explanation)(nil),              // 11: coordsvc.v1.Explanation
+	(*KeyDescription)(nil),           // 12: coordsvc.v1.KeyDescription
+	(*Member)(nil),                   // 13: coordsvc.v1.Member
+	(*Coordinator)(nil),              // 14: coordsvc.v1.Coordinator
 	(*ListBrokersRequest)(nil),       // 15: coordsvc.v1.ListBrokersRequest
 	(*ListBrokersResponse)(nil),      // 16: coordsvc.v1.ListBrokersResponse
 	(*AddressProblem)(nil),           // 17: coordsvc.v1.AddressProblem
@@ -5232,19 +5232,19 @@ var file_coordsvc_v1_coordinators_proto_goTypes = []any{
 var file_coordsvc_v1_coordinators_proto_depIdxs = []int32{
 	0,  // 0: coordsvc.v1.FindCoordinatorsRequest.key_type:type_name -> coordsvc.v1.KeyType
 	48, // 1: coordsvc.v1.FindCoordinatorsRequest.timeout:type_name -> google.protobuf.Duration
-	9,  // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
+	10, // 2: coordsvc.v1.FindCoordinatorsResponse.results:type_name -> coordsvc.v1.CoordinatorResult
 	0,  // 3: coordsvc.v1.GetCoordinatorRequest.key_type:type_name -> coordsvc.v1.KeyType
 	48, // 4: coordsvc.v1.GetCoordinatorRequest.timeout:type_name -> google.protobuf.Duration
-	9,  // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
-	13, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
-	14, // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
-	10, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
+	10, // 5: coordsvc.v1.GetCoordinatorResponse.result:type_name -> coordsvc.v1.CoordinatorResult
+	14, // 6: coordsvc.v1.CoordinatorResult.coordinator:type_name -> coordsvc.v1.Coordinator
+	9,  // 7: coordsvc.v1.CoordinatorResult.error:type_name -> coordsvc.v1.LookupError
+	11, // 8: coordsvc.v1.CoordinatorResult.explanation:type_name -> coordsvc.v1.Explanation
 	47, // 9: coordsvc.v1.Explanation.partition:type_name -> coordsvc.v1.KeyPartition
-	11, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
+	12, // 10: coordsvc.v1.Explanation.description:type_name -> coordsvc.v1.KeyDescription
 	45, // 11: coordsvc.v1.Explanation.gaps:type_name -> coordsvc.v1.Gap
 	35, // 12: coordsvc.v1.Explanation.last_resort:type_name -> coordsvc.v1.LastResort
 	27, // 13: coordsvc.v1.Explanation.broker_health:type_name -> coordsvc.v1.BrokerHealth
-	12, // 14: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
+	13, // 14: coordsvc.v1.KeyDescription.members:type_name -> coordsvc.v1.Member
 	49, // 15: coordsvc.v1.KeyDescription.open_since:type_name -> google.protobuf.Timestamp
 	18, // 16: coordsvc.v1.ListBrokersResponse.brokers:type_name -> coordsvc.v1.Broker
 	18, // 17: coordsvc.v1.ListBrokersResponse.departed:type_name -> coordsvc.v1.Broker
@@ -5338,11 +5338,11 @@ func file_coordsvc_v1_coordinators_proto_init() {
 	}
 	file_coordsvc_v1_coordinators_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[3].OneofWrappers = []any{}
-	file_coordsvc_v1_coordinators_proto_msgTypes[4].OneofWrappers = []any{
+	file_coordsvc_v1_coordinators_proto_msgTypes[5].OneofWrappers = []any{
 		(*CoordinatorResult_Coordinator)(nil),
 		(*CoordinatorResult_Error)(nil),
 	}
-	file_coordsvc_v1_coordinators_proto_msgTypes[7].OneofWrappers = []any{}
+	file_coordsvc_v1_coordinators_proto_msgTypes[8].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[28].OneofWrappers = []any{}
 	file_coordsvc_v1_coordinators_proto_msgTypes[33].OneofWrappers = []any{}

@@ -112,6 +112,10 @@ type (
 )
 
 type (
+	LookupError = client.LookupError
+)
+
+type (
 	CoordinatorResult = client.CoordinatorResult
 )
 
@@ -137,10 +141,6 @@ type (
 
 type (
 	Coordinator = client.Coordinator
-)
-
-type (
-	LookupError = client.LookupError
 )
 
 type (
