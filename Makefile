@@ -12,6 +12,7 @@ PROMTOOL ?= promtool
 PLATFORMS :=
 KAFKA_VERSIONS ?= 0.8.2.2,0.9.0.1,0.10.1.1,0.10.2.2,1.1.1,2.3.1,2.4.1,2.7.2,2.8.2,3.0.2,3.7.2,3.9.2,4.4.0
 REPAIR_VERSIONS ?= 4.4.0,2.8.2
+PROBE_VERSIONS ?= 4.4.0,2.8.2
 
 .DEFAULT_GOAL := help
 
@@ -46,6 +47,11 @@ test-kafka: ## Run the tests on real Apache Kafka (Java, Maven; 9 min); KAFKA_VE
 test-repairs: ## Follow every repair of docs/repairs.md on real Kafka while clients run; REPAIR_VERSIONS (4.4.0,2.8.2)
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKA_VERSIONS=$(REPAIR_VERSIONS) \
 	  go test $(GOTESTFLAGS) -count=1 -parallel 2 -timeout 60m -run '^TestKafkaRepairs$$' ./test -all-repairs $(REPAIR_VERSIONS)
+
+.PHONY: test-probe
+test-probe: ## Restart real brokers with the probe of docs/startup-probe.md while a producer writes; PROBE_VERSIONS (4.4.0,2.8.2)
+	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 KAFKA_VERSIONS=$(PROBE_VERSIONS) \
+	  go test $(GOTESTFLAGS) -count=1 -timeout 30m -run '^TestKafkaStartupProbe$$' ./test -probe-versions $(PROBE_VERSIONS)
 
 .PHONY: drill
 drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), SEEDS, MINUTES (60), CLUSTERS (1), DRILL_PROGRAM

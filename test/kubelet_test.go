@@ -1,0 +1,255 @@
+//go:build linux
+
+package test
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	probePage = "../docs/startup-probe.md"
+	// The page's addresses, as bash writes them after /dev/tcp/.
+	coordsvcOnPage = "coordsvc.kafka-tools.svc/8080"
+	brokerOnPage   = "127.0.0.1/9092"
+	timerOnPage    = 600 * time.Second
+	// probePatience is how long a test waits for an event. It is shorter than the page's timer, so that timer can't be
+	// the reason why a probe passes.
+	probePatience = 3 * time.Minute
+)
+
+var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
+
+// A startupProbe is the probe of the page, with the settings that tell a kubelet how to run it.
+type startupProbe struct {
+	initialDelay, timeout, period time.Duration
+	failureThreshold              int
+	script                        string
+}
+
+// probeFromPage returns the page's probe for a coordsvc service and a broker, both given as host:port.
+func probeFromPage(t *testing.T, coordsvc, broker string) startupProbe {
+	t.Helper()
+	requirePrograms(t, "bash", "timeout", "grep")
+	page, err := os.ReadFile(probePage)
+	require.NoError(t, err)
+	block := yamlBlock.FindSubmatch(page)
+	require.NotNil(t, block, "the page has no YAML")
+	var container struct {
+		Probe struct {
+			InitialDelay     int `yaml:"initialDelaySeconds"`
+			Timeout          int `yaml:"timeoutSeconds"`
+			Period           int `yaml:"periodSeconds"`
+			FailureThreshold int `yaml:"failureThreshold"`
+			Exec             struct{ Command []string }
+		} `yaml:"startupProbe"`
+	}
+	require.NoError(t, yaml.UnmarshalWithOptions(block[1], &container, yaml.Strict()))
+	spec := container.Probe
+	require.Len(t, spec.Exec.Command, 3)
+	require.Equal(t, []string{"bash", "-c"}, spec.Exec.Command[:2])
+	return startupProbe{ // with Kubernetes' defaults
+		initialDelay:     time.Duration(spec.InitialDelay) * time.Second,
+		timeout:          time.Duration(cmp.Or(spec.Timeout, 1)) * time.Second,
+		period:           time.Duration(cmp.Or(spec.Period, 10)) * time.Second,
+		failureThreshold: cmp.Or(spec.FailureThreshold, 3),
+		script:           withAddresses(t, spec.Exec.Command[2], coordsvc, broker),
+	}
+}
+
+func requirePrograms(t *testing.T, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skipf("the probe needs %s", name)
+		}
+	}
+}
+
+func withAddresses(t *testing.T, script, coordsvc, broker string) string {
+	t.Helper()
+	script = replaceInScript(t, script, brokerOnPage, devTCP(broker))
+	return replaceInScript(t, script, coordsvcOnPage, devTCP(coordsvc))
+}
+
+func devTCP(addr string) string { return strings.Replace(addr, ":", "/", 1) }
+
+// replaceInScript fails the test if the page no longer has the text, so that no script runs with the page's addresses.
+func replaceInScript(t *testing.T, script, text, replacement string) string {
+	t.Helper()
+	require.Contains(t, script, text)
+	return strings.ReplaceAll(script, text, replacement)
+}
+
+// withoutPauses returns a probe that starts at once and repeats its checks quickly.
+func (p startupProbe) withoutPauses(t *testing.T) startupProbe {
+	t.Helper()
+	p.initialDelay = 0
+	p.period = 0
+	p.script = replaceInScript(t, p.script, "sleep 3", "sleep 0.05")
+	return p
+}
+
+// withTimer shortens the script's timer. The kubelet's timeout stays as far above the timer as it is on the page.
+func (p startupProbe) withTimer(t *testing.T, timer time.Duration) startupProbe {
+	t.Helper()
+	asCommand := func(d time.Duration) string { return "timeout " + strconv.FormatFloat(d.Seconds(), 'f', -1, 64) + " " }
+	p.script = replaceInScript(t, p.script, asCommand(timerOnPage), asCommand(timer))
+	p.timeout -= timerOnPage - timer
+	return p
+}
+
+// A probeRun is a simulated kubelet that runs the startup probe of one container.
+type probeRun struct {
+	t      *testing.T
+	output transcript
+	ended  chan struct{}
+	// The fields passed and failures are valid once ended is closed.
+	passed   bool
+	failures int
+}
+
+// start runs the probe until it passes, reaches its failure threshold, or the test ends.
+func (p startupProbe) start(t *testing.T) *probeRun {
+	run := &probeRun{t: t, ended: make(chan struct{})}
+	t.Cleanup(func() { <-run.ended })
+	go func() {
+		defer close(run.ended)
+		for pause := p.initialDelay; run.failures < p.failureThreshold; pause = p.period {
+			select {
+			case <-t.Context().Done():
+				return
+			case <-time.After(pause):
+			}
+			if p.attempt(t.Context(), &run.output) == nil {
+				run.passed = true
+				return
+			}
+			run.failures++
+		}
+	}()
+	return run
+}
+
+// attempt runs the script once. Like a container runtime, it also waits for the script's children to close their output.
+func (p startupProbe) attempt(ctx context.Context, output io.Writer) error {
+	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-c", p.script)
+	cmd.Stdout = output
+	cmd.Stderr = output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Cancel = func() error { return killSession(cmd.Process.Pid) }
+	err := cmd.Run()
+	return cmp.Or(ctx.Err(), err)
+}
+
+// killSession kills a script with all its children. Killing its process group is not enough, because the timeout
+// command starts another group.
+func killSession(leader int) error {
+	_ = syscall.Kill(-leader, syscall.SIGKILL) // first, so that the script starts no more children
+	entries, err := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, _ := strconv.Atoi(entry.Name())
+		session, _, _ := syscall.RawSyscall(syscall.SYS_GETSID, uintptr(pid), 0, 0)
+		if pid > 0 && int(session) == leader {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+			_ = syscall.Kill(-pid, syscall.SIGKILL)
+		}
+	}
+	return err
+}
+
+// requirePasses waits until the Pod would become ready.
+func (r *probeRun) requirePasses() {
+	r.t.Helper()
+	select {
+	case <-r.ended:
+		require.True(r.t, r.passed, "the kubelet would kill the broker\n%s", &r.output)
+	case <-time.After(probePatience):
+		r.t.Fatalf("the probe did not pass\n%s", &r.output)
+	}
+}
+
+// requireWaitsFor waits until a text appears in a transcript several more times. The probe must not end meanwhile.
+func (r *probeRun) requireWaitsFor(log *transcript, text string, times int) {
+	r.t.Helper()
+	want := log.count(text) + times
+	giveUp := time.After(probePatience)
+	for log.count(text) < want {
+		select {
+		case <-r.ended:
+			r.t.Fatalf("the probe ended, but it should have waited because of %s\n%s", text, log)
+		case <-giveUp:
+			r.t.Fatalf("the probe did not see %s\n%s", text, log)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+}
+
+// A transcript collects text that one goroutine writes while another reads it.
+type transcript struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+func (l *transcript) Write(text []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.text = append(l.text, text...)
+	return len(text), nil
+}
+
+func (l *transcript) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return string(l.text)
+}
+
+func (l *transcript) count(text string) int { return strings.Count(l.String(), text) }
+
+// recordResponses returns an address that forwards to the REST port of a service without changing a byte. Each response
+// is in the transcript before the caller receives it.
+func recordResponses(t *testing.T, service *process) (addr string, responses *transcript) {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	responses = new(transcript)
+	forward := func(caller net.Conn) {
+		defer caller.Close()
+		server, err := net.Dial("tcp", service.addresses["REST"])
+		if err != nil {
+			return
+		}
+		defer server.Close()
+		go io.Copy(server, caller)
+		response, _ := io.ReadAll(server)
+		responses.Write(response)
+		caller.Write(response)
+	}
+	go func() {
+		for {
+			caller, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go forward(caller)
+		}
+	}()
+	return listener.Addr().String(), responses
+}

@@ -1,0 +1,147 @@
+//go:build linux
+
+package test
+
+import (
+	"flag"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+var probeVersions = flag.String("probe-versions", "", "restart brokers of these Kafka versions with the startup probe")
+
+const (
+	probeTopic = "orders"
+	// A restarted broker has missed backlogKilobytes. At slowReplication, it needs longer than probePatience to catch up.
+	backlogKilobytes = 1000
+	// The replication throttles are in bytes per second.
+	slowReplication = 1 << 10
+	fastReplication = 1 << 30
+)
+
+// TestKafkaStartupProbe restarts brokers at the pace that the probe of docs/startup-probe.md sets, while a producer
+// writes with acks=all. It takes minutes, so it has no cases unless make test-probe names the versions.
+func TestKafkaStartupProbe(t *testing.T) {
+	for version := range strings.FieldsFuncSeq(*probeVersions, func(r rune) bool { return r == ',' }) {
+		t.Run(version, func(t *testing.T) {
+			kafkatest.RequireReal(t, version)
+			cluster := kafkatest.Start(t, kafkatest.Options{
+				Version: version, Brokers: 3, Partitions: 3,
+				SessionTimeout: 18 * time.Second, // long enough for a killed broker to start again
+				Properties: map[string]string{
+					"replica.fetch.max.bytes":      strconv.Itoa(fetchBytes),
+					"replication.quota.window.num": "3",
+					"auto.leader.rebalance.enable": "false", // so that only a restart moves a leader
+				},
+			})
+			o := newOperator(t, cluster)
+			o.placeTopic(probeTopic, []int32{2, 3, 1}, minimum, "2")
+			o.await(func() bool { return o.tryCommit("first") == nil })
+			service := serve(t, cluster.Bootstrap())
+			service.ready(t)
+
+			t.Run("a rolling update waits for each broker", func(t *testing.T) { rollWithProbe(t, newOperator(t, cluster), service) })
+			t.Run("a killed broker is not ready before Kafka notices", func(t *testing.T) { killWithProbe(t, newOperator(t, cluster), service) })
+			t.Run("waiting only for the port breaks writes", func(t *testing.T) { rollWithPortCheck(t, newOperator(t, cluster)) })
+		})
+	}
+}
+
+// restartBehind restarts a broker that then lags until the test lifts the throttle. As in a Pod, the probe starts
+// together with the broker. The function returns once the broker responds.
+func restartBehind(t *testing.T, w *workload, broker *kafkatest.Broker, probe startupProbe) *probeRun {
+	t.Helper()
+	w.o.throttle(slowReplication)
+	require.NoError(t, broker.Stop())
+	w.write(probeTopic, backlogKilobytes)
+	require.NoError(t, w.refused.Err(), "a write got NOT_ENOUGH_REPLICAS while broker %d was down", broker.ID)
+	run := probe.start(t)
+	require.NoError(t, broker.Restart(t.Context()))
+	return run
+}
+
+func rollWithProbe(t *testing.T, o operator, service *process) {
+	w := newWorkload(o, probeTopic)
+	stopWriting := w.run()
+	defer stopWriting()
+	for _, id := range []int32{3, 2, 1} { // a StatefulSet begins with its last Pod
+		broker := o.cluster.Broker(id)
+		addr, responses := recordResponses(t, service)
+		run := restartBehind(t, w, broker, probeFromPage(t, addr, broker.Addr()))
+		run.requireWaitsFor(responses, saysLagging, 2)
+		require.False(t, o.replicasInSync(), "broker %d must still lag", id)
+		require.Zero(t, responses.count(saysHealthy), "%s", responses)
+
+		o.throttle(fastReplication)
+		run.requirePasses()
+		require.Positive(t, responses.count(saysHealthy), "%s", responses)
+	}
+	stopWriting()
+	require.NoError(t, w.refused.Err(), "a write got NOT_ENOUGH_REPLICAS")
+	w.verify(t)
+}
+
+// killWithProbe kills a leader and starts it again at once. The probe has no initial delay here, because a session
+// timeout can be longer than any delay.
+func killWithProbe(t *testing.T, o operator, service *process) {
+	w := newWorkload(o, probeTopic)
+	w.write(probeTopic, 1)
+	stopWriting := w.run()
+	defer stopWriting()
+	const partition = probeTopic + "-0"
+	killed := o.cluster.Broker(o.leaders()[partition])
+	survivor := o.cluster.Broker(killed.ID%3 + 1)
+	addr, responses := recordResponses(t, service)
+	probe := probeFromPage(t, addr, killed.Addr())
+	probe.initialDelay = 0
+
+	killed.Kill()
+	run := probe.start(t)
+	restarted := make(chan struct{})
+	t.Cleanup(func() { <-restarted })
+	go func() {
+		defer close(restarted)
+		// With ZooKeeper, the new process exits until the old session has expired.
+		for t.Context().Err() == nil && killed.Restart(t.Context()) != nil {
+			t.Logf("broker %d exited, so it starts again", killed.ID)
+		}
+	}()
+	run.requireWaitsFor(responses, saysSilent, 1)
+	require.NoError(t, inSync(survivor.Addr(), 3), "Kafka must still list the killed broker as in sync")
+
+	// The script's last line could hide a result that came too early, so look at Kafka as soon as the result is there.
+	require.Eventually(t, func() bool { return responses.count(saysHealthy) > 0 }, probePatience, 10*time.Millisecond, "%s", responses)
+	require.NotEqual(t, killed.ID, o.leaders()[partition], "the cluster counted as healthy before Kafka had elected another leader")
+	run.requirePasses()
+	<-restarted
+
+	stopWriting()
+	require.NoError(t, w.refused.Err(), "a write got NOT_ENOUGH_REPLICAS")
+	w.write(probeTopic, 1)
+	o.await(func() bool {
+		w.commit(t.Context(), w.next.Load())
+		return w.committed > 0
+	})
+	w.verify(t)
+}
+
+// rollWithPortCheck is the control for rollWithProbe: with only the last line of the script, the same steps do damage.
+func rollWithPortCheck(t *testing.T, o operator) {
+	w := newWorkload(o, probeTopic)
+	broker := o.cluster.Broker(3)
+	probe := probeFromPage(t, kafkatest.ReserveAddr(t), broker.Addr())
+	lines := strings.Split(strings.TrimSpace(probe.script), "\n")
+	probe.script = lines[len(lines)-1]
+
+	restartBehind(t, w, broker, probe).requirePasses()
+	require.False(t, o.replicasInSync(), "broker 3 must still lag")
+	require.NoError(t, o.cluster.Broker(2).Stop())
+	w.write(probeTopic, 1)
+	require.Error(t, w.refused.Err(), "no write got NOT_ENOUGH_REPLICAS")
+}
