@@ -42,6 +42,8 @@ type members struct {
 	offline    partitions.Nodes                   // brokers with an offline replica: they are down or have a failed disk
 	working    partitions.Nodes                   // see Hosts.Working
 	hidden     bool                               // ACLs may hide all replicas of a broker that is down
+	assumed    bool                               // hidden was set without asking whether the broker has an authorizer
+	noACLs     bool                               // the broker was asked, and has no authorizer
 }
 
 const (
@@ -88,8 +90,8 @@ func (r *Roster) Refresh(ctx context.Context) []Gap {
 }
 
 // begin starts a read if one is due. It returns a channel that is closed when the current read ends, or nil if none is
-// running. If the argument disks is true, a read is also due when it is time to check for failed disks.
-func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
+// running. If thorough is true, a read is also due when it is time to check for failed disks, or to verify an assumption.
+func (r *Roster) begin(thorough bool) (reading <-chan struct{}, began time.Time) {
 	var states []string
 	for _, b := range r.cluster.Brokers() {
 		if b.NodeID != kafkawire.NoNode || b.State == pool.BrokerDown {
@@ -103,27 +105,28 @@ func (r *Roster) begin(disks bool) (reading <-chan struct{}, began time.Time) {
 	age := time.Since(r.began)
 	before := r.members
 	due := state != r.state || age > rosterInterval || r.err != nil && age > rosterRetry
-	if disks && r.err == nil && before != nil && time.Since(before.at) > max(rosterWait, time.Duration(before.partitions)*pausePerPartition) {
+	mayAsk := thorough || before != nil && before.noACLs
+	if thorough && r.err == nil && before != nil && (before.assumed || before.disksAreDue()) {
 		due = true
 		before = nil
 	}
 	if due && r.reading == nil && r.cluster.Ready() {
 		r.reading, r.began, r.state = make(chan struct{}), time.Now(), state
-		go r.read(before, r.failedAt)
+		go r.read(before, r.failedAt, mayAsk)
 	}
 	return r.reading, r.began
 }
 
 // read updates the roster from one broker. It doesn't ask a second broker in parallel, because the response may be
 // megabytes long. If the read fails, the next read avoids that broker.
-func (r *Roster) read(before *members, avoid []string) {
+func (r *Roster) read(before *members, avoid []string, mayAsk bool) {
 	a := r.memory.NewAccount()
 	defer a.Release()
 	ctx, cancel := context.WithTimeout(a.Yielding(context.Background()), reads.Timeout)
 	defer cancel()
 	m, err := askAt(ctx, r.cluster, pool.Want{Avoid: avoid}, func(ctx context.Context, lease *pool.Lease) (*members, error) {
 		avoid = []string{lease.Addr()}
-		return readMembers(ctx, lease, before)
+		return readMembers(ctx, lease, before, mayAsk)
 	})
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -138,10 +141,11 @@ func (r *Roster) read(before *members, avoid []string) {
 }
 
 // readMembers reads the members from Metadata for all topics. To save that large request, it returns the previous result
-// if that result still holds and the same brokers are running.
-func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*members, error) {
+// if that result still holds and the same brokers are running. Unless mayAsk is true, it assumes that the broker has an
+// authorizer, because asking takes DescribeAcls, and a scrape of the metrics must not cause a denial.
+func readMembers(ctx context.Context, lease *pool.Lease, before *members, mayAsk bool) (*members, error) {
 	if before != nil && before.holds() && speaks(lease, kafkawire.APIKeyMetadata, 1) {
-		now, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
+		now, err := sendMetadata(ctx, lease, new(kafkawire.MetadataRequest))
 		if err != nil || slices.Equal(now.running, before.running) {
 			return before, err
 		}
@@ -160,11 +164,13 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 		m.all[b.NodeID] = kafkawire.MetadataBroker{NodeID: b.NodeID} // the pool knows the address
 	}
 	slices.Sort(m.running)
-	if m.hidden {
+	m.hidden = m.hidden && lease.Offers(kafkawire.APIKeyDescribeACLs)
+	m.assumed = m.hidden && !mayAsk
+	if m.hidden && mayAsk {
 		if m.hidden, err = lease.HasAuthorizer(ctx); err != nil {
 			return nil, err
 		}
-		m.hidden = m.hidden && lease.Offers(kafkawire.APIKeyDescribeACLs)
+		m.noACLs = !m.hidden
 	}
 	return m, m.addFenced(ctx, lease)
 }
@@ -174,6 +180,10 @@ func readMembers(ctx context.Context, lease *pool.Lease, before *members) (*memb
 func (m *members) holds() bool {
 	allWork := len(m.all) == len(m.running) && m.offline == nil
 	return allWork || time.Since(m.at) < rosterInterval
+}
+
+func (m *members) disksAreDue() bool {
+	return time.Since(m.at) > max(rosterWait, time.Duration(m.partitions)*pausePerPartition)
 }
 
 // Hosts returns the brokers that have replicas, as of the last read. It sets only All and Working.

@@ -46,14 +46,18 @@ func readInternalTopics(ctx context.Context, lease *pool.Lease, types []kafkawir
 	return readMetadata(ctx, lease, req)
 }
 
-// readMetadata also requests the permissions on the cluster.
+// readMetadata also requests the permissions on the cluster. Without DESCRIBE on CLUSTER, the broker logs a denial for that.
 func readMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.MetadataRequest) (*metadata, error) {
+	req.ClusterOperations = true
+	return sendMetadata(ctx, lease, req)
+}
+
+func sendMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.MetadataRequest) (*metadata, error) {
 	v, err := lease.Version(kafkawire.APIKeyMetadata)
 	if err != nil {
 		return nil, err
 	}
 	v = min(v, namesTopics) // later versions lack the permissions
-	req.ClusterOperations = true
 	m := &metadata{release: partitions.Release{
 		Metadata:      v,
 		CapsMinInSync: speaks(lease, kafkawire.APIKeyDescribeCluster, 1), // both came with Kafka 3.7
