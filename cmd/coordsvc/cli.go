@@ -48,7 +48,7 @@ type cli struct {
 	Partitions  partitionsCmd  `cmd:"" help:"List the coordinator partitions, their leaders, and which broker would take over."`
 	Keys        keysCmd        `cmd:"" help:"List the groups or transactional ids that exist, with their coordinators. Alias: groups."`
 	OkToStop    okToStopCmd    `cmd:"" help:"Check whether it is safe to stop brokers, and show what would be affected."`
-	IsWhole     isWholeCmd     `cmd:"" help:"Check that all brokers are up and all replicas are in sync."`
+	IsWhole     isWholeCmd     `cmd:"" help:"Check that all brokers are up and all replicas are in sync. Alias: health."`
 	Healthcheck healthcheckCmd `cmd:"" help:"Check whether a running service is live or ready."`
 	Config      configCmd      `cmd:"" help:"Check the settings, and print each one with its source."`
 	Version     versionCmd     `cmd:"" help:"Print the version of coordsvc and the Kafka API versions that it supports."`

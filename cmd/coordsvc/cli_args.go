@@ -14,7 +14,7 @@ import (
 
 // Commands and flags that people know from other programs, with their names here.
 var (
-	familiarCommands = map[string]string{"run": "serve", "start": "serve", "groups": "keys"}
+	familiarCommands = map[string]string{"run": "serve", "start": "serve", "groups": "keys", "health": "is-whole"}
 	familiarFlags    = map[string]string{"--json": "--output=json"}
 )
 

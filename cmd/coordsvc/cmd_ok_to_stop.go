@@ -33,7 +33,7 @@ func (okToStopCmd) Help() string {
     coordsvc ok-to-stop --rack eu-west-1a --ignore-topic 'scratch-*'
     coordsvc ok-to-stop 2 --strict --wait 10m && restart 2
 
-The check covers all partitions and the controller quorum. Your restart command must not return before the broker has stopped.
+The check covers all partitions and the controller quorum. It says whether a broker is safe to restart, not whether it is safe to remove. Your restart command must not return before the broker has stopped.
 
 Exit codes: 0 safe; 1 not safe, or still not safe when --wait ended; 2 wrong usage, such as a broker that is already down, or a service that is too old; 3 the cluster or the service cannot be reached.`
 }

@@ -25,7 +25,7 @@ var exitCodes = map[string]map[string]int{
 		"partitions":                    0, "partitions -t topic": 2,
 		"keys": 0, "keys --broker=7": 2, "groups": 0, "partitions -b 7": 2,
 		"ok-to-stop 2": 0, "ok-to-stop 2 --wait=1s --stable-for=1ms": 0, "ok-to-stop 7": 2, "ok-to-stop 7 --wait=1m": 2,
-		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2,
+		"is-whole": 0, "is-whole 7": 1, "is-whole --wait=1s": 2, "health": 0, "health 7": 1,
 		"config": 0, "config --log-level=loud": 2,
 	},
 	"outage":    {"brokers": 1, "lookup audit-trail": 1, "explain billing-daily": 1, "partitions": 1, "ok-to-stop 1": 1, "ok-to-stop 1 --wait=1s --stable-for=0s": 1},
