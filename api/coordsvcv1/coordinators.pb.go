@@ -288,7 +288,8 @@ const (
 	// Never sent.
 	OkToStopResponse_VERDICT_UNSPECIFIED OkToStopResponse_Verdict = 0
 	// Every partition keeps a leader and accepts writes, the other replicas are in sync, no
-	// coordinator is loading, and the quorum keeps its majority.
+	// coordinator is loading, and the quorum keeps its majority. This means safe to restart, not
+	// safe to remove for good.
 	OkToStopResponse_SAFE OkToStopResponse_Verdict = 1
 	// Stopping the brokers wouldn't break anything, but a replica is out of sync, a partition is
 	// already failing, or a coordinator is still loading.
