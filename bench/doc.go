@@ -10,6 +10,10 @@
 //
 //	go -C bench test . -run Pages -update
 //
+// Each server runs in its own process, and each caller waits for a response before its next call. The order of the
+// contenders changes between rounds. coordsvc logs only warnings, because the baseline doesn't log each call either.
+// The brokers have the JVM settings of Kafka's start script, and are warmed up first.
+//
 // It is a module of its own so that its dependencies never reach the product's.
 // Linux only: it reads the CPU time of other processes.
 package main

@@ -86,9 +86,9 @@ func (r *results) ratio(measurement, ours, theirs string, f figure) (string, err
 	return number(x.median() / y.median()), errors.Join(err, err2)
 }
 
-// versus returns three cells of a table: the figures of two contenders, and their ratio.
-func (r *results) versus(measurement, ours, theirs string, f figure) (string, error) {
-	ratio, err := r.ratio(measurement, ours, theirs, f)
-	found := r.Figures[measurement]
-	return fmt.Sprintf("%s | %s | %s", found[ours][f], found[theirs][f], ratio), err
+// versus returns two cells of a table: the figures of coordsvc and of the baseline.
+func (r *results) versus(measurement string, f figure) (string, error) {
+	ours, err := r.series(measurement, "coordsvc", f)
+	theirs, err2 := r.series(measurement, "kadm service", f)
+	return fmt.Sprintf("%s | %s", ours, theirs), errors.Join(err, err2)
 }

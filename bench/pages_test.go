@@ -27,11 +27,14 @@ func TestPagesShowTheSavedResults(t *testing.T) {
 
 func TestRatioDividesTheMedians(t *testing.T) {
 	b := &bench{results: newResults()}
-	b.record("load", "ours", map[figure]series{p50: {30, 10, 20}})
-	b.record("load", "theirs", map[figure]series{p50: {5, 8, 40}})
-	cells, err := b.results.versus("load", "ours", "theirs", p50)
+	b.record("load", "coordsvc", map[figure]series{p50: {30, 10, 20}})
+	b.record("load", "kadm service", map[figure]series{p50: {5, 8, 40}})
+	cells, err := b.results.versus("load", p50)
 	require.NoError(t, err)
-	require.Equal(t, "20 (10–30) | 8 (5–40) | 2.5", cells)
-	_, err = b.results.versus("load", "ours", "theirs", p99)
-	require.ErrorContains(t, err, `no "p99" of "ours" in "load"`)
+	require.Equal(t, "20 (10–30) | 8 (5–40)", cells)
+	ratio, err := b.results.ratio("load", "coordsvc", "kadm service", p50)
+	require.NoError(t, err)
+	require.Equal(t, "2.5", ratio)
+	_, err = b.results.versus("load", p99)
+	require.ErrorContains(t, err, `no "p99" of "coordsvc" in "load"`)
 }

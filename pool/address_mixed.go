@@ -17,7 +17,8 @@ import (
 
 // This file detects bootstrap addresses of different clusters that have the same cluster id, or none. The sign is that
 // their broker lists have no address in common. But that is also true for two listeners of one cluster, so the pool
-// also compares broker configs and topics.
+// also compares broker configs and topics. It misses two clusters that advertise a common address, and a clone whose
+// configs it may not read.
 
 const (
 	// compareAgainAfter is when to repeat a comparison that failed or found a problem. A clean result lasts for

@@ -34,8 +34,8 @@ type requestKind struct {
 }
 
 // requestKinds has at least one row for each API that a lease can send. The first row that matches counts. Choose a
-// wait only after reading Kafka's source, both for ZooKeeper and for KRaft. A test compares this table with the one in
-// docs/operations.md.
+// wait only after reading Kafka's source, both for ZooKeeper and for KRaft. These rows follow Kafka 0.10.2 to 4.2.
+// docs/operations.md must list each API.
 var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
@@ -46,12 +46,12 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyDescribeCluster},
 	{api: kafkawire.APIKeyDescribeConfigs, only: isForBrokerConfigs, likePing: true},
 	{api: kafkawire.APIKeyDescribeConfigs, only: usesZooKeeper, waits: forZooKeeper, slow: true},
-	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},
-	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true},
+	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},  // behind other requests for configs
+	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true}, // for a disk, since Kafka 3.3
 	{api: kafkawire.APIKeyDescribeQuorum, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListPartitionReassignments, waits: inQueue, slow: true},
-	{api: kafkawire.APIKeyListGroups, waits: inQueue},
-	{api: kafkawire.APIKeyListTransactions, waits: onThread},
+	{api: kafkawire.APIKeyListGroups, waits: inQueue},        // for the coordinator
+	{api: kafkawire.APIKeyListTransactions, waits: onThread}, // for a commit, like the requests for real keys below
 	{api: kafkawire.APIKeyOffsetFetch, only: isForMadeUpKey, waits: inQueue},
 	{api: kafkawire.APIKeyOffsetFetch, only: queuesGroups, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyOffsetFetch, waits: onThread, slow: true},

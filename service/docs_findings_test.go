@@ -38,7 +38,7 @@ var ruleMeanings = map[string]string{
 	"MIXED_CLUSTERS":       "The addresses in `kafka.brokers` belong to different clusters. coordsvc then checks nothing else.",
 	"REDPANDA":             "The cluster is Redpanda, which chooses coordinators differently from Kafka.",
 	"NO_CONTROLLER":        "The cluster has no active controller, so Kafka can't elect leaders.",
-	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](operations.md#if-zookeeper-is-down).",
+	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](zookeeper.md#if-zookeeper-is-down).",
 	"QUORUM_SILENT":        "The controller quorum is not responding, or coordsvc could not check it. The message says which.",
 	"PARTITIONS_NOT_SEEN":  "coordsvc can't see an internal topic, because an ACL or the vendor's Kafka implementation hides it.",
 	"TOPICS_NOT_SEEN":      "A request for topics or topic configs failed. With `--strict`, this reason also applies if ACLs hide topics or their configs.",
@@ -72,7 +72,7 @@ func TestDocsHaveEveryIAMAction(t *testing.T) {
 	require.NotEmpty(t, actions)
 	for _, action := range actions {
 		require.Contains(t, readText(t, "../docs/permissions.md"), "`"+action[1]+"`")
-		require.Contains(t, readText(t, "../docs/configuration.md"), action[0])
+		require.Contains(t, readText(t, "../docs/login.md"), action[0])
 	}
 }
 

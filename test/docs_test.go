@@ -18,9 +18,8 @@ import (
 // shellBlocks finds the commands that a document tells its readers to run.
 var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// TestDocumentedCommands runs the commands of README.md and docs/rest.md as they are
-// there, except for addresses and waits. A service already runs, so `config` checks the
-// settings that the README gives to `serve`.
+// TestDocumentedCommands runs the commands of README.md, docs/run.md and docs/rest.md as they are there, except for
+// addresses and waits. A service already runs, so `config` checks the settings that the guide gives to `serve`.
 func TestDocumentedCommands(t *testing.T) {
 	t.Parallel()
 	for _, tool := range []string{"bash", "curl", "jq"} {
@@ -36,15 +35,11 @@ func TestDocumentedCommands(t *testing.T) {
 	p.ready(t)
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(program, filepath.Join(dir, "coordsvc")))
-	for name, content := range map[string]string{
-		"ca.pem": string(kafkatest.NewAuthority(t, "brokers").PEM), "password": "secret\n",
-		"groups.txt": "\ufefforders\r\npayments\r\n\r\nshipping\r\n", // as an editor on Windows saves it
-	} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
-	}
+	groups := "\ufefforders\r\npayments\r\n\r\nshipping\r\n" // as an editor on Windows saves it
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "groups.txt"), []byte(groups), 0o600))
 
 	var script strings.Builder
-	for _, document := range []string{"../README.md", "../docs/rest.md"} {
+	for _, document := range []string{"../docs/run.md", "../README.md", "../docs/rest.md"} {
 		text, err := os.ReadFile(document)
 		require.NoError(t, err)
 		for _, block := range shellBlocks.FindAllSubmatch(text, -1) {
@@ -57,6 +52,7 @@ func TestDocumentedCommands(t *testing.T) {
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
 		"coordsvc serve", "coordsvc config",
+		"coordsvc healthcheck", "COORDSVC_ADMIN_ADDRESS="+p.addresses["admin"]+" coordsvc healthcheck",
 		" --wait 10m", "",
 		"pageSize=1000", "pageSize=7",
 	).Replace("restart() { :; }\n" + inRepository.ReplaceAllString(script.String(), ""))
@@ -68,7 +64,7 @@ func TestDocumentedCommands(t *testing.T) {
 	require.NoError(t, err, "%s\n%s", commands, out)
 	got := string(out)
 	require.Regexp(t, `"verdict": "SAFE",\s+"summary": \{\s+"headline": "It is safe to stop broker 2`, got)
-	require.Contains(t, got, "SCRAM-SHA-512")
+	require.Contains(t, got, "is healthy")
 	require.GreaterOrEqual(t, strings.Count(got, `"result":{"key":"orders","coordinator":`), 2, got)
 	require.Contains(t, got, `"key":"billing/eu west & co","coordinator":`)
 	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+$`, got, "the coordinator of one group")
@@ -80,6 +76,53 @@ func TestDocumentedCommands(t *testing.T) {
 	require.Contains(t, got, strings.Join(slices.Sorted(slices.Values(democluster.Scene("staging").Groups)), "\n")+"\n", "all pages")
 	require.NotContains(t, got, `"details"`, "a call that failed")
 	require.NotContains(t, got, `"error"`)
+}
+
+// TestDocumentedLogins checks that coordsvc accepts each settings file of docs/login.md.
+func TestDocumentedLogins(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../docs/login.md")
+	require.NoError(t, err)
+	dir := t.TempDir()
+	write := func(name, content string) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
+	write("ca.pem", string(kafkatest.NewAuthority(t, "brokers").PEM))
+	write("password", "secret\n")
+	write("client-secret", "secret\n")
+	write("client.properties", "bootstrap.servers=kafka-1.example:9092\n")
+	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	require.Len(t, examples, 5)
+	for _, example := range examples {
+		write("coordsvc.yaml", example[1])
+		cmd := command("config", "--config", "coordsvc.yaml")
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		if strings.Contains(example[1], "keytab-file") { // the tests of Kerberos have real keytabs
+			require.Contains(t, string(out), "/run/secrets/coordsvc.keytab")
+			continue
+		}
+		require.NoError(t, err, "%s\n%s", example[1], out)
+	}
+}
+
+func TestPagesAgreeOnTheirFirstCommands(t *testing.T) {
+	require.Equal(t, blockWith(t, "../README.md", "curl"), blockWith(t, "../docs/rest.md", "curl"))
+	for _, page := range []string{"../docs/kubernetes.md", "../deploy/helm/coordsvc/README.md"} {
+		require.Equal(t, blockWith(t, "../README.md", "helm"), blockWith(t, page, "helm"), page)
+	}
+}
+
+func TestIndexLinksToEveryPage(t *testing.T) {
+	index, err := os.ReadFile("../docs/README.md")
+	require.NoError(t, err)
+	pages, err := filepath.Glob("../docs/*.md")
+	require.NoError(t, err)
+	for _, page := range pages {
+		if name := filepath.Base(page); name != "README.md" {
+			require.Contains(t, string(index), "]("+name+")")
+		}
+	}
 }
 
 func TestDocumentedRoutes(t *testing.T) {

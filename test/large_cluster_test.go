@@ -21,7 +21,7 @@ import (
 
 func TestLongListsAreReadOnce(t *testing.T) { listAndExplain(t, 10_000, 6, 4) }
 
-// TestCostOfListsAndExplanations guards the rows of "Large lists" in docs/performance.md.
+// TestCostOfListsAndExplanations guards the memory and traffic that "make bench-lists" measures.
 func TestCostOfListsAndExplanations(t *testing.T) {
 	onlyIfMeasuring(t)
 	require.Less(t, listAndExplain(t, 100_000, 100, 64), 200<<20)

@@ -165,7 +165,7 @@ func peakOfCommand(t *testing.T, args ...string) (stdout, stderr string, peak in
 	}
 }
 
-// TestCostOfHalfAMillionGroups measures the numbers for them in docs/performance.md.
+// TestCostOfHalfAMillionGroups checks the memory that docs/scaling.md recommends for them.
 func TestCostOfHalfAMillionGroups(t *testing.T) {
 	onlyIfMeasuring(t)
 	const groups = 500_000

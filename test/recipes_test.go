@@ -19,7 +19,6 @@ import (
 // working directory. The restart of the broker in $FAILS fails.
 const standIns = `
 restart() { echo "restarted $1"; [ "$1" != "$FAILS" ]; }
-sleep() { :; }
 coordsvc() { command "$PROGRAM" "$@" --stable-for 0s; }
 ssh() { case $2 in mkdir | rmdir) $2 lock ;; *) restart "$(echo "$1" | tr -dc 0-9)" ;; esac; }
 kubectl() {
@@ -35,10 +34,8 @@ kubectl() {
 // A recipe must fail if its gate, its lock or a restart fails, also that of the last broker.
 func TestRestartRecipes(t *testing.T) {
 	t.Parallel()
-	for _, tool := range []string{"bash", "curl", "jq"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the recipes need %s", tool)
-		}
+	if _, err := exec.LookPath("bash"); err != nil {
+		t.Skip("the recipes need bash")
 	}
 	for name, c := range map[string]struct {
 		scene, fails string
@@ -59,13 +56,11 @@ func TestRestartRecipes(t *testing.T) {
 			t.Cleanup(cluster.Close)
 			p := serve(t, cluster.Addrs())
 			p.ready(t)
-			shorter := strings.NewReplacer("127.0.0.1:8080", p.addresses["REST"], "seq 200", "seq 3", "= 11", "= 2", "https://coordsvc.example", "http://"+p.addresses["REST"],
+			shorter := strings.NewReplacer("https://coordsvc.example", "http://"+p.addresses["REST"],
 				"kafka-1.example:9092,kafka-2.example:9092,kafka-3.example:9092", strings.Join(cluster.Addrs(), ","))
-			for _, sign := range []string{"systemctl", "kubectl", "curl"} {
+			for _, sign := range []string{"systemctl", "kubectl"} {
 				recipe, dir := blockWith(t, "../docs/rolling-restart.md", sign), t.TempDir()
-				if c.locked && sign == "curl" { // it has no lock of its own
-					continue
-				} else if c.locked {
+				if c.locked {
 					require.NoError(t, os.Mkdir(filepath.Join(dir, "lock"), 0o700))
 				}
 				cmd := exec.CommandContext(t.Context(), "bash", "-c", standIns+shorter.Replace(recipe))

@@ -19,7 +19,7 @@ import (
 // the ports, which others may use.
 func TestSecurityDocs(t *testing.T) {
 	t.Parallel()
-	for _, tool := range []string{"bash", "openssl", "curl", "python3"} {
+	for _, tool := range []string{"bash", "openssl", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("the steps of docs/security.md need %s, which is not here", tool)
 		}
@@ -31,9 +31,9 @@ func TestSecurityDocs(t *testing.T) {
 		steps.Write(block[1])
 	}
 	script := steps.String()
-	require.Equal(t, 5, strings.Count(script, "\nstart "), "each section starts the service")
-	rest, issuer := kafkatest.ReservePort(t), kafkatest.ReservePort(t) // they must stay free between the sections
-	script = strings.NewReplacer(":8080", ":"+rest, ":8000", ":"+issuer, "issuer 8000", "issuer "+issuer).Replace(script)
+	require.Equal(t, 4, strings.Count(script, "\nstart "), "each section starts the service")
+	rest := kafkatest.ReservePort(t) // it must stay free between the sections
+	script = strings.ReplaceAll(script, ":8080", ":"+rest)
 
 	dir := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -49,7 +49,7 @@ func TestSecurityDocs(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	got := string(out)
-	require.Equal(t, 4, strings.Count(got, `{"brokers":[`), got)
+	require.Equal(t, 3, strings.Count(got, `{"brokers":[`), got)
 	require.Contains(t, got, "without a token: 401")
 	require.Contains(t, got, `"cause":"KEY_NOT_ALLOWED"`)
 	require.Contains(t, got, "refused without a certificate")

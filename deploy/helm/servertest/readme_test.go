@@ -26,13 +26,19 @@ func testReadme(t *testing.T, c *controlPlane) {
 	if block == nil {
 		t.Fatal("README.md has no helm command")
 	}
-	// The shell gets the clone as $1, and the Helm to use as $2.
-	script := "cd \"$1\"\nprogram=$2\nhelm() { \"$program\" \"$@\"; }\n" + string(block[1])
+	// The shell gets the clone as $1, the Helm to use as $2, and an empty directory for the packaged chart as $3.
+	const prepare = `
+program=$(cd "$1" && pwd)/$2
+helm() { "$program" "$@"; }
+helm package "$1/deploy/helm/coordsvc" --app-version VERSION --destination "$3"
+cd "$3"
+`
+	script := prepare + string(block[1])
 	for _, helm := range helms {
 		r := newRelease(t, c, helm, "coordsvc", plainValues)
 		r.namespace = "kafka-tools"
 		check(t, "the command of the README with "+helm, func(ctx context.Context) (string, error) {
-			out, err := c.run(ctx, "", "sh", "-ec", script, "sh", repository, filepath.Join(".tools", helm))
+			out, err := c.run(ctx, "", "sh", "-ec", script, "sh", repository, filepath.Join(".tools", helm), t.TempDir())
 			if err := errors.Join(err, warnings(out)); err != nil {
 				return "", err
 			}
@@ -44,7 +50,7 @@ func testReadme(t *testing.T, c *controlPlane) {
 				return "", err
 			}
 			if image := strings.TrimSpace(out.stdout); image != "registry.example/coordsvc:VERSION" {
-				return "", fmt.Errorf("the Pods run the image %q, not the one that the README names", image)
+				return "", fmt.Errorf("the Pods run the image %q, not the one that belongs to the chart", image)
 			}
 			if err := r.uninstall(ctx); err != nil {
 				return "", err

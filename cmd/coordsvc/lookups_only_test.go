@@ -1,0 +1,155 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+func TestLookupsOnlyNeedsNoACLWhileIdle(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		i := n.startLookupsOnly(t)
+		i.poll(t, 3*time.Minute)
+		require.Empty(t, i.requestsThatNeedACLs(t))
+
+		i.stopThirdBroker()
+		reachable := i.poll(t, 15*time.Minute)
+		require.Empty(t, i.requestsThatNeedACLs(t), "while a broker is down")
+		require.Contains(t, reachable, `coordsvc_broker_reachable{node="3"} 0`, "CoordsvcBrokerUnreachable must still fire")
+	})
+}
+
+func TestBackgroundChecksNeedACLs(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		i := n.startLookupsOnly(t, "--admin-key-partitions-interval=30s")
+		i.poll(t, time.Minute)
+		require.Subset(t, i.requestsThatNeedACLs(t), []string{"DescribeAcls", "Metadata for named topics"})
+	})
+}
+
+// A scrape assumes that ACLs hide __consumer_offsets if it can't see the topic. A call must not repeat that assumption.
+func TestBrokersAdvisesNoACLWithoutAuthorizer(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		i := n.startLookupsOnly(t)
+		for _, stub := range i.stubs {
+			stub.RemoveAPI(kafkawire.APIKeyDescribeCluster) // as before Kafka 4.0, no list of fenced brokers
+			stub.On(kafkawire.APIKeyDescribeACLs, func(r *kafkatest.Request) {
+				r.Reply(&kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrSecurityDisabled})
+			})
+			stub.Disconnect()
+		}
+		time.Sleep(time.Minute)
+		n.get(t, i.admin+"/metrics")
+		time.Sleep(100 * time.Millisecond)
+		status, body := n.get(t, i.rest+"/v1/brokers?omitHealth=true")
+		require.Equal(t, http.StatusOK, status, body)
+		require.NotContains(t, body, "grant coordsvc")
+
+		i.stopThirdBroker()
+		require.Len(t, i.poll(t, 5*time.Minute), 2, "later scrapes know that no ACL hides a replica of broker 3")
+	})
+}
+
+// lookupsOnly is an instance with the settings of docs/lookups-only.md. Its three brokers have an authorizer, and show
+// it no topics.
+type lookupsOnly struct {
+	network     network
+	stubs       []*kafkatest.Stub
+	rest, admin string // URLs
+}
+
+func (n network) startLookupsOnly(t *testing.T, flags ...string) *lookupsOnly {
+	t.Helper()
+	stubs := n.stubs(t, 3)
+	for _, stub := range stubs {
+		for key, response := range map[kafkawire.APIKey]kafkawire.Response{
+			kafkawire.APIKeyDescribeACLs:    &kafkawire.DescribeACLsResponse{ErrorCode: kafkawire.ErrClusterAuthorizationFailed},
+			kafkawire.APIKeyDescribeCluster: new(kafkawire.DescribeClusterResponse),
+		} {
+			stub.SetAPI(key, kafkawire.Supported(key))
+			stub.On(key, func(r *kafkatest.Request) { r.Reply(response) })
+		}
+	}
+
+	page, err := os.ReadFile("../../docs/lookups-only.md")
+	require.NoError(t, err)
+	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(page))
+	require.NotNil(t, block, "the page has no settings")
+	settings := strings.ReplaceAll(block[1], "kafka-1.example:9092", stubs[0].Addr())
+	file := filepath.Join(t.TempDir(), "coordsvc.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(settings), 0o600))
+
+	rest := n.freeAddress(t)
+	admin := n.freeAddress(t)
+	args := []string{"serve", "--config", file, "--grpc-address=127.0.0.1:0", "--http-address", rest, "--admin-address", admin, "--shutdown-drain-delay=0s"}
+	b := n.start(t, append(args, flags...)...)
+	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
+	b.waitFor(t, "ready for lookups")
+	return &lookupsOnly{network: n, stubs: stubs, rest: "http://" + rest, admin: "http://" + admin}
+}
+
+func (i *lookupsOnly) stopThirdBroker() {
+	i.stubs[2].Down()
+	fenced := kafkawire.ClusterBroker{MetadataBroker: i.stubs[2].Broker(), Fenced: true}
+	for _, stub := range i.stubs {
+		stub.SetBrokers(i.stubs[0].Broker(), i.stubs[1].Broker())
+		stub.On(kafkawire.APIKeyDescribeCluster, func(r *kafkatest.Request) {
+			r.Reply(&kafkawire.DescribeClusterResponse{Brokers: []kafkawire.ClusterBroker{fenced}})
+		})
+	}
+}
+
+// poll requests the pages that Prometheus and a kubelet request. It returns the series of coordsvc_broker_reachable
+// in the last scrape.
+func (i *lookupsOnly) poll(t *testing.T, duration time.Duration) []string {
+	t.Helper()
+	var metrics string
+	const interval = 15 * time.Second
+	for range duration / interval {
+		status, body := i.network.get(t, i.admin+"/readyz")
+		require.Equal(t, http.StatusOK, status, body)
+		status, metrics = i.network.get(t, i.admin+"/metrics")
+		require.Equal(t, http.StatusOK, status, metrics)
+		time.Sleep(interval)
+	}
+	return regexp.MustCompile(`(?m)^coordsvc_broker_reachable.*`).FindAllString(metrics, -1)
+}
+
+// requestsThatNeedACLs names the requests so far for which Kafka would log a denial.
+func (i *lookupsOnly) requestsThatNeedACLs(t *testing.T) (names []string) {
+	t.Helper()
+	const apiKeys = 128 // more than Kafka has
+	for _, stub := range i.stubs {
+		for key := range kafkawire.APIKey(apiKeys) {
+			for _, r := range stub.Requests(key) {
+				if name, needsACL := classifyRequest(t, r); needsACL {
+					names = append(names, name)
+				}
+			}
+		}
+	}
+	return names
+}
+
+func classifyRequest(t *testing.T, r *kafkatest.Request) (name string, needsACL bool) {
+	t.Helper()
+	if r.Key != kafkawire.APIKeyMetadata {
+		isOpenToAll := r.Key == kafkawire.APIKeyAPIVersions || r.Key == kafkawire.APIKeyDescribeCluster
+		return r.Key.String(), !isOpenToAll
+	}
+	var req kafkawire.MetadataRequest
+	require.NoError(t, req.Decode(r.Body, r.Version))
+	if len(req.Topics) > 0 { // a request for all topics silently omits the hidden ones
+		return "Metadata for named topics", true
+	}
+	return "Metadata with cluster permissions", req.ClusterOperations
+}
