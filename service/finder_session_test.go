@@ -45,6 +45,7 @@ func TestRefusalNearTheEndOfASession(t *testing.T) {
 				})
 				cfg := pool.DefaultConfig()
 				cfg.Bootstrap, cfg.Dial = kafkatest.Addrs(stub), network.DialContext
+				cfg.MaxConnectionsPerBroker = 1 // otherwise a refresh of Metadata may dial a second connection, with a younger session
 				cfg.SASL = &pool.SASL{Mechanism: pool.MechanismPlain, Username: "alice", Credential: func(context.Context) (string, error) { return "secret", nil }}
 				cluster, err := pool.NewCluster(cfg)
 				require.NoError(t, err)
