@@ -14,6 +14,14 @@ func (c clock) now() int64 { return int64(time.Since(c.start)) + 1 }
 
 func (c clock) at(t time.Time) int64 { return int64(t.Sub(c.start)) + 1 }
 
+// timeOf is the inverse of at. It returns the zero time for 0, which means never.
+func (c clock) timeOf(at int64) time.Time {
+	if at == 0 {
+		return time.Time{}
+	}
+	return c.start.Add(time.Duration(at - 1))
+}
+
 // activity records when a broker last responded, how fast, and whether a response is due. All connections
 // to the broker update it, without a lock.
 type activity struct {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -62,6 +63,7 @@ type broker struct {
 	state            brokerChange // see noteState
 	previous         brokerChange
 	lastError        *BrokerError
+	refusedAt        int64  // when a dial last found nothing listening
 	recovered        bool   // a dial has succeeded since lastError
 	logged           bool   // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string // the error in the last warning
@@ -89,6 +91,9 @@ func (b *broker) dialSucceeded(cn *conn) {
 
 func (b *broker) dialFailed(err error, now int64) {
 	b.note(err)
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		b.refusedAt = now
+	}
 	if b.open() == 0 {
 		b.witness = witness{} // a restarted broker has fresh Metadata, so forget the old evidence
 	}

@@ -25,6 +25,8 @@ type Contact struct {
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
+	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if none ever has.
+	LastRefused time.Time
 	// DialError is nil unless the last dial failed.
 	DialError *BrokerError
 	// Unanswered reports that the dial in DialError failed without any response from the broker.
@@ -51,9 +53,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 	if at := b.activity.connectingAt.Load(); at > b.activity.servedAt.Load() {
 		contact.Connecting = time.Duration(now - at)
 	}
-	if at := b.activity.servedAt.Load(); at != 0 {
-		contact.LastServed = c.clock.start.Add(time.Duration(at - 1)) // the clock starts at 1
-	}
+	contact.LastServed = c.clock.timeOf(b.activity.servedAt.Load())
+	contact.LastRefused = c.clock.timeOf(b.refusedAt)
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
 		dialed := b.activity.unansweredDial()
 		contact.DialError = e

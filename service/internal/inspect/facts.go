@@ -105,6 +105,7 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 	}
 	i.VisitMissing(ctx, f.View)
 	survey.Wait()
+	i.doubtReturned(f.View)
 	for _, r := range f.Resizes {
 		if r.Changed {
 			f.Survey.discount(r.Topic)

@@ -63,6 +63,8 @@ type Observation struct {
 	HasWorked bool
 	// AnswersOthers reports that the broker has answered another request since the call began.
 	AnswersOthers bool
+	// Returned reports that the broker has answered, but refused a connection after the call read Metadata.
+	Returned bool
 }
 
 // A Reply is what became of a request to a broker.
@@ -106,6 +108,9 @@ func (o Observation) Broker() Broker {
 	name := english.Brokers([]int32{o.Node})
 	ifHung := " If that fails too, check whether " + name + " is hung."
 	switch {
+	case o.Returned:
+		cause := name + " came back during the check, so its replicas may no longer be in sync"
+		return Broker{State: BrokerNotChecked, Cause: cause, Advice: "Try again."}
 	case o.Reply == ReplyAnswered && o.Listed && !isBehind:
 		return Broker{State: BrokerUp}
 	case o.Reply == ReplyAnswered:
