@@ -129,7 +129,7 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 		cell(health, brokerHealthText(b.GetNodeId(), resp.GetBrokerHealth()))
 		cell(racks, b.GetRack())
 		printf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
-			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), lastErrorText(b.GetLastError()))
+			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), brokerErrorText(b))
 	}
 	return table.Flush()
 }
@@ -205,9 +205,24 @@ func saslText(b *coordsvcv1.Broker) string {
 	}
 }
 
+// brokerErrorText omits the advice if the broker has come up since the error, because nothing is left to fix.
+func brokerErrorText(b *coordsvcv1.Broker) string {
+	e := b.GetLastError()
+	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
+	hasRecovered := isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
+	if hasRecovered && e.GetCause() != "" { // an older service sends no cause
+		return errorText(e, e.GetCause())
+	}
+	return lastErrorText(e)
+}
+
 func lastErrorText(e *coordsvcv1.BrokerError) string {
 	if e == nil {
 		return none
 	}
-	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), e.GetMessage(), e.GetTime().AsTime().Local().Format(time.DateTime))
+	return errorText(e, e.GetMessage())
+}
+
+func errorText(e *coordsvcv1.BrokerError, text string) string {
+	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), text, e.GetTime().AsTime().Local().Format(time.DateTime))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -101,4 +102,29 @@ func TestBrokers(t *testing.T) {
 		require.Equal(t, exitUnreachable, got.code, "none is up")
 		require.Contains(t, got.out, "refused")
 	})
+}
+
+func TestBrokersOmitsTheAdviceAfterARecovery(t *testing.T) {
+	failedAt := time.Date(2026, time.March, 1, 12, 0, 0, 0, time.Local)
+	const (
+		up         = coordsvcv1.BrokerState_BROKER_STATE_UP
+		down       = coordsvcv1.BrokerState_BROKER_STATE_DOWN
+		withAdvice = "BROKER_UNREACHABLE: k1:9092: refused: start Kafka (2026-03-01 12:00:00)"
+	)
+	for name, c := range map[string]struct {
+		state       coordsvcv1.BrokerState
+		since       time.Time
+		cause, want string
+	}{
+		"up again":           {up, failedAt.Add(time.Minute), "refused", "BROKER_UNREACHABLE: refused (2026-03-01 12:00:00)"},
+		"an error while up":  {up, failedAt.Add(-time.Minute), "refused", withAdvice},
+		"still down":         {down, failedAt.Add(time.Second), "refused", withAdvice},
+		"from an old server": {up, failedAt.Add(time.Minute), "", withAdvice},
+	} {
+		last := &coordsvcv1.BrokerError{Reason: "BROKER_UNREACHABLE", Message: "k1:9092: refused: start Kafka", Cause: c.cause, Time: timestamppb.New(failedAt)}
+		broker := &coordsvcv1.Broker{State: c.state, StateSince: timestamppb.New(c.since), LastError: last}
+		var out strings.Builder
+		require.NoError(t, printBrokers(&out, &coordsvcv1.ListBrokersResponse{Brokers: []*coordsvcv1.Broker{broker}}))
+		require.Contains(t, out.String(), c.want, name)
+	}
 }
