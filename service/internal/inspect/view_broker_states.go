@@ -173,10 +173,18 @@ func askTwice[T any](ctx context.Context, cluster *pool.Cluster, view *View, nod
 		return value, err
 	}
 	value, err := askNode(ctx, cluster, node, timed)
+	firstEnded := time.Now()
 	if late == 1 && ctx.Err() == nil {
 		value, err = askNode(ctx, cluster, node, timed)
 	}
-	if late == 2 && view.Evidence.Broker(node).Responds() && cluster.Contact(node).Silence < 2*enough {
+	if late < 2 {
+		return value, err
+	}
+	// If nothing else gets through either, the link may be at fault. A long silence alone doesn't show that, because the
+	// pool can't ping a broker while all its connections wait for late responses.
+	contact := cluster.Contact(node)
+	linkWorks := contact.Silence < 2*enough || contact.LastServed.After(firstEnded)
+	if linkWorks && view.Evidence.Broker(node).Responds() {
 		err = errUnanswered
 	}
 	return value, err
