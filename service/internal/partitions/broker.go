@@ -124,7 +124,8 @@ func (o Observation) Broker() Broker {
 		return Broker{State: BrokerDown, Cause: "Kafka does not list it", Remedy: o.remedyIfDown()}
 
 	case o.Reply == ReplyOutOfTime && o.Quorum == QuorumHears && !o.AnswersOthers:
-		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice + ifHung, OutOfTime: true}
+		cause := o.Cause + ". Either the call had too little time, or " + name + " is hung"
+		return Broker{State: BrokerNotChecked, Cause: cause, Advice: o.Advice + ifHung, OutOfTime: true}
 	case o.Reply == ReplyOutOfTime, o.Reply == ReplyOwnTrouble:
 		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime}
 	case o.Reply == ReplyProbesLate:
