@@ -157,22 +157,14 @@ func replicationOf(b *kafkatest.Broker) func(route) bool {
 // throttle keeps one replica on the broker out of sync. Kafka throttles only a replica that
 // lags, so the broker misses some writes first.
 func (r *run) throttle(b *kafkatest.Broker) error {
-	p := place{r.topics[0].name, (b.ID + 1) % brokers} // the broker is its second replica
-	leader := r.Broker(replicasOf(p.partition, 1)[0])
-	r.throttled = b
-	err := errors.Join(
-		setThrottle(b, 1),
-		r.set(p.topic, "follower.replication.throttled.replicas", fmt.Sprintf("%d:%d", p.partition, b.ID)),
-	)
-	if err != nil {
+	p, leader := r.followedBy(b)
+	if err := r.slowCatchUp(b, p); err != nil {
 		return err
 	}
 	r.network.block(func(way route) bool { return replicationOf(b)(way) && way.from == b.ID })
 	defer r.network.heal()
-	for range 30 { // the follower gets one record in about 10 seconds
-		if err := produce(leader, p, nil, make([]byte, fillerBytes), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()); err != nil {
-			return err
-		}
+	if err := writeBacklog(leader, p, 30); err != nil {
+		return err
 	}
 	return r.await(func(l layout) error {
 		if slices.Contains(l.partitions[p].ISR, b.ID) {
@@ -180,6 +172,31 @@ func (r *run) throttle(b *kafkatest.Broker) error {
 		}
 		return nil
 	})
+}
+
+// followedBy returns a partition whose second replica is on the broker, and its preferred leader.
+func (r *run) followedBy(b *kafkatest.Broker) (p place, leader *kafkatest.Broker) {
+	p = place{r.topics[0].name, (b.ID + 1) % brokers}
+	return p, r.Broker(replicasOf(p.partition, 1)[0])
+}
+
+// slowCatchUp throttles a follower whenever it lags, until the repair.
+func (r *run) slowCatchUp(b *kafkatest.Broker, p place) error {
+	r.throttled = b
+	return errors.Join(
+		setThrottle(b, 1),
+		r.set(p.topic, "follower.replication.throttled.replicas", fmt.Sprintf("%d:%d", p.partition, b.ID)),
+	)
+}
+
+// writeBacklog writes large records. A throttled follower copies one in about 10 seconds.
+func writeBacklog(leader *kafkatest.Broker, p place, records int) error {
+	for range records {
+		if err := produce(leader, p, nil, make([]byte, fillerBytes), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // cutReplication cuts the fetches from and to a broker. The controller still reaches it.
