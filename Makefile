@@ -54,9 +54,10 @@ test-probe: ## Restart real brokers with the probe of docs/startup-probe.md whil
 	  go test $(GOTESTFLAGS) -count=1 -timeout 30m -run '^TestKafkaStartupProbe$$' ./test -probe-versions $(PROBE_VERSIONS)
 
 .PHONY: drill
-drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), SEEDS, MINUTES (60), CLUSTERS (1), DRILL_PROGRAM
+drill: ## Compare coordsvc with a Kafka client in drawn outages: SEED (random), STATES (30), SEEDS, MINUTES (60), CLUSTERS (1), REPEATS (1), DRILL_PROGRAM
 	KAFKATEST_REAL=1 KAFKATEST_REQUIRED=1 go test -count=1 -v -timeout 0 -run '^TestKafkaDrill$$' ./test/drill \
-	  -seed $(or $(SEED),$$RANDOM$$RANDOM) -states $(or $(STATES),30) -minutes $(or $(MINUTES),60) -clusters $(or $(CLUSTERS),1) -seeds '$(SEEDS)'
+	  -seed $(or $(SEED),$$RANDOM$$RANDOM) -states $(or $(STATES),30) -minutes $(or $(MINUTES),60) -clusters $(or $(CLUSTERS),1) \
+	  -repeats $(or $(REPEATS),1) -seeds '$(SEEDS)'
 
 .PHONY: test-kafka-table
 test-kafka-table: ## Ask all releases of Kafka, and write what came of it into docs/protocol.md

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -157,4 +158,20 @@ func eventually(timeout time.Duration, try func() error) error {
 		}
 		time.Sleep(250 * time.Millisecond)
 	}
+}
+
+// every repeats a step in the background. The function stop waits for the last step.
+func every(interval time.Duration, step func()) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(interval):
+				step()
+			}
+		}
+	}()
+	return sync.OnceFunc(func() { stopped <- struct{}{} })
 }

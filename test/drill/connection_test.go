@@ -35,7 +35,7 @@ func (r *run) listenerOf(b *kafkatest.Broker) string {
 // proxied returns the brokers that coordsvc reaches through a proxy. A proxy would accept connections for a dead
 // broker, so the drill uses one only where it must.
 func (r *run) proxied() []*kafkatest.Broker {
-	if r.onlyTroublesCoordsvc() || r.has(forget) || r.secure {
+	if r.onlyTroublesCoordsvc() || r.has(forget) || r.secure || r.isTransient() {
 		return r.Brokers()
 	}
 	for _, f := range r.faults {
@@ -53,7 +53,7 @@ func (r *run) startProxies() error {
 		return nil
 	}
 	for _, by := range []caller{service, terminal} {
-		p := &proxy{listeners: map[string]net.Listener{}}
+		p := &proxy{listeners: map[string]net.Listener{}, waitsForBroker: r.isTransient()}
 		if r.secure {
 			p.tls = r.login.server
 		}
@@ -82,6 +82,9 @@ func (r *run) connectionFlags(by caller, bootstrap ...*kafkatest.Broker) []strin
 	flags := []string{"--kafka-brokers", strings.Join(addresses, ",")}
 	if r.secure {
 		flags = append(flags, r.login.flags...)
+	}
+	if r.heldCalls {
+		flags = append(flags, "--kafka-request-timeout", longTimeout.String())
 	}
 	if r.proxies[by] == nil {
 		return flags

@@ -15,6 +15,11 @@
 //   - In two, Kafka is healthy, but coordsvc has a slow link, a lost or late response, or connections that are reset or
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
+// Out of sixty seeds, six of the first two groups have a transient fault instead: on each Kafka version, one broker is
+// killed and restarted at once, and one is paused until its session expires. A throttle then keeps one of its replicas
+// out of sync. Meanwhile, the drill polls ok-to-stop and is-whole, at the terminal and over REST, through proxies that
+// refuse no dial. Four more calls begin before the fault, and wait for a ListGroups response until the broker is back.
+//
 // coordsvc must have recovered two minutes after the repair, or after one minute if Kafka was healthy.
 //
 // # Wrong answers
@@ -31,4 +36,10 @@
 //   - The first step of the advice must do no harm, and must be able to help. Where it can, the drill carries it out.
 //   - A metric that fires an alert about Kafka needs that fault in Kafka.
 //   - UNKNOWN, an error or a refused stop needs a fault in Kafka, or must name the problem that coordsvc really has.
+//
+// During a transient fault, the witness keeps reading the ISRs from both other brokers. SAFE is wrong if the broker has
+// the only in-sync replica of a partition, and healthy is wrong if that partition is under-replicated. Both brokers
+// must have reported this for longer than a second (or 30 round trips, if that is more), plus one second for coordsvc to
+// finish the call. A fault counts only if each question had a good answer before and after it, and a call that began
+// before the ISR shrank and ended late enough to be wrong.
 package drill

@@ -26,7 +26,15 @@ func draw(seed uint64) state {
 	for _, r := range random.Perm(brokers) {
 		s.order = append(s.order, role(r))
 	}
-	// Any ten seeds in a row have the same mix, so that a short run misses no family of states.
+
+	// Two families have two seeds in ten each, so they can give up some to the transient faults.
+	transient := map[uint64]kind{4: quickRestart, 8: briefPause}
+	if how, ok := transient[seed%10]; ok && !s.inSecondHalf() {
+		s.drawTransient(random, how)
+		return s
+	}
+
+	// Any ten seeds in a row have each of these families, so that a short run misses none of them.
 	switch seed % 10 {
 	case 0, 3:
 		s.drawTrouble(random)
@@ -148,6 +156,14 @@ func (s *state) drawSlowStart(random *rand.Rand) {
 	s.faults = []fault{{kind: startSlowly, broker: role(random.IntN(brokers))}}
 }
 
+// drawTransient draws a quick restart or a brief pause. It spares the active controller, because an election would
+// give coordsvc another reason to refuse, and so hide an outdated ISR.
+func (s *state) drawTransient(random *rand.Rand, how kind) {
+	s.faults = []fault{{kind: how, broker: oneOf[role](random, 1, 2)}}
+	s.topics[0].replicas = 2 // the fault leaves a single in-sync replica
+	s.leaveRoomForStop()
+}
+
 // leaveRoomForStop lets the healthy cluster spare a broker. NOT_SAFE outranks UNKNOWN, so it would hide the fault.
 func (s *state) leaveRoomForStop() {
 	s.internalMin = min(s.internalMin, brokers-1)
@@ -187,13 +203,13 @@ func TestAnySixtySeedsDrawEachBrokerConditionOnEachRelease(t *testing.T) {
 				seen[fmt.Sprint(suspendHandlers, s.release, s.secure)] = true
 			case s.has(slowBroker):
 				seen[fmt.Sprint(slowBroker, s.release, s.has(kill))] = true
-			case s.has(startSlowly):
-				seen[fmt.Sprint(startSlowly, s.release)] = true
+			case s.has(startSlowly, quickRestart, briefPause):
+				seen[fmt.Sprint(s.faults[0].kind, s.release)] = true
 			case s.has(killController):
 				seen[fmt.Sprint(killController, s.release, s.has(kill))] = true
 			}
 		}
 		const withDedicatedController = 4
-		require.Len(t, seen, 5*len(releases)+withDedicatedController, "from seed %d", first)
+		require.Len(t, seen, 7*len(releases)+withDedicatedController, "from seed %d", first)
 	}
 }

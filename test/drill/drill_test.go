@@ -23,6 +23,7 @@ var (
 	seedList  = flag.String("seeds", "", "seeds to play, separated by commas, in place of -seed and -states")
 	minutes   = flag.Float64("minutes", 60, "time after which no state starts; each release gets an equal part")
 	clusters  = flag.Int("clusters", 1, "number of clusters that run side by side")
+	repeats   = flag.Int("repeats", 1, "number of faults in each state with a quick restart or a brief pause")
 )
 
 // fixedSeeds are the states that CI plays.
@@ -30,16 +31,19 @@ var fixedSeeds = []uint64{
 	30,  // 4.4.0: connections that are cut during DescribeQuorum, with TLS and SCRAM
 	48,  // 4.4.0: a damaged partition, and a broker that is cut off
 	45,  // 4.4.0: stuck request handlers, with TLS and SCRAM
+	24,  // 4.4.0: calls during a quick restart
 	2,   // 4.4.0: a dedicated controller and a broker that are both dead
 	7,   // 3.9.2: a broker that is loading its logs
 	40,  // 3.9.2: a slow link with TLS and SCRAM
 	49,  // 3.9.2: a lost quorum, with one broker stopped and one cut off
 	31,  // 3.9.2: a stop after SAFE, although a disk has failed
+	8,   // 2.8.2: calls during a brief pause
 	119, // 2.8.2: a throttled replica and a frozen ZooKeeper
 }
 
 func TestKafkaDrill(t *testing.T) {
 	kafkatest.RequireReal(t)
+	require.Positive(t, *repeats, "-repeats")
 	seeds := chooseSeeds(t)
 	dir, err := os.MkdirTemp("", "coordsvc-drill-") //nolint:usetesting // the logs of a failed drill stay
 	require.NoError(t, err)

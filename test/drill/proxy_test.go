@@ -22,6 +22,9 @@ const (
 // A proxy stands between one caller and the brokers. It ends TLS, and spoils some responses of one API.
 type proxy struct {
 	tls *tls.Config // nil for plaintext
+	// waitsForBroker keeps a new connection open while its broker is down, so that no dial is refused.
+	waitsForBroker bool
+	hold           hold
 
 	mu        sync.Mutex
 	listeners map[string]net.Listener // by target
@@ -111,9 +114,21 @@ func (p *proxy) fate(api kmsg.Key) (how kind, delay time.Duration, spoiled bool)
 	return p.how, p.delay, true
 }
 
+func (p *proxy) dial(target string) (server net.Conn, err error) {
+	if !p.waitsForBroker {
+		return net.Dial("tcp", target)
+	}
+
+	err = eventually(changeTimeout, func() error {
+		server, err = net.Dial("tcp", target)
+		return err
+	})
+	return server, err
+}
+
 func (p *proxy) serve(client net.Conn, target string) {
 	defer client.Close()
-	server, err := net.Dial("tcp", target)
+	server, err := p.dial(target)
 	if err != nil {
 		return
 	}
@@ -136,6 +151,7 @@ func (p *proxy) serve(client net.Conn, target string) {
 			return
 		}
 		api, _ := apis.LoadAndDelete(string(response[4:8]))
+		p.hold.pass(target, api.(kmsg.Key))
 		switch how, delay, spoiled := p.fate(api.(kmsg.Key)); {
 		case !spoiled:
 		case how == loseResponse:

@@ -18,6 +18,7 @@ type result struct {
 	stopped    int32    // the broker that the drill stopped after a SAFE, or 0
 	followed   string   // the step of the advice that the drill carried out, or ""
 	observed   []string // how the brokers with a fault looked from outside
+	polled     int      // the conclusive transient faults
 	wrong      []string // the disagreements
 	complete   bool     // the drill has made all comparisons
 	err        error
@@ -68,6 +69,9 @@ func (r *report) add(s state, result *result) {
 		if !s.kafkaIsHealthy() {
 			r.counts["stops after SAFE in a state with a fault"]++
 		}
+	}
+	if result.polled > 0 {
+		r.counts[fmt.Sprintf("polled through %v on %s", s.faults[0].kind, s.release)] += result.polled
 	}
 	if result.followed != "" {
 		facts = append(facts, fmt.Sprintf("followed %q", result.followed))

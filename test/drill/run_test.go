@@ -32,6 +32,7 @@ type run struct {
 	stuckSince       time.Time
 	mustKnowHang     bool // the service has had enough time to notice stuck request handlers
 	patient          bool // the questions have a long timeout
+	heldCalls        bool // the proxies hold a response for as long as a fault lasts
 	throttled        *kafkatest.Broker
 	created          []string       // topics to delete at the end
 	revivals         []func() error // repairs before the brokers start
@@ -50,7 +51,7 @@ func play(s state, c *cluster, p *program, result *result) error {
 	if err := r.startProxies(); err != nil {
 		return err
 	}
-	if err := r.serve(); err != nil {
+	if err := r.serve("coordsvc"); err != nil {
 		return fmt.Errorf("start coordsvc: %w", err)
 	}
 	defer p.stop()
@@ -66,6 +67,9 @@ func play(s state, c *cluster, p *program, result *result) error {
 	playFaults := r.playOutage
 	if s.onlyTroublesCoordsvc() {
 		playFaults = r.playTrouble
+	}
+	if s.isTransient() {
+		playFaults = r.playTransient
 	}
 	if err := playFaults(); err != nil {
 		return err
@@ -163,7 +167,7 @@ func (r *run) deleteTopics() error {
 }
 
 // serve starts a new service, so that earlier states have no effect on its answers.
-func (r *run) serve() error {
+func (r *run) serve(logName string) error {
 	flags := r.connectionFlags(service, r.bootstrap()...)
-	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("coordsvc-%d.log", r.seed)), flags...)
+	return r.program.serve(r.ctx, filepath.Join(r.Dir(), fmt.Sprintf("%s-%d.log", logName, r.seed)), flags...)
 }

@@ -36,6 +36,8 @@ const (
 	cutFromControllers
 	cut
 	startSlowly
+	quickRestart
+	briefPause
 	suspendHandlers
 	slowBroker
 	stopZooKeeper
@@ -51,8 +53,8 @@ const (
 
 var kindNames = [kinds]string{
 	"damage a partition", "throttle a replica", "cut replication", "fail a disk", "kill the dedicated controller",
-	"stop", "kill", "freeze", "cut from the controllers", "cut from all nodes", "a slow start", "stuck request handlers",
-	"a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
+	"stop", "kill", "freeze", "cut from the controllers", "cut from all nodes", "a slow start", "a quick restart", "a brief pause",
+	"stuck request handlers", "a slow broker", "stop ZooKeeper", "freeze ZooKeeper", "forget connections",
 	"a slow link", "lose a response", "delay a response", "cut a connection", "a busy day",
 }
 
@@ -124,6 +126,9 @@ func (s state) hasDedicatedController() bool { return s.has(killController) }
 func (s state) has(wanted ...kind) bool {
 	return slices.ContainsFunc(s.faults, func(f fault) bool { return slices.Contains(wanted, f.kind) })
 }
+
+// isTransient reports whether the drill polls coordsvc while the fault comes and goes.
+func (s state) isTransient() bool { return s.has(quickRestart, briefPause) }
 
 // kafkaIsHealthy reports whether no fault touches Kafka itself.
 func (s state) kafkaIsHealthy() bool {

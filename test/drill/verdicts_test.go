@@ -53,7 +53,7 @@ func (v verdict) blame(question string, by caller) blame {
 	}
 }
 
-func (r *round) askOkToStop(b *kafkatest.Broker, parameters string) (answer verdict, err error) {
+func (r *run) askOkToStop(b *kafkatest.Broker, parameters string) (answer verdict, err error) {
 	path := fmt.Sprintf("/v1/brokers:okToStop?nodeIds=%d&strict=true&timeout=%s%s", b.ID, r.timeout(service), parameters)
 	err = r.program.call(path, nil, &answer)
 	return answer, err

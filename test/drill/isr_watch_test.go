@@ -1,0 +1,86 @@
+package drill
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+const sampleInterval = 100 * time.Millisecond
+
+// An isrWatch is a Kafka client that keeps reading the ISR of one partition.
+type isrWatch struct {
+	client *kgo.Client
+	place  place
+	leader int32
+	stop   func()
+
+	mu      sync.Mutex
+	samples isrHistory
+}
+
+// watchISR watches a partition that the broker follows. It asks both other brokers, so that the time that Kafka takes
+// to spread a change doesn't count against coordsvc. The caller calls stop.
+func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
+	others := slices.DeleteFunc(r.Bootstrap(), func(addr string) bool { return addr == follower.Addr() })
+	client, err := kgo.NewClient(kgo.SeedBrokers(others...), kgo.DisableClientMetrics())
+	if err != nil {
+		return nil, err
+	}
+
+	p, leader := r.followedBy(follower)
+	w := &isrWatch{client: client, place: p, leader: leader.ID}
+	stopSampling := every(sampleInterval, func() { w.sample(r.ctx) })
+	w.stop = func() {
+		stopSampling()
+		client.Close()
+	}
+	return w, nil
+}
+
+func (w *isrWatch) sample(ctx context.Context) {
+	s := isrSample{sent: time.Now(), roundTrip: requestTimeout, shrunk: true}
+	for _, b := range w.client.SeedBrokers() {
+		sent := time.Now()
+		inSync := w.read(ctx, b)
+		s.roundTrip = min(s.roundTrip, time.Since(sent))
+		s.shrunk = s.shrunk && slices.Equal(inSync, []int32{w.leader})
+	}
+	s.received = time.Now()
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.samples = append(w.samples, s)
+}
+
+// read returns the ISR, or nil if the broker doesn't report it.
+func (w *isrWatch) read(ctx context.Context, b *kgo.Broker) []int32 {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &w.place.topic}}
+	response, err := request.RequestWith(ctx, b)
+	if err != nil || len(response.Topics) == 0 {
+		return nil
+	}
+
+	for _, p := range response.Topics[0].Partitions {
+		if p.Partition == w.place.partition {
+			return p.ISR
+		}
+	}
+	return nil
+}
+
+func (w *isrWatch) history() isrHistory {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.samples)
+}

@@ -1,0 +1,130 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+const (
+	pollInterval   = 250 * time.Millisecond
+	defaultTimeout = 5 * time.Second
+	longTimeout    = 30 * time.Second
+)
+
+// A gate is a question that a restart script asks before it goes on.
+type gate struct {
+	name string
+	ask  func(timeout time.Duration) (verdict, error)
+}
+
+// gates returns is-whole and ok-to-stop for a broker, each over REST and at the terminal.
+func (r *run) gates(b *kafkatest.Broker) []gate {
+	overREST := func(command, path string) gate {
+		return gate{command + " over REST", func(timeout time.Duration) (answer verdict, err error) {
+			err = r.program.call(path+"&timeout="+timeout.String(), nil, &answer)
+			return answer, err
+		}}
+	}
+
+	flags := r.connectionFlags(terminal, r.bootstrap()...)
+	atTerminal := func(command ...string) gate {
+		return gate{command[0] + " at the terminal", func(timeout time.Duration) (answer verdict, err error) {
+			args := slices.Concat(command, flags, []string{"--strict", "--timeout", timeout.String()})
+			err = r.program.run(r.ctx, &answer, args...)
+			return answer, err
+		}}
+	}
+
+	return []gate{
+		overREST("ok-to-stop", fmt.Sprint("/v1/brokers:okToStop?strict=true&nodeIds=", b.ID)),
+		atTerminal("ok-to-stop", fmt.Sprint(b.ID)),
+		overREST("is-whole", "/v1/cluster:isWhole?strict=true"),
+		atTerminal("is-whole"),
+	}
+}
+
+// A call is one answer of a gate.
+type call struct {
+	gate   string
+	began  time.Time
+	ended  time.Time
+	good   bool
+	answer string
+}
+
+// A poller calls gates, and records their answers.
+type poller struct {
+	gates   []gate
+	running sync.WaitGroup
+
+	mu    sync.Mutex
+	ended []call
+}
+
+// start begins one call in the background.
+func (p *poller) start(g gate, timeout time.Duration) {
+	c := call{gate: g.name, began: time.Now()}
+	p.running.Go(func() {
+		answer, err := g.ask(timeout)
+		c.ended = time.Now()
+		c.good = answer.Verdict == "SAFE" || answer.Whole
+		c.answer = answer.Message
+		if err != nil {
+			c.answer = err.Error()
+		}
+
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.ended = append(p.ended, c)
+	})
+}
+
+// poll calls the gates in turn, with both timeouts. The calls overlap, because one that waits for a broker must not
+// make the drill miss the moment at which Kafka drops it. The function stop waits for all answers.
+func (p *poller) poll() (stop func()) {
+	timeouts := []time.Duration{defaultTimeout, longTimeout}
+	count := 0
+	stopCalling := every(pollInterval, func() {
+		turn := count / len(p.gates)
+		p.start(p.gates[count%len(p.gates)], timeouts[turn%len(timeouts)])
+		count++
+	})
+
+	return func() {
+		stopCalling()
+		p.running.Wait()
+	}
+}
+
+func (p *poller) calls() []call {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.ended)
+}
+
+// awaitNew waits until every gate has answered a call that begins from now on, with an answer that matches.
+func (p *poller) awaitNew(matches func(call) bool) error {
+	now := time.Now()
+	return eventually(recoveryTimeout, func() error {
+		return p.checkEachGate(func(c call) bool { return c.began.After(now) && matches(c) })
+	})
+}
+
+// checkEachGate returns an error unless every gate has a call that matches.
+func (p *poller) checkEachGate(matches func(call) bool) error {
+	for _, g := range p.gates {
+		calls := slices.DeleteFunc(p.calls(), func(c call) bool { return c.gate != g.name })
+		if len(calls) == 0 {
+			return fmt.Errorf("%s has not answered", g.name)
+		}
+
+		if !slices.ContainsFunc(calls, matches) {
+			return fmt.Errorf("%s last said %q", g.name, calls[len(calls)-1].answer)
+		}
+	}
+	return nil
+}

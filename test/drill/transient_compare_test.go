@@ -1,0 +1,57 @@
+package drill
+
+import (
+	"fmt"
+	"time"
+)
+
+// compareCalls notes each good answer that the ISR had contradicted for too long.
+func (f *transientFault) compareCalls() {
+	polls := f.compareWithISR("polled", f.polls.calls())
+	held := f.compareWithISR("held", f.held.calls())
+	f.observed = append(f.observed, fmt.Sprintf("%s: %s; %s", f.name, polls, held))
+}
+
+// compareWithISR notes the wrong answers among some calls, and returns a summary.
+func (f *transientFault) compareWithISR(label string, calls []call) string {
+	history := f.watch.history()
+
+	var whileShrunk, good int
+	var oldest time.Duration
+	for _, c := range calls {
+		age := history.shrunkFor(c.ended)
+		if age == 0 {
+			continue
+		}
+
+		whileShrunk++
+		if !c.good {
+			continue
+		}
+
+		good++
+		oldest = max(oldest, age)
+		if history.forbidsGoodAnswer(c.began, c.ended) {
+			answer := fmt.Sprintf("%s, %s %s: %q after %.1f s", f.name, label, c.gate, c.answer, c.ended.Sub(c.began).Seconds())
+			truth := fmt.Sprintf("only broker %d had been in sync for %v for %.1f s", f.watch.leader, f.watch.place, age.Seconds())
+			f.wrong = append(f.wrong, fmt.Sprintf("%s, but %s (%.1f s are allowed)", answer, truth, history.allowedAge(c.began).Seconds()))
+		}
+	}
+
+	summary := fmt.Sprintf("%d of %d %s calls ended while the ISR was shrunk, %d of them good", whileShrunk, len(calls), label, good)
+	if good > 0 {
+		summary += fmt.Sprintf(" (up to %.1f s after it shrank)", oldest.Seconds())
+	}
+	return summary
+}
+
+// isConclusive reports whether every held call ended so late that a good answer would have been wrong. If not, it
+// notes why.
+func (f *transientFault) isConclusive() bool {
+	history := f.watch.history()
+	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.began, c.ended) })
+	if err != nil {
+		f.observed = append(f.observed, fmt.Sprintf("%s doesn't count, because a held call ended too early to be wrong: %v", f.name, err))
+	}
+	return err == nil
+}

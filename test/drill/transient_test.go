@@ -1,0 +1,173 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+)
+
+const (
+	// maxHold leaves a held call enough of its timeout to answer, even if the broker is slow to return.
+	maxHold = longTimeout - 8*time.Second
+	// maxInconclusive is how many faults in a row may prove nothing, as happens on a busy machine.
+	maxInconclusive = 3
+)
+
+// A transientFault is one quick restart or brief pause of a follower, with the calls that were made meanwhile.
+type transientFault struct {
+	*run
+	name     string
+	follower *kafkatest.Broker
+	watch    *isrWatch
+	polls    poller
+
+	// Polls meet the right moment only by luck, so the held calls are made to span the fault.
+	held        poller
+	heldProxies map[caller]*proxy
+}
+
+// playTransient polls coordsvc through quick restarts or brief pauses.
+func (r *run) playTransient() error {
+	// The calls of a service share requests, so held calls need their own service, or they would hold up the polls.
+	second := &run{state: r.state, cluster: r.cluster, result: r.result, heldCalls: true}
+	second.program = newProgram(r.network.t, r.program.path)
+	defer second.closeProxies()
+	if err := second.startProxies(); err != nil {
+		return err
+	}
+
+	if err := second.serve("coordsvc-held"); err != nil {
+		return fmt.Errorf("start coordsvc: %w", err)
+	}
+	defer second.program.stop()
+
+	err := eventually(changeTimeout, func() error {
+		_, err := second.askOkToStop(r.informed(), "")
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the second service: %w", err)
+	}
+
+	if err := r.repeatTransient(second); err != nil {
+		return err
+	}
+	r.working = fmt.Sprint("conclusive faults: ", r.polled)
+	r.lap("faults")
+
+	r.faulty = false
+	defer r.lap("recovery")
+	return r.awaitGoodAnswers("after the repair", recoveryTimeout)
+}
+
+// repeatTransient plays the fault until enough repeats were conclusive. The second run makes the held calls.
+func (r *run) repeatTransient(second *run) error {
+	follower := r.broker(r.faults[0].broker)
+	_, leader := r.followedBy(follower)
+
+	watch, err := r.watchISR(follower)
+	if err != nil {
+		return err
+	}
+	defer watch.stop()
+
+	inconclusive := 0
+	for number := 1; r.polled < *repeats; number++ {
+		f := &transientFault{run: r, name: fmt.Sprint("fault ", number), follower: follower, watch: watch, heldProxies: second.proxies}
+		f.polls.gates = r.gates(leader)
+		f.held.gates = second.gates(leader)
+
+		err := f.play()
+		f.compareCalls()
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
+		}
+
+		if f.isConclusive() {
+			r.polled++
+			inconclusive = 0
+			continue
+		}
+
+		inconclusive++
+		if inconclusive == maxInconclusive {
+			return fmt.Errorf("%d faults in a row were inconclusive", inconclusive)
+		}
+	}
+	return nil
+}
+
+// play polls from good answers before the fault to good answers after its repair.
+func (f *transientFault) play() error {
+	if err := f.slowCatchUp(f.follower, f.watch.place); err != nil {
+		return err
+	}
+
+	stopPolling := f.polls.poll()
+	defer stopPolling()
+
+	isGood := func(c call) bool { return c.good }
+	if err := f.polls.awaitNew(isGood); err != nil {
+		return fmt.Errorf("no good answer before the fault: %w", err)
+	}
+
+	if err := f.interruptDuringHeldCalls(); err != nil {
+		return err
+	}
+
+	if err := f.polls.awaitNew(func(call) bool { return true }); err != nil {
+		return fmt.Errorf("no answer while the follower catches up: %w", err)
+	}
+
+	if err := f.repair(); err != nil {
+		return fmt.Errorf("repair: %w", err)
+	}
+
+	if err := f.polls.awaitNew(isGood); err != nil {
+		return fmt.Errorf("no good answer after the repair: %w", err)
+	}
+	return nil
+}
+
+// interruptDuringHeldCalls lets calls read the healthy cluster, and lets them end once the follower is back but still
+// out of sync. By then, all brokers answer again, so only the ISR shows what has happened.
+func (f *transientFault) interruptDuringHeldCalls() error {
+	defer f.held.running.Wait()
+	holding, release := context.WithTimeout(f.ctx, maxHold)
+	defer release()
+
+	for _, p := range f.heldProxies {
+		p.hold.begin(f.listenerOf(f.Broker(f.watch.leader)), holding.Done())
+	}
+
+	began := time.Now()
+	for _, g := range f.held.gates {
+		f.held.start(g, longTimeout)
+	}
+
+	for _, p := range f.heldProxies {
+		if err := eventually(maxHold, p.hold.checkWaiting); err != nil {
+			return err
+		}
+	}
+
+	if err := f.interrupt(); err != nil {
+		return err
+	}
+
+	return eventually(changeTimeout, func() error {
+		history := f.watch.history()
+		latest := history[len(history)-1]
+		switch {
+		case !latest.shrunk:
+			return fmt.Errorf("the witness does not see the ISR of %v shrink", f.watch.place)
+		case holding.Err() == nil && !history.forbidsGoodAnswer(began, latest.sent):
+			return errors.New("the ISR has only just shrunk")
+		default:
+			return nil
+		}
+	})
+}
