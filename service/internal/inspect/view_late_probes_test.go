@@ -1,0 +1,61 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// The pool can't ping while the probes hold its only connection, so the broker has been silent for seconds at the end.
+func TestLateProbesCountIfTheLinkWorkedBetweenThem(t *testing.T) {
+	for name, linkWorks := range map[string]bool{"a response between the probes": true, "no response": false} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := newScript(t)
+				cluster, err := pool.NewCluster(pool.Config{
+					Bootstrap: kafkatest.Addrs(s.stubs...), DiscoverBrokers: true, Dial: s.network.DialContext, MaxConnectionsPerBroker: 1,
+				})
+				require.NoError(t, err)
+				cluster.Start()
+				defer cluster.Close(t.Context())
+
+				view := factsOf(t, New(cluster), 2).View
+				broker := s.stubs[1]
+				probes := 0
+				probe := func(ctx context.Context, lease *pool.Lease) (any, error) {
+					probes++
+					if probes == 1 { // it sends nothing, or the pool would get responses while it replaces the connection
+						<-ctx.Done()
+						return nil, &pool.Error{Kind: pool.Timeout, Err: ctx.Err()}
+					}
+
+					if linkWorks {
+						broker.On(kafkawire.APIKeyMetadata, kafkatest.After(time.Millisecond, s.describe))
+						require.NoError(t, lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse)))
+					}
+
+					ignore := func(*kafkatest.Request) {}
+					broker.On(kafkawire.APIKeyMetadata, ignore)
+					broker.On(kafkawire.APIKeyAPIVersions, ignore)
+					return nil, lease.Do(ctx, new(kafkawire.MetadataRequest), new(kafkawire.MetadataResponse))
+				}
+
+				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+				defer cancel()
+				_, err = askTwice(ctx, cluster, view, 2, probe)
+
+				require.Error(t, err)
+				require.Equal(t, 2, probes)
+				require.GreaterOrEqual(t, cluster.Contact(2).Silence, 2*view.pace().enoughForRequest())
+				require.Equal(t, linkWorks, errors.Is(err, errUnanswered), err)
+			})
+		})
+	}
+}
