@@ -126,6 +126,10 @@ func (o Observation) Broker() Broker {
 	case o.Reply == ReplyOutOfTime && o.Quorum == QuorumHears && !o.AnswersOthers:
 		cause := o.Cause + ". Either the call had too little time, or " + name + " is hung"
 		return Broker{State: BrokerNotChecked, Cause: cause, Advice: o.Advice + ifHung, OutOfTime: true}
+	case o.Reply == ReplyOutOfTime && o.Quorum == QuorumHears:
+		// The response may have left just before a hang. The cause names no broker, because on a slow link many share it.
+		cause := o.Cause + ". The timeout is probably too short, unless a broker that answered earlier is hung now"
+		return Broker{State: BrokerNotChecked, Cause: cause, Advice: o.Advice, OutOfTime: true}
 	case o.Reply == ReplyOutOfTime, o.Reply == ReplyOwnTrouble:
 		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime}
 	case o.Reply == ReplyProbesLate:
