@@ -25,6 +25,7 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	if nodes := s.down.Without(s.facts.Brokers).Where(s.facts.Hosts.Working.Has); nodes != nil && s.facts.Quorum.ZooKeeper {
 		list = append(list, "If "+english.Brokers(nodes)+english.Form(len(nodes), " is running, it doesn't advertise", " are running, they don't advertise")+" the listener that coordsvc uses, and waiting will not help.")
 	}
+	list = append(list, s.assumedControllers(verdict)...)
 	if disks := filter(s.facts.Hosts.FailedDisks, s.stops); disks != nil {
 		list = append(list, english.Capitalized(partitions.DiskProblem(disks))+". "+partitions.DiskAdvice(disks))
 	}
@@ -35,6 +36,23 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 	}
 	if s.readsTopics() && s.facts.TopicsNotSeen == (inspect.Cause{}) && !s.facts.Redpanda {
 		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
+	}
+	return list
+}
+
+// assumedControllers warns about the named nodes that count as controllers only because they follow the quorum. A new
+// broker does the same until it has registered, and no response of a broker tells the two apart.
+func (s *Stop) assumedControllers(verdict Verdict) (list []string) {
+	named := partitions.NodesOf(s.expected).Without(s.IgnoreBrokers)
+	if verdict == Safe { // a refused stop doesn't rest on the assumption
+		named = partitions.NodesOf(named, s.Controllers)
+	}
+
+	for _, node := range named.Where(s.facts.OnlyObserves) {
+		if slices.Contains(s.facts.Controllers(), node) {
+			list = append(list, fmt.Sprintf("coordsvc took node %d for a controller without a vote, because it follows the controller quorum and Kafka doesn't list it as a broker. "+
+				"If it is a new broker, it isn't serving yet, so wait until coordsvc brokers lists it.", node))
+		}
 	}
 	return list
 }

@@ -1,0 +1,78 @@
+package service
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+const assumedController = "for a controller without a vote"
+
+// serviceWithObservers has the brokers 1 to 3 and the voters 7 to 9. Nodes 4 and 5 also follow the quorum, but only
+// node 5 has registered as a broker, and it is still fenced.
+func serviceWithObservers(t *testing.T) *CoordinatorService {
+	layout := democluster.Layout{Brokers: 3, Voters: []int32{7, 8, 9}}
+	layout.Alter = func(_ int32, resp kafkawire.Response) {
+		switch resp := resp.(type) {
+		case *kafkawire.DescribeQuorumResponse:
+			for node := range int32(5) {
+				observer := resp.Partition.Voters[0]
+				observer.NodeID = node + 1
+				resp.Partition.Observers = append(resp.Partition.Observers, observer)
+			}
+		case *kafkawire.DescribeClusterResponse:
+			fenced := resp.Brokers[0]
+			fenced.MetadataBroker = kafkawire.MetadataBroker{NodeID: 5, Host: "broker-5", Port: 9092}
+			fenced.Fenced = true
+			resp.Brokers = append(resp.Brokers, fenced)
+		}
+	}
+	return newLink(t, layout, time.Millisecond).service(t)
+}
+
+func TestIsWholeSaysWhenItAssumesAController(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes, ignored []int32
+		whole, warns   bool
+	}{
+		"an observer":                  {nodes: []int32{1, 4}, whole: true, warns: true},
+		"an observer and a dead node":  {nodes: []int32{4, 6}, warns: true},
+		"an ignored observer":          {nodes: []int32{4}, ignored: []int32{4}, whole: true},
+		"no node":                      {whole: true},
+		"brokers and voters":           {nodes: []int32{1, 2, 3, 7, 8, 9}, whole: true},
+		"a broker that has registered": {nodes: []int32{5}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				req := &coordsvcv1.IsWholeRequest{NodeIds: c.nodes, IgnoreBrokers: c.ignored, Strict: true}
+				resp, err := Call(t.Context(), serviceWithObservers(t), req, (*CoordinatorService).IsWhole)
+				require.NoError(t, err)
+
+				warnings := strings.Join(resp.GetWarnings(), "\n")
+				require.Equal(t, c.whole, resp.GetWhole(), resp.GetMessage())
+				require.Equal(t, c.warns, strings.Contains(warnings, assumedController), warnings)
+			})
+		})
+	}
+}
+
+func TestOkToStopSaysWhenItAssumesAController(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := serviceWithObservers(t)
+		for node, warns := range map[int32]bool{1: false, 4: true, 8: false} {
+			resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{node}}, (*CoordinatorService).OkToStop)
+			require.NoError(t, err)
+
+			warnings := strings.Join(resp.GetWarnings(), "\n")
+			require.Equal(t, coordsvcv1.OkToStopResponse_SAFE, resp.GetVerdict(), resp.GetMessage())
+			require.Equal(t, warns, strings.Contains(warnings, assumedController), "node %d: %s", node, warnings)
+		}
+	})
+}
