@@ -3981,7 +3981,9 @@ type IsWholeResponse struct {
 	// A human-readable summary of the result: the cause, the effects, and what to do next.
 	Summary *Summary `protobuf:"bytes,11,opt,name=summary,proto3" json:"summary,omitempty"`
 	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
-	BrokerHealth  []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	BrokerHealth []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	// The id that Kafka gave the cluster. Empty before Kafka 0.10.1.
+	ClusterId     string `protobuf:"bytes,13,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4098,6 +4100,13 @@ func (x *IsWholeResponse) GetBrokerHealth() []*BrokerHealth {
 		return x.BrokerHealth
 	}
 	return nil
+}
+
+func (x *IsWholeResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 // StopReason is one reason not to stop brokers, or one reason why the cluster is not healthy.
@@ -5052,7 +5061,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xe1\x03\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x80\x04\n" +
 	"\x0fIsWholeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -5067,7 +5076,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\bwarnings\x18\n" +
 	" \x03(\tR\bwarnings\x12.\n" +
 	"\asummary\x18\v \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\x12>\n" +
-	"\rbroker_health\x18\f \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\xd2\x01\n" +
+	"\rbroker_health\x18\f \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\r \x01(\tR\tclusterId\"\xd2\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
