@@ -32,6 +32,11 @@ func (c *lookupSettings) ask(inv *invocation, call func(context.Context, client,
 	if err != nil {
 		return err
 	}
+	return t.ask(inv, call)
+}
+
+// ask runs call with a client for the target, and the timeout for its requests.
+func (t target) ask(inv *invocation, call func(context.Context, client, *durationpb.Duration) error) error {
 	api, err := t.connect(inv)
 	if err != nil {
 		return err

@@ -22,7 +22,8 @@ func (isWholeCmd) Help() string {
 	return `Examples:
 
     coordsvc is-whole
-    coordsvc is-whole 1 2 3 --strict --wait 10m
+    coordsvc is-whole 1 2 3 --strict --wait 10m \
+      --kafka-brokers kafka-1:9092,kafka-2:9092
 
 A cluster is healthy if every broker that has replicas is up, all replicas are in sync, and all KRaft voters have caught up. Run it with --wait at the end of a rolling restart, to make sure that the last broker is back.
 
@@ -42,11 +43,9 @@ func (c *isWholeCmd) Run(inv *invocation) error {
 		return err
 	}
 	printBrokerHints(inv.err, req.GetNodeIds())
-	var answer gateAnswer
-	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+	answer, err := g.run(inv, &c.lookupSettings, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
 		req.Timeout = timeout
-		answer, err = g.pass(ctx, func() (gateAnswer, error) { return api.IsWhole(ctx, req) })
-		return err
+		return api.IsWhole(ctx, req)
 	})
 	if err != nil {
 		return err

@@ -31,7 +31,8 @@ func (okToStopCmd) Help() string {
 
     coordsvc ok-to-stop 2
     coordsvc ok-to-stop --rack eu-west-1a --ignore-topic 'scratch-*'
-    coordsvc ok-to-stop 2 --strict --wait 10m && restart 2
+    coordsvc ok-to-stop 2 --strict --wait 10m \
+      --kafka-brokers kafka-1:9092,kafka-2:9092 && restart 2
 
 The check covers all partitions and the controller quorum. It says whether a broker is safe to restart, not whether it is safe to remove. Your restart command must not return before the broker has stopped.
 
@@ -54,11 +55,9 @@ func (c *okToStopCmd) Run(inv *invocation) error {
 	if req.NodeIds, req.Hosts, err = splitNodes(c.Nodes); err != nil {
 		return err
 	}
-	var answer gateAnswer
-	err = c.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+	answer, err := g.run(inv, &c.lookupSettings, func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error) {
 		req.Timeout = timeout
-		answer, err = g.pass(ctx, func() (gateAnswer, error) { return api.OkToStop(ctx, req) })
-		return err
+		return api.OkToStop(ctx, req)
 	})
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
@@ -59,6 +60,7 @@ func (f *gateFlags) gate(progress io.Writer) (*gate, error) {
 // A gateAnswer is the response of OkToStop or IsWhole.
 type gateAnswer interface {
 	proto.Message
+	GetClusterId() string
 	GetMessage() string
 	GetAdvice() string
 	GetSummary() *coordsvcv1.Summary
@@ -82,6 +84,30 @@ func isGood(a gateAnswer) bool {
 type gate struct {
 	limit, stableFor time.Duration
 	progress         io.Writer
+}
+
+// A gateQuestion calls OkToStop or IsWhole once.
+type gateQuestion func(ctx context.Context, api client, timeout *durationpb.Duration) (gateAnswer, error)
+
+// run puts the question to the target of the settings, and returns the last answer.
+func (g *gate) run(inv *invocation, settings *lookupSettings, question gateQuestion) (gateAnswer, error) {
+	t, err := settings.loadFitted(inv)
+	if err != nil {
+		return nil, err
+	}
+
+	var last gateAnswer
+	err = t.ask(inv, func(ctx context.Context, api client, timeout *durationpb.Duration) (err error) {
+		last, err = g.pass(ctx, func() (gateAnswer, error) {
+			answer, err := question(ctx, api, timeout)
+			if err != nil {
+				return answer, err
+			}
+			return answer, t.rejectForgottenDemo(ctx, api, answer)
+		})
+		return err
+	})
+	return last, err
 }
 
 // pass returns the last answer. While brokers restart, a question may fail. So an error only counts if it is

@@ -62,6 +62,7 @@ type Loaded struct {
 	mistakes []error // in its settings
 
 	terminal []located // see Terminal
+	brokers  []located // every value of kafka.brokers, also the overridden ones
 }
 
 // Redacted replaces the value of a secret.
@@ -114,6 +115,7 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 				" or the file's " + s.Path + ", for example " + s.Example})
 		}
 	}
+	loaded.brokers = given[brokersSetting]
 	if !slices.Contains(sources.Ignore, "kafka") {
 		for i := range file.named {
 			cluster, errs := loaded.withCluster(&file.named[i], flags)

@@ -15,6 +15,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
+// ClusterID is the id that the brokers report. ok-to-stop and is-whole recognize the demo by it.
+const ClusterID = "coordsvc-demo"
+
 // A Cluster is a running cluster. Only Change changes its Layout.
 type Cluster struct {
 	mu      sync.RWMutex // for Change

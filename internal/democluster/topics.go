@@ -11,7 +11,7 @@ import (
 
 func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	resp := &kafkawire.MetadataResponse{
-		Brokers: c.running, ClusterID: "coordsvc-demo", ControllerID: c.running[0].NodeID,
+		Brokers: c.running, ClusterID: ClusterID, ControllerID: c.running[0].NodeID,
 		ClusterOperations: kafkawire.ACLOperationDescribe | kafkawire.ACLOperationClusterAction,
 	}
 	if !req.AllTopics && req.Topics == nil {
@@ -80,7 +80,7 @@ func (c *Cluster) listReassignments() kafkawire.Response {
 }
 
 func (c *Cluster) describeCluster() kafkawire.Response {
-	resp := &kafkawire.DescribeClusterResponse{ClusterID: "coordsvc-demo"}
+	resp := &kafkawire.DescribeClusterResponse{ClusterID: ClusterID}
 	for _, broker := range c.running {
 		resp.Brokers = append(resp.Brokers, kafkawire.ClusterBroker{MetadataBroker: broker})
 	}

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// rejectForgottenDemo returns an error if the answer comes from the demo, although the settings also name another
+// cluster. The demo asks users to export a variable, and if that stays in the shell, a script would restart real brokers
+// because the simulated ones are healthy.
+func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gateAnswer) error {
+	if answer.GetClusterId() != democluster.ClusterID || !t.mayBeLeftOver() {
+		return nil
+	}
+
+	overridden := t.OverriddenTargets(t.terminal)
+	if len(overridden) == 0 {
+		return nil
+	}
+
+	demo, err := api.ListBrokers(ctx, &coordsvcv1.ListBrokersRequest{OmitHealth: true})
+	if err != nil {
+		return err
+	}
+
+	isOtherBroker := func(address string) bool { return !demoListensAt(demo, address) }
+	for _, other := range overridden {
+		if len(other.Brokers) == 0 {
+			return t.demoFailure(other.Origin.Name + " names another service")
+		}
+		if slices.ContainsFunc(other.Brokers, isOtherBroker) {
+			return t.demoFailure(other.Origin.Name + " names other brokers")
+		}
+	}
+	return nil
+}
+
+// mayBeLeftOver reports whether the target may override another one by accident. A flag, or the name of a cluster in
+// the settings file, is a deliberate choice.
+func (t target) mayBeLeftOver() bool {
+	if t.isService() {
+		return t.terminal.Server.Origin.Source != config.SourceFlag
+	}
+	return t.Cluster == "" && t.Origin("kafka.brokers").Source == config.SourceEnv
+}
+
+// demoListensAt reports whether an address belongs to one of the demo's brokers, which all listen on 127.0.0.1.
+func demoListensAt(demo *coordsvcv1.ListBrokersResponse, address string) bool {
+	address = strings.Replace(strings.ToLower(address), "localhost:", "127.0.0.1:", 1)
+	return slices.ContainsFunc(slices.Concat(demo.GetBrokers(), demo.GetDeparted()), func(b *coordsvcv1.Broker) bool {
+		return address == net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
+	})
+}
+
+func (t target) demoFailure(conflict string) error {
+	origin, flag := t.Origin("kafka.brokers"), "--kafka-brokers"
+	if t.isService() {
+		origin, flag = t.terminal.Server.Origin, "--server"
+	}
+
+	remedy := "remove the demo from the file"
+	if origin.Source == config.SourceEnv {
+		remedy = "unset " + origin.Name
+	}
+	return failf(exitUsage, "%s points to the demo, but %s; to check your cluster, %s; to check the demo, name it with %s", origin.Name, conflict, remedy, flag)
+}

@@ -1,0 +1,53 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// A Target is a service or a list of brokers that a setting names.
+type Target struct {
+	// Brokers has addresses as host:port. It is empty for a service.
+	Brokers []string
+	Origin  Origin
+}
+
+// OverriddenTargets returns the brokers and services that the settings name besides the target in force, which is the
+// server of t, or else kafka.brokers.
+func (l *Loaded) OverriddenTargets(t *Terminal) (targets []Target) {
+	for _, v := range slices.Backward(l.brokers) { // the strongest first
+		var parsed Settings
+		isInForce := t.Server.Value == "" && v.origin == l.Origin(brokersSetting)
+		if !isInForce && find(l.table, brokersSetting).assign(&parsed, v.value) == nil {
+			targets = appendBrokers(targets, parsed.Kafka.Brokers, v.origin)
+		}
+	}
+
+	for _, cluster := range l.named {
+		targets = appendBrokers(targets, cluster.Kafka.Brokers, cluster.Origin(brokersSetting))
+	}
+
+	for _, v := range l.terminal {
+		namesService := v.path == "server" && v.value.text != ""
+		if namesService && !sameURL(v.value.text, t.Server.Value) {
+			targets = append(targets, Target{Origin: v.origin})
+		}
+	}
+	return targets
+}
+
+// appendBrokers adds a target unless the list of brokers is empty. It removes prefixes such as SASL_SSL://.
+func appendBrokers(targets []Target, brokers []string, origin Origin) []Target {
+	if len(brokers) == 0 {
+		return targets
+	}
+
+	target := Target{Origin: origin}
+	for _, broker := range brokers {
+		if _, address, hasProtocol := strings.Cut(broker, "://"); hasProtocol {
+			broker = address
+		}
+		target.Brokers = append(target.Brokers, broker)
+	}
+	return append(targets, target)
+}
