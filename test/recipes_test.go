@@ -56,7 +56,7 @@ func TestRestartRecipes(t *testing.T) {
 			t.Cleanup(cluster.Close)
 			p := serve(t, cluster.Addrs())
 			p.ready(t)
-			shorter := strings.NewReplacer("https://coordsvc.example", "http://"+p.addresses["REST"],
+			shorter := strings.NewReplacer("https://coordsvc.example", "http://"+p.addresses["REST"], "--cluster prod", "--cluster=",
 				"kafka-1.example:9092,kafka-2.example:9092,kafka-3.example:9092", strings.Join(cluster.Addrs(), ","))
 			for _, sign := range []string{"systemctl", "kubectl"} {
 				recipe, dir := blockWith(t, "../docs/rolling-restart.md", sign), t.TempDir()

@@ -88,12 +88,13 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 	defer restarts.Close()
 	dir := t.TempDir()
 	for name, line := range map[string]string{
-		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s --kafka-brokers %s %s`, program, strings.Join(w.o.cluster.Bootstrap(), ","), flags),
+		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s %s`, program, flags),
 		"restart":  fmt.Sprintf(`exec curl -fsS --noproxy '*' "%s?$1"`, restarts.URL),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
 	}
-	loop := exec.CommandContext(t.Context(), "sh", "-c", blockWith(t, "../README.md", "ok-to-stop"))
+	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../README.md", "ok-to-stop"), strings.Join(w.o.cluster.Bootstrap(), ","))
+	loop := exec.CommandContext(t.Context(), "sh", "-c", recipe)
 	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
 	defer w.run()()
 	out, _ := loop.CombinedOutput()

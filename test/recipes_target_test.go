@@ -1,0 +1,101 @@
+package test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/console/consoletest"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+var (
+	// exampleBrokers matches a list of brokers in the manual or in a help text.
+	exampleBrokers = regexp.MustCompile(`(,?kafka-\d(\.example)?:9092)+`)
+	ansibleCommand = regexp.MustCompile(`ansible\.builtin\.command: (.*\n)`)
+	waitingExample = regexp.MustCompile(`(?m)^ +coordsvc .*--wait (.*\\\n)*.*`)
+)
+
+// restartRecipes returns all documented commands that guard a restart, as shell scripts.
+func restartRecipes(t *testing.T) map[string]string {
+	t.Helper()
+	const page = "../docs/rolling-restart.md"
+	recipes := map[string]string{
+		"README":         blockWith(t, "../README.md", "ok-to-stop"),
+		"plain machines": blockWith(t, page, "systemctl"),
+		"Kubernetes":     blockWith(t, page, "kubectl"),
+		"repairs":        blockWith(t, repairsPage, "BROKER=") + blockWith(t, repairsPage, "is-whole"),
+	}
+
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	var playbook strings.Builder
+	for _, task := range ansibleCommand.FindAllStringSubmatch(string(text), -1) {
+		playbook.WriteString(strings.ReplaceAll(task[1], "{{ node_id }}", "2"))
+	}
+	recipes["Ansible"] = playbook.String()
+
+	for _, name := range []string{"ok-to-stop", "is-whole"} {
+		help, err := command(name, "--help").Output()
+		require.NoError(t, err)
+		recipes["help of "+name] = waitingExample.FindString(string(help))
+	}
+	return recipes
+}
+
+// startClusterWithID returns the brokers of a healthy cluster that doesn't look like the demo.
+func startClusterWithID(t *testing.T, id string) []string {
+	t.Helper()
+	layout := democluster.Scene("staging")
+	layout.Alter = func(_ int32, resp kafkawire.Response) {
+		if metadata, ok := resp.(*kafkawire.MetadataResponse); ok {
+			metadata.ClusterID = id
+		}
+	}
+
+	cluster, err := democluster.Start(layout)
+	require.NoError(t, err)
+	t.Cleanup(cluster.Close)
+	return cluster.Addrs()
+}
+
+func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
+	t.Parallel()
+	prod := strings.Join(startClusterWithID(t, "prod"), ",")
+	decoy := startClusterWithID(t, "decoy")
+	clusters := consoletest.File(t, fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))
+	service := serve(t, decoy, "--config", clusters) // its unnamed cluster is the decoy too
+	service.ready(t)
+	url := "http://" + service.addresses["REST"]
+
+	environments := [][]string{
+		{"COORDSVC_SERVER=" + url},
+		{"COORDSVC_KAFKA_BROKERS=" + decoy[0]},
+		{"COORDSVC_CLUSTER=decoy", "COORDSVC_CONFIG=" + clusters},
+		{"COORDSVC_CONFIG=" + consoletest.File(t, "cluster: decoy\nserver: "+url)},
+		{"COORDSVC_KAFKA_PROPERTIES_FILE=" + consoletest.File(t, "bootstrap.servers="+decoy[0])},
+	}
+	for name, recipe := range restartRecipes(t) {
+		recipe = exampleBrokers.ReplaceAllString(recipe, prod)
+		recipe = strings.ReplaceAll(recipe, "https://coordsvc.example", url)
+
+		for _, misleading := range environments {
+			cmd := exec.CommandContext(t.Context(), "sh", "-ec", standIns+recipe)
+			cmd.Dir = t.TempDir()
+			cmd.Env = slices.Concat(command().Env, misleading, []string{"PROGRAM=" + program})
+			out, err := cmd.CombinedOutput()
+
+			about := fmt.Sprintf("%s with %s:\n%s", name, misleading, out)
+			require.NoError(t, err, about)
+			require.Regexp(t, `(?i)cluster prod`, string(out), about)
+			require.NotContains(t, string(out), "decoy", about)
+		}
+	}
+}
