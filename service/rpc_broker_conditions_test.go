@@ -360,31 +360,6 @@ func TestLostListOfTransactionsSaysToRestart(t *testing.T) {
 	})
 }
 
-// Kafka lists a crashed broker as in sync for several seconds. If the broker is back before the call ends, its response
-// must not confirm that old Metadata.
-func TestBrokerThatReturnsDuringACallIsNotInSyncYet(t *testing.T) {
-	for _, roundTrip := range []time.Duration{time.Millisecond, 100 * time.Millisecond} {
-		for trips := range time.Duration(12) {
-			synctest.Test(t, func(t *testing.T) {
-				l := newLink(t, democluster.Scene("staging"), roundTrip)
-				s := l.service(t)
-				askEverything(t, s, 15*time.Second).requireGood(t)
-				l.kill(2)
-				returnsAfter := (4 + trips) * roundTrip // after the call's first dial
-				time.AfterFunc(returnsAfter, l.repair)
-
-				whole, err := Call(t.Context(), s, &coordsvcv1.IsWholeRequest{Timeout: durationpb.New(time.Minute)}, (*CoordinatorService).IsWhole)
-				require.NoError(t, err)
-				require.False(t, whole.GetWhole(), "back after %s", returnsAfter)
-				require.True(t, whole.GetWaitingHelps())
-
-				time.Sleep(5 * time.Second)
-				askEverything(t, s, 15*time.Second).requireGood(t)
-			})
-		}
-	}
-}
-
 // The refusal was before the call, so the call's Metadata is newer than the broker's return.
 func TestBrokerThatReturnedBeforeACallCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

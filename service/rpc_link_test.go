@@ -21,6 +21,7 @@ import (
 // A link is the network between coordsvc and the brokers of a layout, in simulated time.
 type link struct {
 	network   *kafkatest.Network
+	brokers   *democluster.Cluster
 	addrs     []string
 	roundTrip time.Duration
 	// loginTrips are the round trips that TLS and SASL would add to each dial.
@@ -45,6 +46,7 @@ func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration) *
 	layout.Listen = func(node int32) (net.Listener, error) { return l.network.Listen("tcp", brokerAddr(node)) }
 	brokers, err := democluster.Start(layout)
 	require.NoError(t, err)
+	l.brokers = brokers
 	l.addrs = brokers.Addrs()
 	t.Cleanup(func() {
 		brokers.Close()

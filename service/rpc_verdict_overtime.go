@@ -6,14 +6,28 @@ import (
 	"time"
 )
 
-// overtime returns how long a verdict may compute after the timeout of its call. A silent broker uses up the
-// whole timeout, and the caller must still get the verdict that names this broker.
+// overtime returns how long a verdict may go on after the timeout of its call, to compute and to look again. A silent
+// broker uses up the whole timeout, and the caller must still get the verdict. Package remote waits that much longer.
 func overtime(timeout time.Duration) time.Duration { return max(time.Second, timeout/5) }
 
+// endOfOvertime returns when the overtime of a call that begins now is over.
+func endOfOvertime(timeout time.Duration) time.Time {
+	return time.Now().Add(timeout + overtime(timeout))
+}
+
+// withOvertime returns a context that lasts until the given time, or until shortly before the caller's own deadline.
+func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
+	left := time.Until(end)
+	if deadline, ok := caller.Deadline(); ok {
+		const minMargin = 50 * time.Millisecond // the first look may have left only its own margin
+		left = min(left, withMargin(time.Until(deadline)), time.Until(deadline)-minMargin)
+	}
+	return context.WithTimeout(caller, left)
+}
+
 // interruption returns a function for long computations. The function returns a status once the caller
-// has canceled ctx, or once the timeout and the overtime have passed.
-func interruption(ctx context.Context, timeout time.Duration) func() error {
-	end := time.Now().Add(timeout + overtime(timeout))
+// has canceled ctx, or after the given time.
+func interruption(ctx context.Context, end time.Time) func() error {
 	return func() error {
 		switch {
 		case errors.Is(ctx.Err(), context.Canceled):

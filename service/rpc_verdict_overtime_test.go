@@ -47,7 +47,7 @@ func TestAVerdictEndsWhenItsCallerLeaves(t *testing.T) {
 }
 
 func TestAVerdictEndsAfterTheOvertime(t *testing.T) {
-	err := interruption(t.Context(), -time.Minute)()
+	err := interruption(t.Context(), endOfOvertime(-time.Minute))()
 	require.Equal(t, codes.DeadlineExceeded, status.Code(err))
 	require.ErrorContains(t, err, "did not finish the check before the timeout")
 
@@ -56,5 +56,5 @@ func TestAVerdictEndsAfterTheOvertime(t *testing.T) {
 
 	expired, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
-	require.NoError(t, interruption(expired, time.Hour)(), "the deadline of ctx does not shorten the overtime")
+	require.NoError(t, interruption(expired, endOfOvertime(time.Hour))(), "the deadline of ctx does not shorten the overtime")
 }

@@ -2177,7 +2177,7 @@ type ListPartitionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// List only the coordinator partitions for this key type. Default: all types.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	// How long coordsvc may take, as in OkToStopRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// As in OkToStopRequest.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
@@ -2905,7 +2905,9 @@ type OkToStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node ids of brokers, or of dedicated KRaft controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	// How long coordsvc may take, as in FindCoordinatorsRequest. A slow call looks at the cluster
+	// again before it gives a good result. That may take a fifth of the timeout more, or one second
+	// if that is longer, but ends before the call's deadline. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Return UNKNOWN if coordsvc cannot check the user topics or the controller quorum. Without
 	// `strict`, the verdict is based on what coordsvc could check, and `not_checked` lists the rest.
@@ -3839,7 +3841,7 @@ type IsWholeRequest struct {
 	// The node ids of nodes that must be up. Kafka does not list a broker that is down, so if that
 	// broker has no replicas, coordsvc notices it only if you name it here. Example: `[1, 2, 3]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	// How long coordsvc may take, as in OkToStopRequest. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// As in OkToStopRequest.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`

@@ -2,6 +2,7 @@ package app
 
 import (
 	"log/slog"
+	"time"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/service"
@@ -36,7 +37,10 @@ func Connect(loaded *config.Loaded, build Build, network Network, logger *slog.L
 }
 
 // Close closes all connections.
-func (d *Direct) Close() { d.instance.close() }
+func (d *Direct) Close() {
+	const briefly = 100 * time.Millisecond // the command has its answer, which must not age while a broker hangs
+	d.instance.close(briefly)
+}
 
 // WaitsForZooKeeper reports whether a request of this command holds a thread of a broker until ZooKeeper returns.
 func (d *Direct) WaitsForZooKeeper() bool { return d.instance.cluster.WaitsForZooKeeper() }

@@ -145,8 +145,8 @@ func (i *instance) logWhenReached(ctx context.Context) {
 const closeTimeout = 2 * time.Second
 
 // close ends the lookups, and then their connections.
-func (i *instance) close() {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+func (i *instance) close(timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := i.finder.Close(ctx); err != nil {
 		i.logger.Warn("stopping: lookups did not finish in time", "error", err)

@@ -108,7 +108,7 @@ func (s *Service) Close() {
 	}
 	var closing sync.WaitGroup
 	for _, i := range s.instances {
-		closing.Go(i.close)
+		closing.Go(func() { i.close(closeTimeout) })
 	}
 	closing.Wait()
 	s.seen.close(s.logger)

@@ -138,7 +138,10 @@ func (s *brokersScreen) read(p *page) error {
 }
 
 func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
-	resp, err := p.api.ListPartitions(ctx, &s.req)
+	s.req.Timeout = verdictTimeout(ctx, &s.req)
+	longer, cancel := p.withOvertime(ctx)
+	defer cancel()
+	resp, err := p.api.ListPartitions(longer, &s.req)
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,14 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -64,6 +66,23 @@ func (p *page) fill(req request, except ...string) error {
 		p.timeout = min(timeout, p.MaxTimeout)
 	}
 	return nil
+}
+
+// withOvertime returns a context that ends a second after ctx, so that a verdict which has used up the page's time can
+// still confirm a good answer. Its request must have a verdictTimeout.
+func (p *page) withOvertime(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, _ := ctx.Deadline()
+	return context.WithDeadline(p.r.Context(), deadline.Add(time.Second))
+}
+
+// verdictTimeout returns the timeout that the URL has given to a request, or else the time that ctx has left.
+func verdictTimeout(ctx context.Context, req request) *durationpb.Duration {
+	if given := req.GetTimeout(); given != nil {
+		return given
+	}
+
+	deadline, _ := ctx.Deadline()
+	return durationpb.New(max(time.Until(deadline), time.Millisecond))
 }
 
 // Self returns the link to this page.

@@ -32,7 +32,10 @@ func (s *startScreen) read(p *page) error {
 }
 
 func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) {
-	resp, err := shown.api.IsWhole(ctx, &s.req)
+	s.req.Timeout = verdictTimeout(ctx, &s.req)
+	longer, cancel := shown.withOvertime(ctx)
+	defer cancel()
+	resp, err := shown.api.IsWhole(longer, &s.req)
 	p := shown.withBrokers()
 	switch status.Code(err) {
 	case codes.OK:

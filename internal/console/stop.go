@@ -117,7 +117,10 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	for _, rack := range s.req.GetRacks() {
 		flags = append(flags, shell.Flag("--rack", strings.ReplaceAll(rack, ",", `\,`))...) // the flag splits its value at commas
 	}
-	resp, err := p.api.OkToStop(ctx, &s.req)
+	s.req.Timeout = verdictTimeout(ctx, &s.req)
+	longer, cancel := p.withOvertime(ctx)
+	defer cancel()
+	resp, err := p.api.OkToStop(longer, &s.req)
 	subject := "these brokers"
 	if err == nil {
 		subject = nameNodes(resp)

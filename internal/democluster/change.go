@@ -15,6 +15,27 @@ type State struct {
 	Lagging       map[int32][]int32
 }
 
+// Report changes what the brokers report, but leaves their ports alone, so that a test can play the network itself.
+func (c *Cluster) Report(change func(*Layout)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change(&c.layout)
+	c.elect()
+}
+
+// elect derives the leaders and the list of brokers from the layout. The caller holds c.mu.
+func (c *Cluster) elect() {
+	c.topics = c.layout.topics()
+	c.placeKeys()
+
+	c.running = nil
+	for _, p := range c.ports {
+		if !slices.Contains(c.layout.Down, p.broker.NodeID) {
+			c.running = append(c.running, p.broker)
+		}
+	}
+}
+
 // A port is the TCP port of a broker that ran at the start.
 type port struct {
 	broker kafkawire.MetadataBroker
@@ -27,13 +48,9 @@ func (c *Cluster) Change(state State) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.layout.Down, c.layout.Crashed, c.layout.Lagging = state.Down, state.Crashed, state.Lagging
-	c.topics, c.running = c.layout.topics(), nil
-	c.placeKeys()
+	c.elect()
 	for _, p := range c.ports {
 		down := slices.Contains(state.Down, p.broker.NodeID)
-		if !down {
-			c.running = append(c.running, p.broker)
-		}
 		switch stopped := down || slices.Contains(state.Crashed, p.broker.NodeID); {
 		case stopped && p.close != nil:
 			p.close()

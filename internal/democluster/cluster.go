@@ -18,9 +18,9 @@ import (
 // ClusterID is the id that the brokers report. ok-to-stop and is-whole recognize the demo by it.
 const ClusterID = "coordsvc-demo"
 
-// A Cluster is a running cluster. Only Change changes its Layout.
+// A Cluster is a running cluster. Only Change and Report change its Layout.
 type Cluster struct {
-	mu      sync.RWMutex // for Change
+	mu      sync.RWMutex // for Change and Report
 	ports   []*port
 	layout  Layout
 	running []kafkawire.MetadataBroker

@@ -34,9 +34,10 @@ func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 			return &own, nil
 		}
 	}
+	overtime := c.timeout / 5 // a verdict may take this much longer than its timeout
 	transport := &http.Transport{
 		TLSClientConfig: secure, ForceAttemptHTTP2: true,
-		TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + responseSlack,
+		TLSHandshakeTimeout: step, ResponseHeaderTimeout: c.timeout + overtime + responseSlack,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: step, PingTimeout: step}, // watch must not keep a dead connection
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)

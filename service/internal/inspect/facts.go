@@ -38,7 +38,10 @@ type Facts struct {
 	Resizes []Resize
 	// AddressProblems may be why coordsvc could not check a broker.
 	AddressProblems []AddressProblem
+	// NotConfirmed is the fact that [Inspector.LookAgain] could not read, or nil.
+	NotConfirmed *Gap
 
+	askedAt     time.Time              // no fact is older than this
 	snapshot    *snapshot              // nil until a fact needs one
 	ownDefaults func() map[int32]int32 // see beginOwnDefaults
 	fenced      []int32                // fenced brokers; read only if Metadata omits a quorum observer
@@ -49,7 +52,7 @@ type Facts struct {
 func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	began := time.Now()
 	i.cluster.Prepare()
-	f := new(Facts)
+	f := &Facts{askedAt: began}
 	view, err := i.currentView(ctx, viewPlan{
 		types: AllKeyTypes, quorum: quorumAlways, askAll: true, complete: i.completeView,
 		afterFirst: func(first firstResponse) { i.beginSnapshot(ctx, first, began) },
@@ -105,7 +108,6 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 	}
 	i.VisitMissing(ctx, f.View)
 	survey.Wait()
-	i.doubtReturned(f.View)
 	for _, r := range f.Resizes {
 		if r.Changed {
 			f.Survey.discount(r.Topic)

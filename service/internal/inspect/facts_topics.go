@@ -22,6 +22,7 @@ type snapshot struct {
 	zooKeeper  bool
 	addr       string // of the broker that responded
 	hosts      Hosts
+	changes    *reads.Shared[struct{}, *isrChanges] // since this snapshot
 
 	locked   chan struct{} // guards the fields below, which calls fill as they need them
 	settings map[string]Settings
@@ -69,12 +70,13 @@ func (i *Inspector) readSnapshot(ctx context.Context, sources []int32, a *reads.
 				<-turn
 			}
 		}()
-		return newSnapshot(ctx, lease)
+		return i.newSnapshot(ctx, lease)
 	})
 }
 
-func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
+func (i *Inspector) newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error) {
 	s = &snapshot{locked: make(chan struct{}, 1), settings: map[string]Settings{}, zooKeeper: lease.UsesZooKeeper(), addr: lease.Addr()}
+	s.changes = reads.NewShared[struct{}, *isrChanges](i.memory)
 	if s.authorizer, err = lease.HasAuthorizer(ctx); err != nil {
 		return nil, err
 	}
@@ -94,9 +96,15 @@ func newSnapshot(ctx context.Context, lease *pool.Lease) (s *snapshot, err error
 }
 
 // has reports whether Metadata lists a topic.
-func (s *snapshot) has(topic string) bool {
-	_, found := slices.BinarySearchFunc(s.Topics, topic, func(t kafkawire.MetadataTopic, name string) int { return strings.Compare(t.Name, name) })
-	return found
+func (s *snapshot) has(topic string) bool { return s.topic(topic) != nil }
+
+// topic returns the topic with a name, or nil.
+func (s *snapshot) topic(name string) *kafkawire.MetadataTopic {
+	n, found := slices.BinarySearchFunc(s.Topics, name, func(t kafkawire.MetadataTopic, name string) int { return strings.Compare(t.Name, name) })
+	if !found {
+		return nil
+	}
+	return &s.Topics[n]
 }
 
 // IsInternal reports whether a topic stores keys.

@@ -53,6 +53,7 @@ type Inspector struct {
 	searches   searches
 	quorumWait quorumWait
 
+	memory    *reads.Memory
 	lists     *reads.Shared[listID, *keyList]
 	snapshots *reads.Shared[struct{}, *snapshot]
 	quorums   *reads.Shared[struct{}, *Quorum]
@@ -66,6 +67,7 @@ func New(cluster *pool.Cluster) *Inspector { return NewWithin(cluster, reads.Unl
 func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 	return &Inspector{
 		cluster:   cluster,
+		memory:    m,
 		lists:     reads.NewShared[listID, *keyList](m),
 		snapshots: reads.NewShared[struct{}, *snapshot](m),
 		quorums:   reads.NewShared[struct{}, *Quorum](m),

@@ -27,12 +27,14 @@ type Count struct {
 
 	loading []int32
 	skipped []int32 // leaders that got no request
+	moved   []int32 // partitions that got another leader after the count
 }
 
 // Covers reports whether all keys of a partition were counted.
 func (c *Count) Covers(p *partitions.Partition) bool {
 	hidesKeys := func(g Gap) bool { return g.Kind != GapServing && selects(g.Brokers, p.Leader) }
-	return p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.ContainsFunc(c.Gaps, hidesKeys)
+	leaderWasAsked := p.Leader != kafkawire.NoNode && !slices.Contains(c.skipped, p.Leader) && !slices.Contains(c.moved, p.Index)
+	return leaderWasAsked && !slices.ContainsFunc(c.Gaps, hidesKeys)
 }
 
 // count counts the keys of each topic in the view, on the brokers that the function leaders selects for that topic. It

@@ -36,14 +36,18 @@ func speaks(lease *pool.Lease, key kafkawire.APIKey, v kafkawire.Version) bool {
 
 // readInternalTopics returns a response that has at least the topics behind keys of these types.
 func readInternalTopics(ctx context.Context, lease *pool.Lease, types []kafkawire.KeyType) (*metadata, error) {
+	return readMetadata(ctx, lease, internalTopicsRequest(lease, types))
+}
+
+func internalTopicsRequest(lease *pool.Lease, types []kafkawire.KeyType) *kafkawire.MetadataRequest {
 	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
-		return readMetadata(ctx, lease, &kafkawire.MetadataRequest{AllTopics: true})
+		return &kafkawire.MetadataRequest{AllTopics: true}
 	}
 	req := new(kafkawire.MetadataRequest)
 	for _, t := range types {
 		req.Topics = append(req.Topics, partitions.Topic(t))
 	}
-	return readMetadata(ctx, lease, req)
+	return req
 }
 
 // readMetadata also requests the permissions on the cluster. Without DESCRIBE on CLUSTER, the broker logs a denial for that.
@@ -52,17 +56,22 @@ func readMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.Metadat
 	return sendMetadata(ctx, lease, req)
 }
 
-func sendMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.MetadataRequest) (*metadata, error) {
+// releaseOf returns the version of Metadata to send to a broker, and how to read its partitions.
+func releaseOf(lease *pool.Lease) (partitions.Release, error) {
 	v, err := lease.Version(kafkawire.APIKeyMetadata)
+	return partitions.Release{
+		Metadata:      min(v, namesTopics),                               // later versions lack the permissions
+		CapsMinInSync: speaks(lease, kafkawire.APIKeyDescribeCluster, 1), // both came with Kafka 3.7
+	}, err
+}
+
+func sendMetadata(ctx context.Context, lease *pool.Lease, req *kafkawire.MetadataRequest) (*metadata, error) {
+	release, err := releaseOf(lease)
 	if err != nil {
 		return nil, err
 	}
-	v = min(v, namesTopics) // later versions lack the permissions
-	m := &metadata{release: partitions.Release{
-		Metadata:      v,
-		CapsMinInSync: speaks(lease, kafkawire.APIKeyDescribeCluster, 1), // both came with Kafka 3.7
-	}}
-	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{&m.MetadataResponse}, v, 1); err != nil {
+	m := &metadata{release: release}
+	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{&m.MetadataResponse}, release.Metadata, 1); err != nil {
 		return nil, err
 	}
 	if len(m.Brokers) == 0 {

@@ -105,15 +105,20 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	if wouldBeDenied && use != quorumAlways {
 		return nil
 	}
-	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
+	ctx, cancel := halfOf(ctx)
 	defer cancel()
 	if use == quorumIfQuick {
 		ctx, cancel = context.WithTimeout(ctx, quickQuorum+2*first.took)
 		defer cancel()
 	}
+	return i.sharedQuorum(ctx, roll, began)
+}
+
+// sharedQuorum returns the quorum from a request that was sent after the given time.
+func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
 	sources := rotate(roll.sources, 1) // the view uses the first source, so starting at the next saves a connection
 	enough := roll.pace.enoughForRequest()
-	q, err := i.quorums.Get(ctx, struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
+	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
 		// One request alone proves little, because its broker may be cut off or a proxy may lose the response. So send

@@ -39,6 +39,9 @@ type rollReply struct {
 	ask, request time.Duration
 }
 
+// isLate reports whether the roll call ended before the broker could reply.
+func (r rollReply) isLate() bool { return timedOut(r.err) || lackedConnection(r.err) }
+
 // A firstResponse names the brokers for a roll call.
 type firstResponse struct {
 	nodes partitions.Nodes
@@ -99,18 +102,23 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	if nodes == nil && len(r.replies) > 0 {
 		return
 	}
-	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
-	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
-	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)/slowFactor)
-	}
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	ctx, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 	defer cancel()
 	for n, reply := range each(nodes, func(node int32) rollReply { return i.askForList(ctx, node) }) {
 		r.replies[nodes[n]] = reply
 	}
 	r.pace = paceOf(slices.Collect(maps.Values(r.replies)), i.cluster.DialTime())
 	r.chooseSources()
+}
+
+// rollWait returns how long a roll call waits for a silent broker.
+func (i *Inspector) rollWait(ctx context.Context, r *rollCall) time.Duration {
+	const slowFactor = 3 // the CLI has yet to dial the other brokers, and each may be as slow as the first
+	wait := max(r.minWait, slowFactor*r.first.took, slowFactor*i.cluster.DialTime())
+	if deadline, ok := ctx.Deadline(); ok {
+		wait = min(wait, time.Until(deadline)/slowFactor)
+	}
+	return wait
 }
 
 // isUnanimous reports whether every broker that was asked returned the same broker list as the first response.
@@ -126,12 +134,7 @@ func (r *rollCall) isUnanimous() bool {
 // chooseSources sets r.sources to the brokers that responded and are in every reply's list. It sets r.view if the first
 // response came from one of them.
 func (r *rollCall) chooseSources() {
-	sources := r.responded()
-	for _, reply := range r.replies {
-		if !slices.Equal(reply.listed, r.first.nodes) {
-			sources = sources.Where(func(node int32) bool { return selects(reply.listed, node) })
-		}
-	}
+	sources := r.listedByAll(r.responded())
 	r.view = nil
 	for _, node := range sources {
 		if reply := r.replies[node]; reply.addr == r.first.addr && slices.Equal(reply.listed, r.first.nodes) {
@@ -140,6 +143,22 @@ func (r *rollCall) chooseSources() {
 	}
 	rand.Shuffle(len(sources), func(a, b int) { sources[a], sources[b] = sources[b], sources[a] })
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
+}
+
+// listedByAll returns those of the nodes that are in every reply's list.
+func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
+	for _, reply := range r.replies {
+		if !slices.Equal(reply.listed, r.first.nodes) {
+			nodes = nodes.Where(func(node int32) bool { return selects(reply.listed, node) })
+		}
+	}
+	return nodes
+}
+
+// quickestFirst returns the sources in the order of their replies. A broker that has just woken up from a pause comes
+// last, which matters because its metadata is still old.
+func (r *rollCall) quickestFirst() []int32 {
+	return slices.SortedFunc(slices.Values(r.sources), func(a, b int32) int { return cmp.Compare(r.replies[a].ask, r.replies[b].ask) })
 }
 
 func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {

@@ -63,9 +63,20 @@ type Observation struct {
 	HasWorked bool
 	// AnswersOthers reports that the broker has answered another request since the call began.
 	AnswersOthers bool
-	// Returned reports that the broker has answered, but refused a connection after the call read Metadata.
-	Returned bool
+	// Setback is set if the broker was up earlier in the call.
+	Setback Setback
 }
+
+// A Setback is what has happened to a broker between the two looks of a slow verdict.
+type Setback int
+
+// The setbacks.
+const (
+	NoSetback Setback = iota
+	NoLongerListed
+	FellBehind
+	StoppedAnswering // Cause and Advice are those of the request
+)
 
 // A Reply is what became of a request to a broker.
 type Reply int
@@ -108,9 +119,13 @@ func (o Observation) Broker() Broker {
 	name := english.Brokers([]int32{o.Node})
 	ifHung := " If that fails too, check whether " + name + " is hung."
 	switch {
-	case o.Returned:
-		cause := name + " came back during the check, so its replicas may no longer be in sync"
-		return Broker{State: BrokerNotChecked, Cause: cause, Advice: "Try again."}
+	case o.Setback == NoLongerListed:
+		return Broker{State: BrokerNotChecked, Cause: name + " left the cluster during the check", Advice: "Try again.", Suspect: true}
+	case o.Setback == FellBehind:
+		return Broker{State: BrokerNotChecked, Cause: name + " fell behind the controller quorum during the check", Advice: "Try again."}
+	case o.Setback == StoppedAnswering:
+		return Broker{State: BrokerNotChecked, Cause: name + " answered at first, but not at the end of the check (" + o.Cause + ")", Advice: o.Advice}
+
 	case o.Reply == ReplyAnswered && o.Listed && !isBehind:
 		return Broker{State: BrokerUp}
 	case o.Reply == ReplyAnswered:

@@ -157,6 +157,9 @@ func notCheckedClause(gaps []inspect.Gap) string {
 // gaps returns all facts that coordsvc could not see, whether they decide or not. effects are those of the summary.
 func (s *Stop) gaps(effects []string) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
+	if gap := s.facts.NotConfirmed; gap != nil {
+		gaps = append(gaps, *gap)
+	}
 	for _, d := range s.doubts() {
 		gaps = append(gaps, d.Gap)
 	}

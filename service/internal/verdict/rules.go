@@ -68,6 +68,7 @@ var commonRules = []rule{
 	{"FACT_NOT_SEEN", Unknown, factNotSeen},
 	{"WRONG_ADDRESS", Unknown, wrongAddress},
 	{"BROKER_SILENT", Unknown, brokerSilent},
+	{"NOT_CONFIRMED", Unknown, notConfirmed},
 	{"DISK_FAILED", Wait, diskFailed},
 	{"NOT_SERVED", Wait, notServed},
 	{"BROKER_CUT_OFF", Wait, brokerCutOff},
@@ -218,6 +219,18 @@ func factNotSeen(s *Stop) *Reason {
 		}
 	}
 	return nil
+}
+
+// notConfirmed objects if the facts of a slow call have aged, and the second look could not finish.
+func notConfirmed(s *Stop) *Reason {
+	gap := s.facts.NotConfirmed
+	if gap == nil {
+		return nil
+	}
+
+	r := notChecked(gap.Fact, "coordsvc could not check "+gap.String(), gap.Cause.Advice())
+	r.cause = "the check was too slow"
+	return r
 }
 
 func mixedClusters(s *Stop) *Reason {

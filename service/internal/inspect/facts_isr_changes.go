@@ -1,0 +1,199 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
+)
+
+// This file has the part of the second look that reads the ISRs. It replaces only the partitions that have lost their
+// leader or an in-sync replica, and the usual rules then judge them. New topics and new replicas are left out, because
+// judging them would need the topic configs and the reassignments again.
+
+// isrChanges has what the second look keeps of a Metadata response. Concurrent calls with the same snapshot share it.
+type isrChanges struct {
+	// internal has the internal topics whole, because each call compares them with its own view, which can be older than
+	// the snapshot.
+	internal map[string][]kafkawire.MetadataPartition
+	// shrunk has an updated copy of each user topic in which a partition has shrunk.
+	shrunk map[string]*kafkawire.MetadataTopic
+	copied int // the partitions of all topics that have shrunk
+
+	release partitions.Release
+	running partitions.Nodes
+}
+
+// maxCopied limits the partitions that the second look keeps, to a few megabytes.
+const maxCopied = 25_000
+
+var (
+	errManyChanges = errors.New("thousands of partitions changed during the check")
+	errNoSource    = errors.New("no broker with current metadata answered again")
+)
+
+// updatePartitions replaces the partitions of f that have shrunk, and reports whether there are any.
+func (i *Inspector) updatePartitions(ctx context.Context, f *Facts, sources []int32) (changed bool) {
+	now, err := i.isrChanges(ctx, f, sources)
+	if err != nil {
+		f.cannotConfirm(GapMetadata, "whether the replicas are still in sync", failed(err))
+		return false
+	}
+
+	// An offline replica of a running broker means a failed disk, so a broker must have been running both times.
+	reader := &partitions.Reader{Release: now.release, Running: now.running.Where(f.Brokers.Has)}
+	for _, topic := range f.topics() {
+		changed = topic.replaceShrunk(now.internal[topic.Name], reader, f.Survey.Counts[topic.KeyType]) || changed
+	}
+
+	for n := range f.UserTopics {
+		topic := &f.UserTopics[n]
+		if now.shrunk[topic.Name] == nil {
+			continue
+		}
+		topic.described = now.shrunk[topic.Name]
+		topic.reader = reader
+		if topic.Settings == (Settings{}) { // the topic may have moved to a stopping broker, and needs a leader at least
+			topic.MinInSync = 1
+		}
+		changed = true
+	}
+	return changed
+}
+
+// isrChanges asks the sources in their order, and one at a time, because the response can have megabytes.
+func (i *Inspector) isrChanges(ctx context.Context, f *Facts, sources []int32) (*isrChanges, error) {
+	if err := pause(ctx, 0); err != nil {
+		return nil, err
+	}
+	if len(sources) == 0 {
+		return nil, errNoSource
+	}
+
+	read := func(ctx context.Context, since *snapshot) (*isrChanges, error) {
+		return askInTurn(ctx, i.cluster, &attempts{sources: sources}, func(ctx context.Context, lease *pool.Lease) (*isrChanges, error) {
+			return readISRChanges(ctx, lease, since)
+		})
+	}
+	if len(f.UserTopics) == 0 {
+		return read(ctx, nil)
+	}
+
+	since := f.snapshot
+	now, err := since.changes.Get(reads.WithoutLinger(ctx), struct{}{}, time.Now(), func(ctx context.Context, _ *reads.Account) (*isrChanges, error) {
+		return read(ctx, since)
+	})
+	if err == nil && now.copied > maxCopied {
+		return nil, errManyChanges
+	}
+	return now, i.cluster.NameQuota(err, pool.Want{})
+}
+
+// readISRChanges compares one topic at a time with the snapshot, so that a large cluster is never in memory twice. Without
+// a snapshot, it reads only the internal topics.
+func readISRChanges(ctx context.Context, lease *pool.Lease, since *snapshot) (*isrChanges, error) {
+	release, err := releaseOf(lease)
+	if err != nil {
+		return nil, err
+	}
+
+	c := &isrChanges{release: release, internal: map[string][]kafkawire.MetadataPartition{}, shrunk: map[string]*kafkawire.MetadataTopic{}}
+	resp := &eachTopic{visit: func(topic *kafkawire.MetadataTopic) { c.add(topic, since) }}
+	req := &kafkawire.MetadataRequest{AllTopics: true}
+	if since == nil {
+		req = internalTopicsRequest(lease, AllKeyTypes)
+	}
+	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, release.Metadata, 1); err != nil {
+		return nil, err
+	}
+	if len(resp.Brokers) == 0 {
+		return nil, errStarting
+	}
+
+	for _, b := range resp.Brokers {
+		c.running = c.running.With(b.NodeID)
+	}
+	return c, nil
+}
+
+// add keeps what it needs of a topic, which is valid only during the call.
+func (c *isrChanges) add(now *kafkawire.MetadataTopic, since *snapshot) {
+	slices.SortFunc(now.Partitions, func(a, b kafkawire.MetadataPartition) int { return cmp.Compare(a.Partition, b.Partition) })
+	if IsInternal(now.Name) {
+		c.internal[now.Name] = make([]kafkawire.MetadataPartition, len(now.Partitions))
+		for n, p := range now.Partitions {
+			c.internal[now.Name][n] = clonePartition(p)
+		}
+		return
+	}
+	if since == nil || c.copied > maxCopied {
+		return
+	}
+
+	before := since.topic(now.Name)
+	if before == nil {
+		return
+	}
+	for n := range before.Partitions {
+		old := &before.Partitions[n]
+		p := findShrunk(now.Partitions, old.Partition, old.Leader, old.ISR)
+		if p == nil {
+			continue
+		}
+		if c.shrunk[before.Name] == nil {
+			c.shrunk[before.Name] = &kafkawire.MetadataTopic{Name: before.Name, Partitions: slices.Clone(before.Partitions)}
+			c.copied += len(before.Partitions)
+		}
+		c.shrunk[before.Name].Partitions[n] = clonePartition(*p)
+	}
+}
+
+// findShrunk returns the partition with an index from a sorted list, if it has lost one of the given in-sync replicas, or
+// had a leader and has none now. Otherwise it returns nil.
+func findShrunk(sorted []kafkawire.MetadataPartition, index, leader int32, inSync []int32) *kafkawire.MetadataPartition {
+	n, found := slices.BinarySearchFunc(sorted, index, func(p kafkawire.MetadataPartition, index int32) int { return cmp.Compare(p.Partition, index) })
+	if !found {
+		return nil
+	}
+
+	now := &sorted[n]
+	lostLeader := leader >= 0 && now.Leader < 0
+	lostReplica := slices.ContainsFunc(inSync, func(node int32) bool { return !slices.Contains(now.ISR, node) })
+	if lostLeader || lostReplica {
+		return now
+	}
+	return nil
+}
+
+// clonePartition returns a copy that shares no memory with the decoder.
+func clonePartition(p kafkawire.MetadataPartition) kafkawire.MetadataPartition {
+	p.Replicas = slices.Clone(p.Replicas)
+	p.ISR = slices.Clone(p.ISR)
+	p.OfflineReplicas = slices.Clone(p.OfflineReplicas)
+	return p
+}
+
+// replaceShrunk replaces the partitions of an internal topic that have shrunk, and reports whether there are any.
+func (t *Topic) replaceShrunk(sorted []kafkawire.MetadataPartition, reader *partitions.Reader, count *Count) (changed bool) {
+	t.Partitions = slices.Clone(t.Partitions) // other calls may share them
+	for n, old := range t.Partitions {
+		now := findShrunk(sorted, old.Index, old.Leader, old.InSync)
+		if now == nil {
+			continue
+		}
+		t.Partitions[n] = reader.Read(now)
+		changed = true
+
+		if now.Leader != old.Leader { // nobody has asked the new leader about this partition
+			t.Responses.set([]int32{old.Index}, partitions.HasLeft)
+			count.moved = append(count.moved, old.Index)
+		}
+	}
+	return changed
+}

@@ -1,0 +1,284 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// In these tests, the cluster changes while a verdict waits for a response.
+
+// A changingCluster holds back responses, and changes meanwhile. Stopping broker 1 is safe only as long as broker 2 is in
+// the ISR of the first topic, and controller 9 is up. Broker 3 is copying the second topic.
+type changingCluster struct {
+	*link
+
+	service *CoordinatorService
+
+	mu    sync.Mutex
+	kinds map[string]int // counts the responses
+	delay func(node int32, kind string) time.Duration
+}
+
+func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.Duration, changes ...func(kafkawire.Response)) *changingCluster {
+	c := &changingCluster{kinds: map[string]int{}}
+	layout.Voters = []int32{8, 1, 9}
+	layout.Topics = append([]democluster.Topic{
+		{Name: "orders", Partitions: 2, Replicas: []int32{1, 2}, MinInSync: 1},
+		{Name: "moving", Replicas: []int32{2, 1, 3}, Adding: []int32{3}, MinInSync: 1},
+		{Name: "elsewhere", Replicas: []int32{2, 3}, MinInSync: 1},
+	}, layout.Topics...)
+	layout.Alter = func(node int32, resp kafkawire.Response) {
+		withDefaults(resp)
+		withOwnConfigs(resp)
+		for _, change := range changes {
+			change(resp)
+		}
+		time.Sleep(c.delayOf(node, kindOfResponse(resp)))
+	}
+
+	c.link = newLink(t, layout, roundTrip)
+	c.service = c.link.service(t)
+	time.Sleep(time.Second)
+	return c
+}
+
+// withOwnConfigs lets the topics with a min.insync.replicas of 1 override the brokers' default.
+func withOwnConfigs(resp kafkawire.Response) {
+	if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
+		for _, resource := range configs.Resources {
+			resource.Settings[0].Inherited = resource.Settings[0].Value != "1"
+		}
+	}
+}
+
+const (
+	brokerList = "Metadata without topics"
+	allTopics  = "Metadata of all topics"
+)
+
+func kindOfResponse(resp kafkawire.Response) string {
+	m, isMetadata := resp.(*kafkawire.MetadataResponse)
+	switch {
+	case !isMetadata:
+		return resp.APIKey().String()
+	case len(m.Topics) == 0:
+		return brokerList
+	case len(m.Topics) <= 3:
+		return "Metadata of some topics"
+	default:
+		return allTopics
+	}
+}
+
+func (c *changingCluster) delayOf(node int32, kind string) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.kinds[kind]++
+	if c.delay == nil {
+		return 0
+	}
+	return c.delay(node, kind)
+}
+
+func (c *changingCluster) setDelay(delay func(node int32, kind string) time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.delay = delay
+}
+
+func (c *changingCluster) responses() map[string]int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return maps.Clone(c.kinds)
+}
+
+const (
+	heldFor = 4500 * time.Millisecond
+	// changeAfter gives the requests that are not held back the time to see the cluster as it was.
+	changeAfter = 900 * time.Millisecond
+)
+
+// hold holds back the responses of a kind, beginning with the next one, and changes the cluster meanwhile. The channel
+// gets the time of the change.
+func (c *changingCluster) hold(held string, change func(*link)) <-chan time.Time {
+	changedAt := make(chan time.Time, 1)
+	var until time.Time
+	waiting := map[int32]bool{}
+	c.setDelay(func(node int32, kind string) time.Duration {
+		wouldBlockDials := kind == brokerList && waiting[node] // each new connection reads this list
+		if kind != held || wouldBlockDials {
+			return 0
+		}
+
+		waiting[node] = true
+		if until.IsZero() {
+			until = time.Now().Add(heldFor)
+			time.AfterFunc(changeAfter, func() {
+				changedAt <- time.Now()
+				change(c.link)
+			})
+		}
+		return time.Until(until)
+	})
+	return changedAt
+}
+
+// reports returns a change of what Kafka reports.
+func reports(change func(*democluster.Layout)) func(*link) {
+	return func(l *link) { l.brokers.Report(change) }
+}
+
+var (
+	dropsTwo     = reports(func(l *democluster.Layout) { l.Down = []int32{2} })
+	twoLeavesISR = reports(func(l *democluster.Layout) {
+		l.Down = nil
+		l.Topics[0].Lagging = []int32{2}
+	})
+)
+
+// comesBack returns a fault of broker 2 that ends before the call does. Only one ISR then shows that it has happened.
+func comesBack(fault func(*link, int32)) func(*link) {
+	return func(l *link) {
+		fault(l, 2)
+		dropsTwo(l)
+		time.Sleep(time.Second)
+		twoLeavesISR(l)
+		l.repair()
+	}
+}
+
+const voterDies = "a dedicated voter dies"
+
+var harmfulChanges = map[string]func(*link){
+	"a broker stops": func(l *link) {
+		dropsTwo(l)
+		l.kill(2)
+	},
+	"a broker crashes":                      func(l *link) { l.kill(2) },
+	"a broker restarts":                     comesBack((*link).kill),
+	"a broker restarts, and dials time out": comesBack((*link).dropPackets),
+	"a broker pauses":                       func(l *link) { l.freeze(2) },
+	"a broker pauses, and wakes up":         comesBack((*link).freeze),
+	"a replica leaves an ISR":               twoLeavesISR,
+	"a replica leaves an internal ISR":      reports(func(l *democluster.Layout) { l.Lagging = map[int32][]int32{0: {2}} }),
+	voterDies:                               reports(func(l *democluster.Layout) { l.Down = []int32{9} }),
+}
+
+var harmlessChanges = map[string]func(*link){
+	"nothing changes": func(*link) {},
+	"a topic is created": reports(func(l *democluster.Layout) {
+		l.Topics = append(l.Topics, democluster.Topic{Name: "new", Replicas: []int32{1, 2, 3}})
+	}),
+	"a topic is deleted": reports(func(l *democluster.Layout) { l.Topics = l.Topics[1:] }),
+	"a reassignment starts": reports(func(l *democluster.Layout) {
+		l.Topics[0].Replicas = []int32{1, 2, 3}
+		l.Topics[0].Adding = []int32{3}
+	}),
+	"a reassignment ends": reports(func(l *democluster.Layout) {
+		l.Topics[1].Replicas = []int32{1, 3}
+		l.Topics[1].Adding = nil
+	}),
+	"a reassignment starts and ends": reports(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1, 3} }),
+}
+
+// verdictCalls return the reasons against stopping broker 1, or against calling the cluster healthy.
+var verdictCalls = map[string]func(context.Context, *CoordinatorService, *durationpb.Duration) ([]*coordsvcv1.StopReason, error){
+	"ok-to-stop": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
+		resp, err := Call(ctx, s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, Strict: true, Timeout: timeout}, (*CoordinatorService).OkToStop)
+		return resp.GetReasons(), err
+	},
+	"is-whole": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
+		resp, err := Call(ctx, s, &coordsvcv1.IsWholeRequest{Strict: true, Timeout: timeout}, (*CoordinatorService).IsWhole)
+		return resp.GetReasons(), err
+	},
+	"partitions": func(ctx context.Context, s *CoordinatorService, timeout *durationpb.Duration) ([]*coordsvcv1.StopReason, error) {
+		resp, err := Call(ctx, s, &coordsvcv1.ListPartitionsRequest{Strict: true, Timeout: timeout}, (*CoordinatorService).ListPartitions)
+		if err != nil {
+			return nil, err
+		}
+		return resp.GetBrokers()[0].GetReasons(), nil
+	},
+}
+
+var (
+	threeBrokers = democluster.Layout{Brokers: 3, Groups: democluster.Names(10)}
+	longTimeout  = durationpb.New(30 * time.Second)
+)
+
+func TestClusterChangesDuringACall(t *testing.T) {
+	for _, setup := range []struct {
+		command          string
+		roundTrip, bound time.Duration
+		zooKeeper        []func(kafkawire.Response)
+		only             []string // nil means each kind of response that the call gets
+	}{
+		{"ok-to-stop", time.Millisecond, time.Second, nil, nil},
+		{"is-whole", time.Millisecond, time.Second, nil, nil},
+		{"partitions", time.Millisecond, time.Second, nil, []string{allTopics, "ListGroups"}},
+		{"ok-to-stop", farAway, 30 * farAway, nil, []string{allTopics, "ListGroups"}},
+		{"ok-to-stop", time.Millisecond, time.Second, []func(kafkawire.Response){withZooKeeper(9)}, nil},
+	} {
+		ask := func(t *testing.T, c *changingCluster) []*coordsvcv1.StopReason {
+			reasons, err := verdictCalls[setup.command](t.Context(), c.service, longTimeout)
+			require.NoError(t, err)
+			return reasons
+		}
+		run := func(name string, test func(*testing.T, *changingCluster)) {
+			t.Run(fmt.Sprintf("%s,%s,ZooKeeper=%t/%s", setup.command, setup.roundTrip, setup.zooKeeper != nil, name), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { test(t, newChangingCluster(t, threeBrokers, setup.roundTrip, setup.zooKeeper...)) })
+			})
+		}
+
+		var kinds []string
+		synctest.Test(t, func(t *testing.T) {
+			c := newChangingCluster(t, threeBrokers, setup.roundTrip, setup.zooKeeper...)
+			require.Empty(t, ask(t, c))
+			kinds = slices.Sorted(maps.Keys(c.responses()))
+		})
+
+		if setup.only != nil {
+			kinds = setup.only
+		}
+
+		for _, kind := range kinds {
+			for name, change := range harmfulChanges {
+				if name == voterDies && setup.zooKeeper != nil {
+					continue
+				}
+				run(kind+"/"+name, func(t *testing.T, c *changingCluster) {
+					changedAt := c.hold(kind, change)
+					reasons := ask(t, c)
+					answeredAt := time.Now()
+
+					if age := answeredAt.Sub(<-changedAt); age > setup.bound {
+						require.NotEmpty(t, reasons, "the answer was good %s after the change", age)
+					}
+					for _, reason := range reasons {
+						require.True(t, reason.GetWaitingHelps(), reason)
+					}
+				})
+			}
+
+			for name, change := range harmlessChanges {
+				run(kind+"/"+name, func(t *testing.T, c *changingCluster) {
+					changedAt := c.hold(kind, change)
+					require.Empty(t, ask(t, c))
+					<-changedAt
+				})
+			}
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package service
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// stopOne asks whether broker 1 may stop, with the default timeout.
+func (c *changingCluster) stopOne(t *testing.T, ignoreTopics ...string) *coordsvcv1.OkToStopResponse {
+	resp, err := Call(t.Context(), c.service, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}, IgnoreTopics: ignoreTopics}, (*CoordinatorService).OkToStop)
+	require.NoError(t, err)
+	return resp
+}
+
+func TestOnlyASlowGoodAnswerLooksAgain(t *testing.T) {
+	responses := func(held string, lagging map[int32][]int32) (counts map[string]int) {
+		synctest.Test(t, func(t *testing.T) {
+			c := newChangingCluster(t, democluster.Layout{Brokers: 3, Lagging: lagging}, time.Millisecond)
+			c.hold(held, func(*link) {})
+			require.Equal(t, lagging == nil, c.stopOne(t).GetReasons() == nil)
+			counts = c.responses()
+		})
+		return counts
+	}
+	quick := responses("nothing", nil)
+	refused := responses("ListGroups", map[int32][]int32{0: {2}})
+	slow := responses("ListGroups", nil)
+
+	for _, kind := range []string{allTopics, "DescribeQuorum"} {
+		require.Equal(t, []int{1, 1, 2}, []int{quick[kind], refused[kind], slow[kind]}, kind)
+	}
+	for _, mayBlock := range []string{"DescribeConfigs", "DescribeLogDirs", "ListTransactions"} {
+		require.Equal(t, quick[mayBlock], slow[mayBlock], mayBlock)
+	}
+}
+
+func TestSecondLookAppliesTheUsualRules(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change  func(*link)
+		ignored []string
+		want    string
+	}{
+		"the last follower leaves":          {twoLeavesISR, nil, "NOT_SAFE"},
+		"its topic is ignored":              {twoLeavesISR, []string{"orders"}, "SAFE"},
+		"an ISR of other brokers shrinks":   {reports(func(l *democluster.Layout) { l.Topics[2].Lagging = []int32{2} }), nil, "SAFE"},
+		"a reassignment leaves one replica": {reports(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1} }), nil, "NOT_SAFE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newChangingCluster(t, threeBrokers, time.Millisecond)
+				c.hold("ListGroups", tc.change)
+				resp := c.stopOne(t, tc.ignored...)
+				require.Equal(t, tc.want, resp.GetVerdict().String(), resp.GetMessage())
+			})
+		})
+	}
+}
+
+func TestSecondLookRunsOutOfTime(t *testing.T) {
+	for command, call := range verdictCalls {
+		for _, kind := range []string{brokerList, allTopics, "DescribeQuorum"} {
+			for deadline, longest := range map[time.Duration]time.Duration{0: 6 * time.Second, 5 * time.Second: 4950 * time.Millisecond} {
+				t.Run(fmt.Sprint(command, "/", kind, "/", deadline), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						c := newChangingCluster(t, threeBrokers, time.Millisecond)
+						c.hold("ListGroups", func(*link) {
+							time.Sleep(heldFor - changeAfter - time.Millisecond)
+							c.slowDown(kind, 10*time.Second)
+						})
+						ctx := t.Context()
+						if deadline > 0 {
+							var cancel context.CancelFunc
+							ctx, cancel = context.WithTimeout(ctx, deadline)
+							defer cancel()
+						}
+
+						began := time.Now()
+						reasons, err := call(ctx, c.service, nil)
+						require.NoError(t, err)
+						require.LessOrEqual(t, time.Since(began), longest)
+						require.NotEmpty(t, reasons)
+						for _, reason := range reasons {
+							require.Equal(t, "UNKNOWN", reason.GetVerdict().String())
+							require.Equal(t, "Try again with a longer --timeout.", reason.GetAdvice())
+							require.NotRegexp(t, alarm, reason.GetMessage())
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
+// slowDown delays every response of a kind.
+func (c *changingCluster) slowDown(slow string, by time.Duration) {
+	c.setDelay(func(_ int32, kind string) time.Duration {
+		if kind == slow {
+			return by
+		}
+		return 0
+	})
+}
+
+// Broker 150 shares no partition with broker 1, so it may hang. The first look waits for it until the timeout.
+func TestSecondLookFitsIntoTheOvertime(t *testing.T) {
+	for _, roundTrip := range []time.Duration{time.Millisecond, 200 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newChangingCluster(t, democluster.Layout{Brokers: 150}, roundTrip)
+			requireWhole(t, c.service)
+			c.setDelay(func(node int32, kind string) time.Duration {
+				if node == 150 && kind == "ListGroups" {
+					return 8 * time.Second
+				}
+				return 0
+			})
+
+			began := time.Now()
+			require.Empty(t, c.stopOne(t).GetReasons())
+			require.Greater(t, time.Since(began), 5*time.Second)
+		})
+	}
+}
+
+func TestSlowBrokerPassesTheSecondLook(t *testing.T) {
+	for _, delay := range []time.Duration{300 * time.Millisecond, 800 * time.Millisecond, 1500 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newChangingCluster(t, threeBrokers, time.Millisecond)
+			requireWhole(t, c.service)
+			c.setDelay(func(node int32, kind string) time.Duration {
+				if node == 2 && (kind == brokerList || kind == "ListGroups") {
+					return delay
+				}
+				return 0
+			})
+
+			reasons, err := verdictCalls["ok-to-stop"](t.Context(), c.service, longTimeout)
+			require.NoError(t, err)
+			require.Empty(t, reasons, delay)
+		})
+	}
+}
+
+func TestSecondLookKeepsNoCopyOfALargeChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChangingCluster(t, democluster.Large(3, 30, 1000, 10), time.Millisecond)
+		c.hold("ListGroups", reports(func(l *democluster.Layout) {
+			for n := range l.Topics {
+				l.Topics[n].Lagging = []int32{2}
+			}
+		}))
+
+		resp := c.stopOne(t)
+		require.Equal(t, "NOT_CONFIRMED", resp.GetReasons()[0].GetName())
+		require.True(t, resp.GetWaitingHelps())
+	})
+}
+
+func TestFirewallThatRefusesFurtherConnectionsIsNoRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChangingCluster(t, threeBrokers, time.Millisecond)
+		c.link.mu.Lock()
+		c.killed[brokerAddr(2)] = true // the open connections keep working
+		c.link.mu.Unlock()
+
+		for _, delay := range []time.Duration{0, 1200 * time.Millisecond, 0} {
+			c.slowDown("ListGroups", delay)
+			requireWhole(t, c.service)
+			time.Sleep(3 * time.Second)
+		}
+	})
+}
