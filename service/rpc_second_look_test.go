@@ -48,7 +48,12 @@ func TestSecondLookAppliesTheUsualRules(t *testing.T) {
 		ignored []string
 		want    string
 	}{
-		"the last follower leaves":          {twoLeavesISR, nil, "NOT_SAFE"},
+		"the last follower leaves":         {twoLeavesISR, nil, "NOT_SAFE"},
+		"one reassignment follows another": {reports(func(l *democluster.Layout) { l.Topics[1].Adding = []int32{2} }), nil, "SAFE"},
+		"a replica lags after a reassignment": {reports(func(l *democluster.Layout) {
+			l.Topics[2].Replicas = []int32{1, 2, 3}
+			l.Topics[2].Lagging = []int32{3}
+		}), nil, "WAIT"},
 		"its topic is ignored":              {twoLeavesISR, []string{"orders"}, "SAFE"},
 		"an ISR of other brokers shrinks":   {reports(func(l *democluster.Layout) { l.Topics[2].Lagging = []int32{2} }), nil, "SAFE"},
 		"a reassignment leaves one replica": {reports(func(l *democluster.Layout) { l.Topics[2].Replicas = []int32{1} }), nil, "NOT_SAFE"},

@@ -14,20 +14,26 @@ import (
 )
 
 // This file has the part of the second look that reads the ISRs. It replaces only the partitions that have lost their
-// leader or an in-sync replica, and the usual rules then judge them. New topics and new replicas are left out, because
-// judging them would need the topic configs and the reassignments again.
+// leader or an in-sync replica, and the usual rules then judge them. New topics are left out, because reading their
+// configs can block a broker's thread.
 
 // isrChanges has what the second look keeps of a Metadata response. Concurrent calls with the same snapshot share it.
 type isrChanges struct {
 	// internal has the internal topics whole, because each call compares them with its own view, which can be older than
 	// the snapshot.
 	internal map[string][]kafkawire.MetadataPartition
-	// shrunk has an updated copy of each user topic in which a partition has shrunk.
-	shrunk map[string]*kafkawire.MetadataTopic
+	// shrunk has each user topic in which a partition has shrunk.
+	shrunk map[string]*shrunkTopic
 	copied int // the partitions of all topics that have shrunk
 
 	release partitions.Release
 	running partitions.Nodes
+}
+
+// A shrunkTopic is a copy of a topic from the snapshot, in which some partitions have been replaced.
+type shrunkTopic struct {
+	updated  kafkawire.MetadataTopic
+	replaced []kafkawire.MetadataPartition
 }
 
 // maxCopied limits the partitions that the second look keeps, to a few megabytes.
@@ -48,23 +54,32 @@ func (i *Inspector) updatePartitions(ctx context.Context, f *Facts, sources []in
 
 	// An offline replica of a running broker means a failed disk, so a broker must have been running both times.
 	reader := &partitions.Reader{Release: now.release, Running: now.running.Where(f.Brokers.Has)}
+	var replaced []kafkawire.MetadataTopic
 	for _, topic := range f.topics() {
-		changed = topic.replaceShrunk(now.internal[topic.Name], reader, f.Survey.Counts[topic.KeyType]) || changed
+		if list := topic.replaceShrunk(now.internal[topic.Name], reader, f.Survey.Counts[topic.KeyType]); list != nil {
+			replaced = append(replaced, kafkawire.MetadataTopic{Name: topic.Name, Partitions: list})
+		}
 	}
 
 	for n := range f.UserTopics {
 		topic := &f.UserTopics[n]
-		if now.shrunk[topic.Name] == nil {
+		shrunk := now.shrunk[topic.Name]
+		if shrunk == nil {
 			continue
 		}
-		topic.described = now.shrunk[topic.Name]
+		topic.described = &shrunk.updated
 		topic.reader = reader
 		if topic.Settings == (Settings{}) { // the topic may have moved to a stopping broker, and needs a leader at least
 			topic.MinInSync = 1
 		}
-		changed = true
+		replaced = append(replaced, kafkawire.MetadataTopic{Name: topic.Name, Partitions: shrunk.replaced})
 	}
-	return changed
+	if replaced == nil {
+		return false
+	}
+
+	i.updateMoves(ctx, f, replaced, sources[0])
+	return true
 }
 
 // isrChanges asks the sources in their order, and one at a time, because the response can have megabytes.
@@ -103,7 +118,7 @@ func readISRChanges(ctx context.Context, lease *pool.Lease, since *snapshot) (*i
 		return nil, err
 	}
 
-	c := &isrChanges{release: release, internal: map[string][]kafkawire.MetadataPartition{}, shrunk: map[string]*kafkawire.MetadataTopic{}}
+	c := &isrChanges{release: release, internal: map[string][]kafkawire.MetadataPartition{}, shrunk: map[string]*shrunkTopic{}}
 	resp := &eachTopic{visit: func(topic *kafkawire.MetadataTopic) { c.add(topic, since) }}
 	req := &kafkawire.MetadataRequest{AllTopics: true}
 	if since == nil {
@@ -146,11 +161,15 @@ func (c *isrChanges) add(now *kafkawire.MetadataTopic, since *snapshot) {
 		if p == nil {
 			continue
 		}
-		if c.shrunk[before.Name] == nil {
-			c.shrunk[before.Name] = &kafkawire.MetadataTopic{Name: before.Name, Partitions: slices.Clone(before.Partitions)}
+
+		topic := c.shrunk[before.Name]
+		if topic == nil {
+			topic = &shrunkTopic{updated: kafkawire.MetadataTopic{Name: before.Name, Partitions: slices.Clone(before.Partitions)}}
+			c.shrunk[before.Name] = topic
 			c.copied += len(before.Partitions)
 		}
-		c.shrunk[before.Name].Partitions[n] = clonePartition(*p)
+		topic.updated.Partitions[n] = clonePartition(*p)
+		topic.replaced = append(topic.replaced, topic.updated.Partitions[n])
 	}
 }
 
@@ -179,8 +198,8 @@ func clonePartition(p kafkawire.MetadataPartition) kafkawire.MetadataPartition {
 	return p
 }
 
-// replaceShrunk replaces the partitions of an internal topic that have shrunk, and reports whether there are any.
-func (t *Topic) replaceShrunk(sorted []kafkawire.MetadataPartition, reader *partitions.Reader, count *Count) (changed bool) {
+// replaceShrunk replaces the partitions of an internal topic that have shrunk, and returns them.
+func (t *Topic) replaceShrunk(sorted []kafkawire.MetadataPartition, reader *partitions.Reader, count *Count) (replaced []kafkawire.MetadataPartition) {
 	t.Partitions = slices.Clone(t.Partitions) // other calls may share them
 	for n, old := range t.Partitions {
 		now := findShrunk(sorted, old.Index, old.Leader, old.InSync)
@@ -188,12 +207,12 @@ func (t *Topic) replaceShrunk(sorted []kafkawire.MetadataPartition, reader *part
 			continue
 		}
 		t.Partitions[n] = reader.Read(now)
-		changed = true
+		replaced = append(replaced, *now)
 
 		if now.Leader != old.Leader { // nobody has asked the new leader about this partition
 			t.Responses.set([]int32{old.Index}, partitions.HasLeft)
 			count.moved = append(count.moved, old.Index)
 		}
 	}
-	return changed
+	return replaced
 }

@@ -61,23 +61,48 @@ func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 		if err != nil {
 			return Moves{NotSeen: failed(err)}
 		}
-		i.addEnded(ctx, f, moves)
+		const witnesses = 3
+		i.addEnded(ctx, f, moves, s.Topics, f.sources()[:min(witnesses, len(f.sources()))])
 		s.moves = &moves
 	}
 	return *s.moves
 }
 
-// addEnded adds the reassignments that finished after the snapshot was taken, but before the reassignments were listed.
+// updateMoves reads the reassignments of the partitions that the second look has replaced. One reassignment may have
+// removed a replica, and the next one may be adding another, which then looks as if it had left the ISR.
+func (i *Inspector) updateMoves(ctx context.Context, f *Facts, replaced []kafkawire.MetadataTopic, source int32) {
+	var now Moves
+	mayBeCopying := func(r replica) bool { return f.Evidence.Broker(r.node).Responds() }
+	if laggingReplicas(replaced, 1, mayBeCopying) != nil && !f.Evidence.Frozen {
+		ctx, cancel := halfOf(ctx)
+		defer cancel()
+		now, _ = i.readMoves(ctx, f.View) // without the list, the replicas count as lagging
+		i.addEnded(ctx, f, now, replaced, []int32{source})
+	}
+
+	// Other calls share the maps of f.Moves.
+	byTopic := map[string]map[int32]kafkawire.Reassignment{}
+	maps.Copy(byTopic, f.Moves.ByTopic)
+	for _, topic := range replaced {
+		moves := map[int32]kafkawire.Reassignment{}
+		maps.Copy(moves, byTopic[topic.Name])
+		for _, p := range topic.Partitions {
+			moves[p.Partition] = now.ByTopic[topic.Name][p.Partition]
+		}
+		byTopic[topic.Name] = moves
+	}
+	f.Moves.ByTopic = byTopic
+	f.setMoves(f.Moves)
+}
+
+// addEnded adds the reassignments that finished after the topics were read, but before the reassignments were listed.
 // Otherwise their new replicas would seem to lag. It finds them by reading Metadata again, except when very many replicas
 // lag: then a broker is catching up, and a second read would change nothing.
-func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
-	const (
-		tooMany   = 1000
-		witnesses = 3
-	)
+func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves, topics []kafkawire.MetadataTopic, witnesses []int32) {
+	const tooMany = 1000
 	// Wait a moment first, because brokers learn later than the controller that a reassignment has finished.
 	spreading := min(max(100*time.Millisecond, 3*f.pace().ask), 500*time.Millisecond)
-	open := laggingReplicas(f.snapshot.Topics, tooMany, func(r replica) bool {
+	open := laggingReplicas(topics, tooMany, func(r replica) bool {
 		mayBeNamed := f.version >= namesTopics || !IsInternal(r.topic)
 		return mayBeNamed && f.Brokers.Has(r.node) && !slices.Contains(moves.ByTopic[r.topic][r.partition].Adding, r.node)
 	})
@@ -93,7 +118,7 @@ func (i *Inspector) addEnded(ctx context.Context, f *Facts, moves Moves) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, f.pace().enoughForRequest())
 	defer cancel()
-	now := each(f.sources()[:min(witnesses, len(f.sources()))], func(node int32) *metadata {
+	now := each(witnesses, func(node int32) *metadata {
 		m, err := askNode(ctx, i.cluster, node, read)
 		if err != nil {
 			return nil // the replicas then count as lagging
