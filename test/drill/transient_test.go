@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
@@ -161,7 +162,10 @@ func (f *transientFault) interruptDuringHeldCalls() error {
 	return eventually(changeTimeout, func() error {
 		history := f.watch.history()
 		latest := history[len(history)-1]
+		hasShrunk := slices.ContainsFunc(history, func(s isrSample) bool { return s.shrunk && s.sent.After(began) })
 		switch {
+		case hasShrunk && !latest.shrunk: // the follower has caught up already, so the fault may have to be repeated
+			return nil
 		case !latest.shrunk:
 			return fmt.Errorf("the witness does not see the ISR of %v shrink", f.watch.place)
 		case holding.Err() == nil && !history.forbidsGoodAnswer(began, latest.sent):
