@@ -21,6 +21,9 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	}
 
 	overridden := t.OverriddenTargets(t.terminal)
+	if t.terminal.Server.Origin.Source == config.SourceFlag { // the flag may override a file, but not the shell's brokers
+		overridden = slices.DeleteFunc(overridden, func(other config.Target) bool { return !isBrokersVariable(other) })
+	}
 	if len(overridden) == 0 {
 		return nil
 	}
@@ -33,20 +36,24 @@ func (t target) rejectForgottenDemo(ctx context.Context, api client, answer gate
 	isOtherBroker := func(address string) bool { return !demoListensAt(demo, address) }
 	for _, other := range overridden {
 		if len(other.Brokers) == 0 {
-			return t.demoFailure(other.Origin.Name + " names another service")
+			return t.demoFailure(other, "another service")
 		}
 		if slices.ContainsFunc(other.Brokers, isOtherBroker) {
-			return t.demoFailure(other.Origin.Name + " names other brokers")
+			return t.demoFailure(other, "other brokers")
 		}
 	}
 	return nil
 }
 
-// mayBeLeftOver reports whether the target may override another one by accident. A flag, or the name of a cluster in
-// the settings file, is a deliberate choice.
+func isBrokersVariable(other config.Target) bool {
+	return other.Origin.Source == config.SourceEnv && len(other.Brokers) > 0
+}
+
+// mayBeLeftOver reports whether the target may override another one by accident. A flag with brokers, or the name of a
+// cluster in the settings file, is a deliberate choice.
 func (t target) mayBeLeftOver() bool {
 	if t.isService() {
-		return t.terminal.Server.Origin.Source != config.SourceFlag
+		return true
 	}
 	return t.Cluster == "" && t.Origin("kafka.brokers").Source == config.SourceEnv
 }
@@ -59,15 +66,21 @@ func demoListensAt(demo *coordsvcv1.ListBrokersResponse, address string) bool {
 	})
 }
 
-func (t target) demoFailure(conflict string) error {
+func (t target) demoFailure(other config.Target, named string) error {
 	origin, flag := t.Origin("kafka.brokers"), "--kafka-brokers"
 	if t.isService() {
 		origin, flag = t.terminal.Server.Origin, "--server"
 	}
 
-	remedy := "remove the demo from the file"
-	if origin.Source == config.SourceEnv {
-		remedy = "unset " + origin.Name
+	forCluster := map[config.Source]string{
+		config.SourceFile: "remove the demo from the file",
+		config.SourceEnv:  "unset " + origin.Name,
+		config.SourceFlag: "leave out " + origin.Name,
+	}[origin.Source]
+	forDemo := "name it with " + flag
+	if isBrokersVariable(other) {
+		forDemo = "unset " + other.Origin.Name
 	}
-	return failf(exitUsage, "%s points to the demo, but %s; to check your cluster, %s; to check the demo, name it with %s", origin.Name, conflict, remedy, flag)
+
+	return failf(exitUsage, "%s points to the demo, but %s names %s; to check your cluster, %s; to check the demo, %s", origin.Name, other.Origin.Name, named, forCluster, forDemo)
 }

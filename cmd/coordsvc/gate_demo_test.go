@@ -25,6 +25,7 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 		says             string // empty if the check passes
 	}{
 		"brokers in a variable":        {env: demo + brokers + "$other", says: "COORDSVC_KAFKA_BROKERS names other brokers; to check your cluster, unset COORDSVC_SERVER"},
+		"a flag beside that variable":  {env: brokers + "$other", flags: "--server $url", says: "to check the demo, unset COORDSVC_KAFKA_BROKERS"},
 		"only some are the demo's":     {env: demo + brokers + "$own,$other", says: "names other brokers"},
 		"a properties file":            {env: demo + "COORDSVC_KAFKA_PROPERTIES_FILE=$file", file: "bootstrap.servers=$other", says: inFile},
 		"a settings file":              {env: demo + "COORDSVC_CONFIG=$file", file: "kafka: {brokers: '$other'}", says: inFile},
@@ -42,7 +43,7 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 		"only the demo's brokers":      {env: brokers + "$own"},
 		"the demo and its brokers":     {env: demo + brokers + "$own"},
 		"its brokers in another form":  {env: demo + brokers + "PLAINTEXT://localhost:$port"},
-		"the demo as a flag":           {env: demo + brokers + "$other", flags: "--server $url"},
+		"the demo as a flag":           {env: demo + "COORDSVC_CONFIG=$file", flags: "--server $url", file: "kafka: {brokers: '$other'}"},
 		"the demo's brokers as a flag": {env: brokers + "$other", flags: "--kafka-brokers $own"},
 		"the demo as a named cluster":  {flags: "--config $file --cluster demo", file: "clusters: {demo: {brokers: '$own'}, prod: {brokers: '$other'}}"},
 	} {
