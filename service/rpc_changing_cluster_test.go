@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 // In these tests, the cluster changes while a verdict waits for a response.
@@ -50,7 +53,7 @@ func newChangingCluster(t *testing.T, layout democluster.Layout, roundTrip time.
 	}
 
 	c.link = newLink(t, layout, roundTrip)
-	c.service = c.link.service(t)
+	c.service = c.link.service(t, func(cfg *pool.Config) { cfg.AcquireTimeout = longTimeout.AsDuration() }) // as at the terminal
 	time.Sleep(time.Second)
 	return c
 }
@@ -260,10 +263,18 @@ func TestClusterChangesDuringACall(t *testing.T) {
 				}
 				run(kind+"/"+name, func(t *testing.T, c *changingCluster) {
 					changedAt := c.hold(kind, change)
-					reasons := ask(t, c)
+					reasons, err := verdictCalls[setup.command](t.Context(), c.service, longTimeout)
 					answeredAt := time.Now()
+					age := answeredAt.Sub(<-changedAt)
 
-					if age := answeredAt.Sub(<-changedAt); age > setup.bound {
+					// If only broker 2 has answered the roll call in time, its fault leaves the call without a source.
+					if err != nil && kind == brokerList {
+						require.Contains(t, []codes.Code{codes.Unavailable, codes.DeadlineExceeded}, status.Code(err), err)
+						return
+					}
+
+					require.NoError(t, err)
+					if age > setup.bound {
 						require.NotEmpty(t, reasons, "the answer was good %s after the change", age)
 					}
 					for _, reason := range reasons {
