@@ -145,6 +145,9 @@ func TestNegotiationFails(t *testing.T) {
 		"another code": {handler: func(r *kafkatest.Request) {
 			r.Reply(&kafkawire.APIVersionsResponse{ErrorCode: kafkawire.ErrInvalidRequest})
 		}, kind: InvalidAnswer, dials: 1, parts: []string{"INVALID_REQUEST (42)"}},
+		"a proxy without a broker": {handler: func(r *kafkatest.Request) {
+			r.Reply(&kafkawire.APIVersionsResponse{ErrorCode: kafkawire.ErrUnknownServerError})
+		}, kind: Unreachable, dials: 5, parts: []string{"a proxy probably can't reach the broker"}},
 		"closes whatever is asked": {handler: kafkatest.Hangup, prepare: func(s *kafkatest.Stub) { s.On(metadata, kafkatest.Hangup) },
 			kind: Unreachable, dials: 3, parts: []string{"the server closes each connection", "requires TLS", "load balancer"}},
 		"never answers": {handler: kafkatest.Silent, prepare: func(s *kafkatest.Stub) { s.On(metadata, kafkatest.Silent) },

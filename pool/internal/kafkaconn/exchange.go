@@ -166,6 +166,9 @@ func (c *Conn) receive(x *exchange) error {
 	if err != nil {
 		return c.lost(key, x.v, err)
 	}
+	if c.lacksBackend(key, id, frame) {
+		return c.fail(Unreachable, key, x.v, errNoBackend)
+	}
 	c.waiting = false // the next read or write starts a new timeout
 	c.observer.Responded(c.ready)
 	got, body, err := kafkawire.DecodeResponseHeader(frame, key, x.v)

@@ -33,10 +33,11 @@ const (
 //	v > 0       closed, silence    a new connection, with v0 first
 //	v0          closed, silence    a new connection: send Metadata v0 without ApiVersions
 //	Metadata    closed, silence    failed
+//	any v       error -1           at a bootstrap address, a new connection with the same version (no_backend.go)
 //
-// That takes up to three dials, but only for an address that the Dialer knows nothing about. For a known address, the
-// negotiation fails after the first dial, and if the broker closed the connection, the Dialer forgets the version. An
-// address that responded to ApiVersions in the last ten minutes counts as restarting, not as too old.
+// Finding the version takes up to three dials, but only for an address that the Dialer knows nothing about. For a known
+// address, the negotiation fails after the first dial, and if the broker closed the connection, the Dialer forgets the
+// version. An address that responded to ApiVersions in the last ten minutes counts as restarting, not as too old.
 type negotiation struct {
 	d            *Dialer
 	address      string  // where to dial
@@ -49,7 +50,7 @@ type negotiation struct {
 func (n *negotiation) run(ctx context.Context) (*Conn, error) {
 	defer n.closeSilent()
 	first, known := n.d.learned.recall(min(n.d.cfg.MaxAPIVersions, kafkawire.Supported(kafkawire.APIKeyAPIVersions).Max))
-	for {
+	for dials := 1; ; dials++ {
 		c, err := n.open(ctx)
 		if err != nil {
 			return nil, err
@@ -64,6 +65,10 @@ func (n *negotiation) run(ctx context.Context) (*Conn, error) {
 				n.d.learned.responded()
 			}
 			return c, nil
+		}
+		if n.mayReachAnother(err, dials) {
+			c.Close()
+			continue
 		}
 		again := n.mayBeOld(c, err)
 		if !again || known || first == n.lowest() || first == 0 && n.d.learned.spokeRecently() {
@@ -96,7 +101,7 @@ func (n *negotiation) lowest() kafkawire.Version {
 // connection or was silent. A part of a response, or an error code, is neither.
 func (n *negotiation) mayBeOld(c *Conn, err error) bool {
 	var code *CodeError
-	if errors.As(err, &code) {
+	if errors.As(err, &code) || errors.Is(err, errNoBackend) {
 		return false
 	}
 	kind := KindOf(err)
