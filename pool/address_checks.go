@@ -208,7 +208,8 @@ func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil
 	}
-	p := c.wrongBroker(l.Addr(), node, found)
+	p := c.wrongBroker(l.conn, node, found)
+	p.Message = c.connections.Named(p.Message)
 	p.Advice = c.connections.Named(p.Advice)
 	return p.asError()
 }

@@ -80,7 +80,7 @@ func (c *Cluster) noteProblems() {
 		case b.sharedBy != nil:
 			list = append(list, sharedAddress(b))
 		case c.misleads(b):
-			list = append(list, c.wrongBroker(b.addr, b.node.Load(), b.identified.leadsTo))
+			list = append(list, c.wrongBroker(b.identified, b.node.Load(), b.identified.leadsTo))
 		}
 	}
 	list = append(list, c.advertisedUnreachable()...)
@@ -146,7 +146,8 @@ func (c *Cluster) misleads(b *broker) bool {
 	return node != kafkawire.NoNode && found != kafkawire.NoNode && found != node
 }
 
-func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
+func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
+	addr := cn.Addr()
 	p := AddressProblem{
 		Kind: WrongBroker, Nodes: []int32{node},
 		Message: fmt.Sprintf("broker %d advertises %s, but this address leads to broker %d", node, addr, found),
@@ -154,6 +155,11 @@ func (c *Cluster) wrongBroker(addr string, node, found int32) AddressProblem {
 	}
 	if target, mapped := c.cfg.AddressMap[strings.ToLower(addr)]; mapped {
 		p.Advice = fmt.Sprintf("Correct the entry %s=%s of kafka.address-map, or the tunnel behind it.", addr, target)
+	}
+	if cn.ReplacedSNI() {
+		p.Message += ", probably because kafka.tls.server-name sends the same name (SNI) to all brokers"
+		p.Advice = "If an Ingress or a proxy routes by SNI, remove kafka.tls.server-name, and use the bootstrap host name in kafka.brokers. " +
+			"Otherwise, " + strings.ToLower(p.Advice[:1]) + p.Advice[1:]
 	}
 	return p
 }

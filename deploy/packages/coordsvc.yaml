@@ -71,7 +71,8 @@ kafka:
     #version: "TLSv1.3"
 
     # Host name that every broker certificate must contain. The default is the host of the broker's
-    # address.
+    # address. The name is also sent to every broker as SNI, so don't set it if an Ingress or a
+    # proxy routes by SNI.
     #server-name: "kafka.example"
 
     # Accept broker certificates that don't match the broker's host name. Anyone who has a

@@ -203,8 +203,9 @@ var table = []*Setting{
 	{
 		Path:    "kafka.tls.server-name",
 		Example: "kafka.example",
-		Doc:     "Host name that every broker certificate must contain. The default is the host of the broker's address.",
-		field:   func(s *Settings) any { return &s.Kafka.TLS.ServerName },
+		Doc: "Host name that every broker certificate must contain. The default is the host of the broker's address. " +
+			"The name is also sent to every broker as SNI, so don't set it if an Ingress or a proxy routes by SNI.",
+		field: func(s *Settings) any { return &s.Kafka.TLS.ServerName },
 	},
 	{
 		Path:    "kafka.tls.skip-host-name-check",

@@ -16,10 +16,11 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 		return nil
 	}
 	cfg := d.cfg.TLS().Clone()
+	host, _, _ := net.SplitHostPort(d.addr)
 	if cfg.ServerName == "" {
-		cfg.ServerName, _, _ = net.SplitHostPort(d.addr)
+		cfg.ServerName = host
 	}
-	seen := observeHandshake(cfg)
+	seen := observeHandshake(cfg, host)
 	handshakeCtx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
 	secured := tls.Client(c.raw, cfg)
@@ -40,6 +41,12 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 	default:
 		return &Error{Kind: TLSFailed, Addr: d.addr, Op: opTLS, Err: seen.explain(err, d)}
 	}
+}
+
+// ReplacedSNI reports whether the handshake used a configured server name instead of the host name in the address. It is
+// false for an IP address, which is never sent as SNI.
+func (c *Conn) ReplacedSNI() bool {
+	return c.tls != nil && c.tls.replacesHost() && net.ParseIP(c.tls.host) == nil
 }
 
 // checkTLSPort returns the advice for a handshake that gets no response.

@@ -17,7 +17,8 @@ import (
 // handshake is what we know about a TLS handshake. It explains later errors: an alert does
 // not say which certificate it is about, nor whether we sent one.
 type handshake struct {
-	serverName  string
+	host        string    // from the address
+	serverName  string    // the host, unless the configuration has another name
 	onlyVersion uint16    // 0 if we offer TLS 1.2 and 1.3
 	requested   bool      // the broker asked for a client certificate
 	configured  bool      // we have a client certificate
@@ -25,10 +26,13 @@ type handshake struct {
 	unfit       diagnosis // why we did not send our client certificate
 }
 
+// replacesHost reports whether kafka.tls.server-name has taken the place of the host.
+func (h *handshake) replacesHost() bool { return !strings.EqualFold(h.serverName, h.host) }
+
 // observeHandshake changes cfg so that the handshake records what happens to our certificate.
-func observeHandshake(cfg *tls.Config) *handshake {
+func observeHandshake(cfg *tls.Config, host string) *handshake {
 	own, certificates := cfg.GetClientCertificate, cfg.Certificates
-	h := &handshake{serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: diagnosis{cause: "GetClientCertificate returned none"}}
+	h := &handshake{host: host, serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: diagnosis{cause: "GetClientCertificate returned none"}}
 	if lowest := max(cfg.MinVersion, tls.VersionTLS12); lowest == cfg.MaxVersion || lowest == tls.VersionTLS13 {
 		h.onlyVersion = lowest
 	}
@@ -108,7 +112,7 @@ func (h *handshake) explain(err error, d *Dialer) error {
 	case errors.As(err, &unknown):
 		return explainUnknownCA(unknown.Cert).of(err)
 	case errors.As(err, &name):
-		return explainName(name, h.serverName, d.source()).of(err)
+		return h.explainName(name, d.source()).of(err)
 	case errors.As(err, &noTLS):
 		return Advise(errors.New("the listener does not speak TLS: it answered with another protocol"), "check the host and the port in "+d.source())
 	case isAlert(err):
@@ -116,8 +120,12 @@ func (h *handshake) explain(err error, d *Dialer) error {
 	case strings.Contains(err.Error(), "unsupported protocol version"):
 		return h.noCommonVersion().of(err)
 	case isHangUp(err):
+		advice := d.checkTLSPort()
+		if h.replacesHost() {
+			advice += "; remove kafka.tls.server-name if " + routesBySNI
+		}
 		return Advise(errors.New("the server closed the connection during the TLS handshake; likely causes: "+
-			limitThatCloses+", a plaintext listener, or a load balancer without a backend"), d.checkTLSPort())
+			limitThatCloses+", a plaintext listener, or a load balancer without a backend"), advice)
 	default:
 		return err
 	}
@@ -180,14 +188,23 @@ func explainUnknownCA(cert *x509.Certificate) diagnosis {
 	}
 }
 
-func explainName(err x509.HostnameError, wanted, source string) diagnosis {
+func (h *handshake) explainName(err x509.HostnameError, source string) diagnosis {
 	if cert := err.Certificate; cert != nil && len(cert.DNSNames)+len(cert.IPAddresses) == 0 {
 		return diagnosis{fmt.Sprintf("the broker's certificate has no host name as subject alternative name (SAN), and TLS ignores its common name %q", Excerpt(cert.Subject.CommonName)),
-			fmt.Sprintf("issue it again with the SAN %q", wanted)}
+			fmt.Sprintf("issue it again with the SAN %q", h.serverName)}
 	}
-	return diagnosis{fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", wanted, certificateNames(err.Certificate)),
-		"check that the address in " + source + " leads to your broker; if it does, connect with a name that the certificate lists, or set kafka.tls.server-name"}
+
+	cause := fmt.Sprintf("the broker's certificate is not for the name %q (it is for %s)", h.serverName, certificateNames(err.Certificate))
+	if h.replacesHost() {
+		return diagnosis{cause, "this name comes from kafka.tls.server-name, so correct that setting, or remove it if " + routesBySNI}
+	}
+	return diagnosis{cause,
+		"check that the address in " + source + " leads to your broker; if it does, connect with a name that the certificate lists, " +
+			"or set kafka.tls.server-name unless " + routesBySNI}
 }
+
+// routesBySNI describes the network in which one server name for all brokers would lead every connection to the same route.
+const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHostName = 255
