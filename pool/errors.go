@@ -3,6 +3,7 @@ package pool
 import (
 	"errors"
 
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
@@ -55,6 +56,16 @@ var ErrStillConnecting = errors.New("still connecting")
 
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
+
+// ClosedOn returns the API of a request that failed because the peer closed the connection. Either the broker has
+// stopped, or a proxy blocks this API.
+func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
+
+// mayBeBlocked reports whether a request may have failed only because a proxy blocks its API, while lookups work.
+func mayBeBlocked(err error) bool {
+	api, closed := ClosedOn(err)
+	return closed && !kafkaconn.IsEssential(api)
+}
 
 // Advised reports whether the text of err names a specific cause and says what to do. General advice would only
 // distract from it.

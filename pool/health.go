@@ -32,6 +32,8 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
+// A connection that closes on an API that lookups don't need is not a failed lookup, because a proxy may block that API.
+//
 // A series of times is the backoff for consecutive failures, with up to 20% jitter. If the request timeout is below 1
 // s, half of that timeout replaces the 0.5 s in the table.
 

@@ -93,7 +93,7 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, erro
 	done, err := l.exchange(ctx, x)
 	if err != nil && l.conn.Unanswered() {
 		err = ln.explain(err)
-		l.cluster.awaitResponse(ln, l.broker, l.conn)
+		l.cluster.awaitResponse(ln, l.broker, l.conn, x.api())
 		return done, err
 	}
 	ln.leave(err == nil && (!ln.zooKeeper || slices.ContainsFunc(x.resps, hasConfigs)))

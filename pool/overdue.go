@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
@@ -63,8 +64,9 @@ type lane struct {
 	abandon   func()          // closes the connection of the open request if its caller has left; else nil
 
 	// Since the last success:
-	lostAt  time.Time     // when a connection was last lost before its response
-	pause   time.Duration // the current backoff, set when a slow request loses its connection
+	lostAt  time.Time        // when a connection was last lost before its response
+	lostAPI kafkawire.APIKey // the request on that connection
+	pause   time.Duration    // the current backoff, set when a slow request loses its connection
 	retryAt time.Time
 	wasLate bool // a lost request was late even with its allowance
 }
@@ -128,7 +130,7 @@ func (ln *lane) startTimer(b *broker) {
 func (ln *lane) refusal(once bool) error {
 	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.stuck + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
-		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper"
+		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper (" + ln.lostAPI.String() + ")"
 	}
 	until := ln.retryAt
 	if once { // wait after any loss: the broker has probably stopped, and [lane.forget] then reopens the lane
@@ -213,13 +215,14 @@ func (ln *lane) clearLosses() {
 // noteEnd records the outcome of a request that its caller had given up on, and reports whether the broker has
 // recovered. If the connection was lost, the lane pauses. It doesn't pause for a request that had only just been sent,
 // because every restart of a broker cuts off some of those.
-func (ln *lane) noteEnd(b *broker, err error) (recovered bool) {
+func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	if err == nil {
 		return ln.isSlow()
 	}
 	ln.lostAt = time.Now()
+	ln.lostAPI = api
 	ln.wasLate = ln.wasLate || ln.isLate()
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
@@ -255,7 +258,7 @@ func (ln *lane) lose(b *broker) {
 }
 
 // awaitResponse keeps the lane and the connection of a request whose caller has left, until the broker responds.
-func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn) {
+func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn, api kafkawire.APIKey) {
 	ctx, abandon := context.WithCancel(c.base)
 	context.AfterFunc(ctx, cn.Close)
 	cn.awaited = true
@@ -271,6 +274,6 @@ func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn) {
 	c.work.Go(func() {
 		defer abandon()
 		err := cn.AwaitResponse()
-		ln.leave(ctx.Err() == nil && ln.noteEnd(b, err))
+		ln.leave(ctx.Err() == nil && ln.noteEnd(b, api, err))
 	})
 }

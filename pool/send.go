@@ -89,7 +89,7 @@ func (l *Lease) noteResult(err error) {
 		l.responded = true
 		l.conn.respondedAt = l.cluster.clock.now()
 	case l.conn.Slow && KindOf(err) != Unreachable: // no penalty: even a healthy broker may be late with a slow request
-	case l.conn.lent.Load():
+	case l.conn.lent.Load() && !mayBeBlocked(err):
 		l.cluster.lookupFailed(l.broker, l.conn, err)
 	default:
 		l.cluster.exchangeFailed(l.broker, l.conn, err)

@@ -114,10 +114,10 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(Unreachable, key, v, Advise(errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong"),
 			"check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
-		return c.fail(Unreachable, key, v, Advise(errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions"),
+		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions (%s)", key),
 			c.cfg.switchSASL()))
-	case errors.Is(err, io.EOF):
-		return c.fail(Unreachable, key, v, fmt.Errorf("the broker closed the connection instead of answering%s", c.partly()))
+	case isHangUp(err):
+		return c.fail(Unreachable, key, v, c.hungUp(key, err))
 	default:
 		return c.fail(Unreachable, key, v, ioCause(c.addr, err))
 	}
@@ -127,7 +127,8 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 // to ApiVersions, but to no other request.
 func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	negotiating := key == kafkawire.APIKeyAPIVersions || key == kafkawire.APIKeySaslHandshake
-	return !negotiating && !c.served && !c.versions.Assumed && c.session.Mechanism == "" && c.in.buffered() == 0
+	isFirst := !negotiating && !c.served && !c.versions.Assumed
+	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
 // partly returns a note for an error message about how much of the response has arrived, or "" if nothing has.

@@ -19,6 +19,7 @@ func failed(err error) Cause {
 		cause.Overdue = true
 		cause.ZooKeeper, cause.Final = overdue.ZooKeeper, overdue.Final
 	}
+	_, cause.Closed = pool.ClosedOn(err)
 	return cause
 }
 
@@ -27,7 +28,9 @@ func reason(err error) string {
 	var e *pool.Error
 	var overdue *pool.OverdueError
 	var quota *pool.QuotaError
-	switch {
+	switch api, closed := pool.ClosedOn(err); {
+	case closed:
+		return "the broker or a proxy closed the connection instead of answering " + api.String()
 	case errors.As(err, &overdue):
 		return overdue.Error()
 	case errors.As(err, &quota):
@@ -81,6 +84,8 @@ func (c Cause) Advice() string {
 		return "Try again with a longer --timeout."
 	case c.unsent:
 		return "Try again with a longer --timeout. If this persists, send fewer calls at once, or raise pool.max-connections-per-broker."
+	case c.Closed:
+		return "Try again. If this persists, check the broker's log, and whether a proxy blocks this request."
 	default:
 		return "Try again. If this persists, check the broker and any proxy in front of it."
 	}

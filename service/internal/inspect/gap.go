@@ -48,6 +48,8 @@ type Cause struct {
 	// Overdue reports that a broker has yet to answer an earlier request, so a longer timeout does not help. ZooKeeper and
 	// Final are copied from [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
+	// Closed reports that the connection was closed during the request, so a proxy may block its API.
+	Closed bool
 
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
 	unsent          bool // the request got no connection in time

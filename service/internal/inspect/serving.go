@@ -130,6 +130,9 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see shareTimeout
 		topic.Responses.set(indexes, partitions.CannotTell)
+		if cause := failed(err); cause.Closed {
+			return Cause{Text: cause.Text}, nil
+		}
 		return Cause{Text: "broker " + decimal(node) + " did not answer, perhaps because it is waiting for a commit: " + reason(err)}, nil
 	case err != nil:
 		return Cause{}, err

@@ -43,7 +43,7 @@ type View struct {
 	began      time.Time         // when the call for this view began
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
-	noConfigs  Cause // why the pool did not ask for topic configs
+	noConfigs  Cause // why the request for topic configs failed
 	unclear    bool  // the Hidden topics may be Missing, and only DescribeConfigs can tell
 	unknowable bool  // the Hidden topics may be Missing, and no request can tell
 	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
@@ -275,17 +275,23 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 			view.Topics[n].State = Missing
 		}
 	}
-	return view.noteZooKeeper(err)
+	return view.noteNoConfigs(err)
 }
 
-// noteZooKeeper handles the error of a request for topic configs. If the pool reports the request as overdue, usually
-// because ZooKeeper is down, it records that and returns nil, so the call goes on without the configs. It returns other
-// errors unchanged.
-func (view *View) noteZooKeeper(err error) error {
-	if err == nil || !failed(err).Overdue {
+// noteNoConfigs handles the error of a request for topic configs. If the request is overdue, usually because
+// ZooKeeper is down, or if a proxy may have blocked it, noteNoConfigs records that and returns nil, so the call goes on
+// without the configs. It returns other errors unchanged.
+func (view *View) noteNoConfigs(err error) error {
+	if err == nil {
+		return nil
+	}
+
+	cause := failed(err)
+	if !cause.Overdue && !cause.Closed {
 		return err
 	}
-	view.noConfigs = failed(err)
+
+	view.noConfigs = cause
 	if view.noConfigs.ZooKeeper {
 		view.freezeBy(view.noConfigs)
 	}
@@ -336,7 +342,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	wait.Go(func() { settings, err = i.describeAtAny(ctx, view.sources(), present) })
 	meanwhile()
 	wait.Wait()
-	if err := view.noteZooKeeper(err); err != nil {
+	if err := view.noteNoConfigs(err); err != nil {
 		return err
 	}
 	for n := range view.Topics {

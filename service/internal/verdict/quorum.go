@@ -146,7 +146,11 @@ func quorumSilent(s *Stop) *Reason {
 		return nil
 	}
 	if !q.Silent {
-		return notChecked("the controller quorum", q.NotSeen.Text, q.NotSeen.Advice())
+		advice := q.NotSeen.Advice()
+		if q.NotSeen.Closed {
+			advice += " If it does, check the controllers manually, and then rerun with --ignore-quorum."
+		}
+		return notChecked("the controller quorum", q.NotSeen.Text, advice)
 	}
 	r := &Reason{
 		Message:      "the controller quorum is not responding, so Kafka may be unable to elect leaders",

@@ -1,0 +1,47 @@
+package kafkaconn
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A hangUpError says that the peer closed or reset the connection during a request.
+type hangUpError struct {
+	error
+	api kafkawire.APIKey
+}
+
+func (e *hangUpError) Unwrap() error { return e.error }
+
+// hungUp returns the cause of a request that ended with an error for which isHangUp is true.
+func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
+	if errors.Is(err, io.EOF) {
+		return &hangUpError{fmt.Errorf("the broker closed the connection instead of answering%s", c.partly()), api}
+	}
+	return &hangUpError{ioCause(c.addr, err), api}
+}
+
+// ClosedOn returns the API of a request that failed because the peer closed the connection. It doesn't look into
+// [Causes], which are the errors of earlier requests.
+func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
+	hangUp, closed := errors.AsType[*hangUpError](err)
+	if !closed || errors.As(err, new(Causes)) {
+		return 0, false
+	}
+	return hangUp.api, true
+}
+
+// IsEssential reports whether no client can work without an API. A proxy may block any other API by closing the
+// connection, although the broker is healthy.
+func IsEssential(api kafkawire.APIKey) bool {
+	switch api {
+	case kafkawire.APIKeyAPIVersions, kafkawire.APIKeySaslHandshake, kafkawire.APIKeySaslAuthenticate,
+		kafkawire.APIKeyMetadata, kafkawire.APIKeyFindCoordinator:
+		return true
+	default:
+		return false
+	}
+}
