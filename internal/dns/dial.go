@@ -1,0 +1,90 @@
+package dns
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"time"
+)
+
+// nextAddressAfter is how long an address may be silent before the next one is dialed too, as in RFC 8305.
+const nextAddressAfter = 250 * time.Millisecond
+
+// A Dialer resolves a name first, and starts the timeout of the dial only afterwards.
+type Dialer struct {
+	// Lookup resolves names. Nil means that Dial gets the name.
+	Lookup LookupFunc
+	// LookupTimeout limits Lookup. Zero leaves that to the resolver.
+	LookupTimeout time.Duration
+	// Dial connects to one address. Nil means a [net.Dialer].
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
+	// Timeout limits the dials to all addresses of a name together. It must be set.
+	Timeout time.Duration
+}
+
+// DialContext is like [net.Dialer.DialContext].
+func (d Dialer) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
+	resolving, cancel := context.WithTimeout(ctx, cmp.Or(d.LookupTimeout, queryTimeout))
+	defer cancel()
+
+	addrs, err := Resolve(resolving, d.Lookup, addr)
+	if err != nil {
+		return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+	}
+
+	return d.DialAny(ctx, network, addrs)
+}
+
+// DialAny returns the first connection that opens to one of the results of [Resolve], or else the error of the first address.
+func (d Dialer) DialAny(ctx context.Context, network string, addrs []string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+
+	dial := d.Dial
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	if len(addrs) == 1 {
+		return dial(ctx, network, addrs[0])
+	}
+
+	returned := make(chan struct{})
+	defer close(returned)
+
+	opened := make(chan net.Conn)
+	failed := make(chan struct{}, len(addrs))
+	errs := make([]error, len(addrs))
+	try := func(index int) {
+		conn, err := dial(ctx, network, addrs[index])
+		if err != nil {
+			errs[index] = err
+			failed <- struct{}{}
+			return
+		}
+
+		select {
+		case opened <- conn:
+		case <-returned:
+			conn.Close()
+		}
+	}
+
+	for begun, ended := 0, 0; ended < len(addrs); {
+		var late <-chan time.Time
+		if begun < len(addrs) {
+			go try(begun)
+			begun++
+			late = time.After(nextAddressAfter)
+		}
+
+		select {
+		case conn := <-opened:
+			return conn, nil
+		case <-failed:
+			ended++
+		case <-late:
+		}
+	}
+
+	return nil, errs[0]
+}

@@ -1,0 +1,110 @@
+// Package dns gives name resolution time of its own.
+//
+// If a name server is down, the resolver asks the next one only after about five seconds. A timeout that is meant for a
+// broker or another server would cancel the query before that, and then blame the wrong server. So queries report to
+// the [Watch] in their context, and the clock of [WithTimeout] stops while they run. Go's resolver still decides which
+// name servers to ask, and when.
+package dns
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"time"
+)
+
+// queryTimeout is only a backstop, because the resolver has its own timeouts. It is long, because a dead name server
+// costs five seconds for each search domain.
+const queryTimeout = time.Minute
+
+// Advice says what to do about an [Error].
+const Advice = "check the name servers in /etc/resolv.conf, or allow a longer timeout if they are only slow"
+
+// An Error says that DNS has neither resolved a name nor said that it doesn't exist. It shows nothing about the server
+// with that name.
+type Error struct {
+	Name string
+	Err  error // nil while the query is running
+}
+
+func (e *Error) Error() string {
+	if e.Err == nil {
+		return "DNS has not resolved " + e.Name + " yet"
+	}
+
+	// The resolver's text can have a new source port each time, so the log would repeat the same warning.
+	cause := "the name servers are unreachable or returned an error"
+	if failed, ok := errors.AsType[net.Error](e.Err); ok && failed.Timeout() {
+		cause = "no name server responded in time"
+	}
+
+	return "DNS did not resolve " + e.Name + " (" + cause + ")"
+}
+
+// Unwrap returns the resolver's error.
+func (e *Error) Unwrap() error { return e.Err }
+
+// Failed reports whether err's chain has an [Error].
+func Failed(err error) bool { return errors.As(err, new(*Error)) }
+
+// Query calls a method of a resolver, and reports the wait to the [Watch] in ctx. If the name doesn't exist, it returns
+// the resolver's error. Any other failure is an [Error].
+func Query[T any](ctx context.Context, name string, ask func(context.Context, string) (T, error)) (T, error) {
+	watch := watchOf(ctx)
+	watch.add(1, name)
+	defer watch.add(-1, name)
+
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+
+	found, err := ask(ctx, name)
+	failed, ok := errors.AsType[*net.DNSError](err)
+	isUnknownName := ok && failed.IsNotFound
+	if err == nil || isUnknownName {
+		return found, err
+	}
+
+	return found, &Error{Name: name, Err: err}
+}
+
+// A LookupFunc returns the IP addresses of a host.
+type LookupFunc = func(ctx context.Context, host string) ([]string, error)
+
+// LookupHost asks Go's resolver. It uses LookupIPAddr, because the resolver's own LookupHost keeps waiting for a silent
+// name server after ctx is canceled.
+func LookupHost(ctx context.Context, host string) ([]string, error) {
+	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
+
+	hosts := make([]string, len(ips))
+	for i := range ips {
+		hosts[i] = ips[i].String()
+	}
+
+	return hosts, err
+}
+
+// Resolve turns host:port into at least one address to dial, or returns an error of [Query]. If lookup is nil or there
+// is nothing to resolve, the result is addr itself.
+func Resolve(ctx context.Context, lookup LookupFunc, addr string) ([]string, error) {
+	host, port, _ := net.SplitHostPort(addr) // the dial reports a malformed address
+	ip, _ := netip.ParseAddr(host)
+	if lookup == nil || host == "" || ip.IsValid() {
+		return []string{addr}, nil
+	}
+
+	hosts, err := Query(ctx, host, lookup)
+	if err != nil {
+		return nil, err
+	}
+	if len(hosts) == 0 {
+		return []string{addr}, nil
+	}
+
+	addrs := make([]string, len(hosts))
+	for i := range hosts {
+		addrs[i] = net.JoinHostPort(hosts[i], port)
+	}
+
+	return addrs, nil
+}

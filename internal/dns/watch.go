@@ -1,0 +1,119 @@
+package dns
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A Watch records when some work waits for DNS. The zero value is ready, and is safe for concurrent use.
+type Watch struct {
+	onChange func(waiting bool) // may be nil; called with mu held
+
+	mu        sync.Mutex // locked before that of a follower
+	names     []string   // of the running queries
+	since     time.Time  // when the current wait began
+	total     time.Duration
+	followers []*Watch
+}
+
+type watchKey struct{}
+
+// Attach returns a context whose queries report to w, instead of to the Watch in ctx.
+func (w *Watch) Attach(ctx context.Context) context.Context {
+	return context.WithValue(ctx, watchKey{}, w)
+}
+
+func watchOf(ctx context.Context) *Watch {
+	if w, ok := ctx.Value(watchKey{}).(*Watch); ok {
+		return w
+	}
+
+	return new(Watch)
+}
+
+// ShareWith reports the queries of w to the Watch in ctx too, until stop is called. Use it while a caller waits for
+// work that several callers share. The context must not derive from w.
+func (w *Watch) ShareWith(ctx context.Context) (stop func()) {
+	follower := watchOf(ctx)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	w.followers = append(w.followers, follower)
+	for _, name := range w.names {
+		follower.add(1, name)
+	}
+
+	return sync.OnceFunc(func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+
+		w.followers = withoutOne(w.followers, follower)
+		for _, name := range w.names {
+			follower.add(-1, name)
+		}
+	})
+}
+
+// Pending returns the name in the oldest running query, and when the wait began. The name is "" if no query is running.
+func (w *Watch) Pending() (name string, since time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if len(w.names) == 0 {
+		return "", time.Time{}
+	}
+
+	return w.names[0], w.since
+}
+
+// Total returns how long at least one query has been running.
+func (w *Watch) Total() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if len(w.names) == 0 {
+		return w.total
+	}
+
+	return w.total + time.Since(w.since)
+}
+
+// add notes the start of a query if delta is 1, and its end if delta is -1.
+func (w *Watch) add(delta int, name string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for _, follower := range w.followers {
+		follower.add(delta, name)
+	}
+
+	wasWaiting := len(w.names) > 0
+	if delta > 0 {
+		w.names = append(w.names, name)
+	} else {
+		w.names = withoutOne(w.names, name)
+	}
+
+	isWaiting := len(w.names) > 0
+	switch {
+	case isWaiting == wasWaiting:
+		return
+	case isWaiting:
+		w.since = time.Now()
+	default:
+		w.total += time.Since(w.since)
+	}
+
+	if w.onChange != nil {
+		w.onChange(isWaiting)
+	}
+}
+
+// withoutOne removes the first occurrence of an element that is in the list.
+func withoutOne[E comparable](list []E, element E) []E {
+	at := slices.Index(list, element)
+	return slices.Delete(list, at, at+1)
+}
