@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -37,6 +38,11 @@ type activity struct {
 	throttledUntil atomic.Int64  // when the broker's quota stops throttling us
 	cluster        *atomic.Int64 // when any broker last responded on a ready connection
 	requests       *requestCounts
+
+	// The time that dials wait for DNS is not the broker's silence.
+	resolving           dns.Watch
+	dnsBeforeDialed     atomic.Int64 // the total of resolving at dialedAt
+	dnsBeforeConnecting atomic.Int64 // the total of resolving at connectingAt
 }
 
 // Begin notes the start of an exchange. It and the exported methods below implement [kafkaconn.Observer].
@@ -87,13 +93,15 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// dialing notes that a dial begins. If the pool itself cancels the dial, it must call the returned function.
+// dialing notes that a dial begins. If the pool itself cancels the dial, or DNS fails, it must call the returned function.
 func (a *activity) dialing() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {
+		a.dnsBeforeDialed.Store(int64(a.resolving.Total()))
 		a.dialedAt.Store(now)
 	}
 	if a.connectingAt.Load() <= a.servedAt.Load() {
+		a.dnsBeforeConnecting.Store(int64(a.resolving.Total()))
 		a.connectingAt.Store(now)
 	}
 	return func() {
@@ -121,9 +129,30 @@ func (a *activity) silentFor(now int64) time.Duration {
 // silence is like silentFor, but also counts unanswered dials, and waits that ended without a response. The next
 // response resets it.
 func (a *activity) silence(now int64) time.Duration {
-	silence := max(a.silentFor(now), time.Duration(a.abandoned.Load()))
-	if dialed := a.unansweredDial(); dialed != 0 {
-		return max(silence, time.Duration(now-dialed))
+	return max(a.silentFor(now), time.Duration(a.abandoned.Load()), a.unansweredFor(now))
+}
+
+// unansweredFor returns the time since unansweredDial, without the waits for DNS.
+func (a *activity) unansweredFor(now int64) time.Duration {
+	at := a.unansweredDial()
+	if at == 0 {
+		return 0
 	}
-	return silence
+
+	return a.withoutDNS(now-at, a.dnsBeforeDialed.Load())
+}
+
+// connectingFor returns [Contact.Connecting].
+func (a *activity) connectingFor(now int64) time.Duration {
+	at := a.connectingAt.Load()
+	if at <= a.servedAt.Load() {
+		return 0
+	}
+
+	return a.withoutDNS(now-at, a.dnsBeforeConnecting.Load())
+}
+
+func (a *activity) withoutDNS(elapsed, dnsBefore int64) time.Duration {
+	waited := a.resolving.Total() - time.Duration(dnsBefore)
+	return max(0, time.Duration(elapsed)-waited)
 }

@@ -176,7 +176,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	tunneled := false // at least one broker is reachable through the address map
 	for _, b := range c.brokers {
 		switch {
-		case b.neverReached() && b.sharedBy == nil:
+		case b.neverReached() && b.sharedBy == nil && b.dnsTrouble() == nil:
 			failing = append(failing, b)
 		case b.isAlias():
 			aliases = append(aliases, b)

@@ -63,10 +63,11 @@ type broker struct {
 	state            brokerChange // see noteState
 	previous         brokerChange
 	lastError        *BrokerError
-	refusedAt        int64  // when a dial last found nothing listening
-	recovered        bool   // a dial has succeeded since lastError
-	logged           bool   // a connection failure was logged as a warning, and no recovery has been logged since
-	loggedError      string // the error in the last warning
+	lastSlowName     *BrokerError // reused by slowName, so that an unchanged BrokerStatus stays equal
+	refusedAt        int64        // when a dial last found nothing listening
+	recovered        bool         // a dial has succeeded since lastError
+	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
+	loggedError      string       // the error in the last warning
 	loggedAt         int64
 	throttleLoggedAt int64
 }
@@ -142,18 +143,26 @@ func (b *broker) logRecovery() {
 
 // note keeps the error for [Cluster.Brokers].
 func (b *broker) note(err error) {
+	b.recovered = false
+	b.lastError = newBrokerError(err, time.Now())
+}
+
+func newBrokerError(err error, at time.Time) *BrokerError {
 	kind := KindOf(err)
 	if kind == 0 {
 		kind = Unreachable
 	}
-	b.recovered = false
 	cause, advice := kafkaconn.Parts(err)
-	b.lastError = &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: time.Now(), err: err}
+	return &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: at, err: err}
 }
 
 // trouble returns an error that says why the broker has no connection. While a dial is in progress, it takes care not
 // to present the error of an earlier dial as the result of this dial.
 func (b *broker) trouble() error {
+	if slow := b.slowName(); slow != nil {
+		return slow.err
+	}
+
 	switch {
 	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
 		return b.dialer.NoResponseYet()

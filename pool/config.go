@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
@@ -85,7 +86,9 @@ type Config struct {
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
 	// LookupHost returns the addresses of a name, which Dial then gets one by one. If an address has not responded
-	// after about 250 ms, the pool tries the next one as well. Nil means that Dial gets the name.
+	// after about 250 ms, the pool tries the next one as well. LookupHost may take up to a minute, which counts neither
+	// toward DialTimeout nor as a broker's silence. For a name that doesn't exist, it should return a [net.DNSError] with
+	// IsNotFound. Nil means that Dial gets the name, and must resolve it within DialTimeout.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
 	// AddressMap redirects dials from a bootstrap or advertised address (the key) to another address (the value). Both
@@ -155,7 +158,10 @@ func (cfg *Config) connections() *kafkaconn.Config {
 		DialAddr: cfg.dialAddr, MaxListBytes: cfg.MaxListBytes, SettingNames: cfg.SettingNames,
 	}
 	if cfg.Proxy != nil {
-		c.Dial, c.LookupHost = kafkaconn.ThroughProxy(cfg.Proxy, cfg.Dial), nil
+		toProxy := dns.Dialer{Lookup: cfg.LookupHost, Dial: cfg.Dial, Timeout: cfg.DialTimeout}
+		c.Dial = kafkaconn.ThroughProxy(cfg.Proxy, toProxy.DialContext)
+		c.LookupHost = nil // the proxy resolves the names of brokers
+		c.Proxied = true
 	}
 	return c
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/puddle/v2"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
@@ -35,16 +36,19 @@ func (c *Cluster) dial(b *broker) {
 func (c *Cluster) runDial(b *broker, epoch int64) {
 	defer c.work.Done()
 	slow, done := false, false // under c.mu
-	hedge := time.AfterFunc(hedgeAfter, func() {
+	markSlowIf := func(isSlow func() bool) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if !done {
+		if !done && !slow && isSlow() {
 			slow = true
 			b.slow++
 			c.slow++
 			c.serveQueueAt(b.node.Load())
 		}
-	})
+	}
+	hedge := time.AfterFunc(hedgeAfter, func() { markSlowIf(func() bool { return true }) })
+	hasSlowName := func() bool { return b.bootstrap && b.slowName() != nil }
+	defer time.AfterFunc(hedgeSlowNameAfter, func() { markSlowIf(hasSlowName) }).Stop()
 	opened := c.clock.now()
 	cn, err := c.connect(b.base, b)
 	hedge.Stop()
@@ -89,12 +93,12 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 			cn, err = nil, kafkaconn.Panicked(b.addr, p)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, connectSteps*c.cfg.DialTimeout)
+	ctx, cancel := dns.WithTimeout(b.activity.resolving.Attach(ctx), connectSteps*c.cfg.DialTimeout)
 	defer cancel()
 	created := c.clock.now()
 	undo := b.activity.dialing()
 	ready, err := b.dialer.Connect(ctx)
-	if errors.Is(ctx.Err(), context.Canceled) {
+	if errors.Is(ctx.Err(), context.Canceled) || dns.Failed(err) {
 		undo()
 	}
 	if err != nil {

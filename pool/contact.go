@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
@@ -31,6 +32,9 @@ type Contact struct {
 	DialError *BrokerError
 	// Unanswered reports that the dial in DialError failed without any response from the broker.
 	Unanswered bool
+	// DNSError is set if the broker has no connection because DNS is slow or has failed. Silence and Connecting leave out
+	// the waits for DNS. A name that doesn't exist is only a DialError.
+	DNSError *BrokerError
 	// Dropped reports that the pool no longer connects to the broker, because Metadata has stopped listing it.
 	Dropped bool
 }
@@ -50,15 +54,15 @@ func (c *Cluster) Contact(node int32) Contact {
 
 func (c *Cluster) contactOf(b *broker, now int64) Contact {
 	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now), Stalled: b.stalledFor(now)}
-	if at := b.activity.connectingAt.Load(); at > b.activity.servedAt.Load() {
-		contact.Connecting = time.Duration(now - at)
-	}
+	contact.Connecting = b.activity.connectingFor(now)
+	contact.DNSError = b.dnsTrouble()
 	contact.LastServed = c.clock.timeOf(b.activity.servedAt.Load())
 	contact.LastRefused = c.clock.timeOf(b.refusedAt)
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
 		dialed := b.activity.unansweredDial()
 		contact.DialError = e
-		contact.Unanswered = dialed != 0 && c.clock.at(e.Time) >= dialed && (e.Kind == Unreachable || e.Kind == Timeout)
+		gotNoResponse := (e.Kind == Unreachable || e.Kind == Timeout) && !dns.Failed(e.err)
+		contact.Unanswered = dialed != 0 && c.clock.at(e.Time) >= dialed && gotNoResponse
 	}
 	return contact
 }
@@ -106,7 +110,7 @@ func (c *Cluster) whyLost(b *broker, now int64) string {
 	switch contact := c.contactOf(b, now); {
 	case contact.Unanswered:
 		return contact.DialError.Cause
-	case contact.DialError == nil && time.Duration(now-dialed) > lostAfter+2*c.DialTime():
+	case contact.DialError == nil && b.activity.unansweredFor(now) > lostAfter+2*c.DialTime():
 		return fmt.Sprintf("it has not responded for more than %s", lostAfter)
 	default:
 		return ""

@@ -149,7 +149,7 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	if err == nil || isOverloaded && errors.Is(err, context.DeadlineExceeded) {
 		return grant{err: c.waitTimedOut(&w.want)}, true
 	}
-	return grant{err: canceledWait(err)}, true
+	return grant{err: canceledWait(c.blameDNS(err, &w.want))}, true
 }
 
 // waitTimedOut returns the error for a wait that timed out. It distinguishes three causes: all connections are busy,

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 // A stall is a period in which a broker accepts connections, but answers no request on them. That is what stuck request
@@ -23,7 +25,7 @@ func (c *Cluster) noteStall(b *broker, opened int64, err error) {
 	served := b.activity.servedAt.Load()
 	netErr, isNetErr := errors.AsType[net.Error](err)
 	switch kind := KindOf(err); {
-	case !c.Ready(), IsLoginOutage(err): // the trouble is not with this broker
+	case !c.Ready(), IsLoginOutage(err), dns.Failed(err): // the trouble is not with this broker
 		b.stall = stall{}
 	case kind == 0: // the caller gave up
 	case kind == Unreachable && isNetErr && netErr.Timeout(): // a broker stops accepting once all its queues are full

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -50,6 +51,7 @@ type BrokerStatus struct {
 	Mechanism string
 	RenewIn   *time.Duration
 	// LastError remains after a recovery; nil if there was none. Recovered: a dial has succeeded since.
+	// While a broker without a connection waits for DNS, LastError says so.
 	LastError *BrokerError
 	Recovered bool
 	// The numbers of connections. Open is the sum of the others.
@@ -80,7 +82,7 @@ func (c *Cluster) Status() ClusterStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, b := range c.brokers {
-		if e := b.lastError; e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
+		if e := cmp.Or(b.slowName(), b.lastError); e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
 			s.LastError = e
 		}
 	}
@@ -215,6 +217,10 @@ func (b *broker) status(now int64) BrokerStatus {
 		Admitted:  b.health.accepted,
 		LastError: b.lastError, Recovered: b.recovered,
 		Open: b.open(), Idle: b.idle, InUse: b.inUse,
+	}
+	if slow := b.slowName(); slow != nil {
+		s.LastError = slow
+		s.Recovered = false
 	}
 	if b.newest != nil {
 		v := b.newest.Versions()

@@ -29,7 +29,7 @@ type network struct {
 var realSockets network
 
 // simulate runs a test in simulated time, on a network in memory, so that the load of the machine can't change its
-// result. The test must use IP addresses, because the pool would ask the real resolver for a host name.
+// result. The test must use IP addresses or set LookupHost, because the pool would otherwise ask the real resolver.
 func simulate(t *testing.T, test func(*testing.T, network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

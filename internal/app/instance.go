@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
-	"net"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth"
@@ -71,7 +70,7 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 		OneHandler:              seen == nil, // a command
 		SettingNames:            settingNames,
 		Dial:                    network.Dial,
-		LookupHost:              net.DefaultResolver.LookupHost,
+		LookupHost:              network.lookup(),
 		Logger:                  logger,
 	})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/auth"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/server"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/service"
@@ -21,6 +22,16 @@ type Build = telemetry.Build
 type Network struct {
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	Listen func(network, address string) (net.Listener, error)
+	// LookupHost resolves the names of brokers and of their proxy.
+	LookupHost dns.LookupFunc
+}
+
+func (n Network) lookup() dns.LookupFunc {
+	if n.LookupHost == nil {
+		return dns.LookupHost
+	}
+
+	return n.LookupHost
 }
 
 // Service has all parts of the service. It answers calls during Run.

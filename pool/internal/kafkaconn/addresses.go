@@ -3,10 +3,10 @@ package kafkaconn
 import (
 	"context"
 	"errors"
-	"net"
-	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 // A name may stand for several addresses, of which some drop packets or lead to a broker that hangs. So the Dialer
@@ -16,30 +16,20 @@ import (
 // the last successful attempt is added to it.
 const nextAddressAfter = 250 * time.Millisecond
 
-// resolve returns the addresses of the target as host:port, beginning with the preferred one. If the Dialer cannot
-// resolve the name, it returns the target itself, so that Config.Dial resolves it or reports why that fails.
-func (d *Dialer) resolve(ctx context.Context) []string {
-	host, port, _ := net.SplitHostPort(d.target) // the caller has checked it
-	if _, err := netip.ParseAddr(host); err == nil || d.cfg.LookupHost == nil {
-		return []string{d.target}
+// resolve returns the addresses of the target as host:port, beginning with the preferred one.
+func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
+	addresses, err := dns.Resolve(ctx, d.cfg.LookupHost, d.target)
+	if err != nil {
+		return nil, d.dialError(ctx, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
-	defer cancel()
-	hosts, err := d.cfg.LookupHost(ctx, host)
-	if err != nil || len(hosts) == 0 {
-		return []string{d.target}
-	}
-	addresses := make([]string, len(hosts))
-	for i := range hosts {
-		addresses[i] = net.JoinHostPort(hosts[i], port)
-	}
+
 	first := addresses[0]
 	if preferred := d.preferred.Load(); preferred != nil {
 		first = *preferred
 	}
 	slices.Sort(addresses) // DNS servers rotate them
 	at := max(0, slices.Index(addresses, first))
-	return slices.Concat(addresses[at:], addresses[:at])
+	return slices.Concat(addresses[at:], addresses[:at]), nil
 }
 
 // An attempt is the negotiation with one of several addresses.

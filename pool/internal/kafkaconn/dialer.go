@@ -10,11 +10,12 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // Config says how connections are made and used. The Dialers of a cluster share one. Package pool
-// describes the fields for its users; all must be set, except for TLS, SASL, Protocol, LookupHost, DialAddr and SettingNames.
+// describes the fields for its users; all must be set, except for TLS, SASL, Protocol, LookupHost, Proxied, DialAddr and SettingNames.
 type Config struct {
 	ClientID        string
 	SoftwareName    string
@@ -27,6 +28,7 @@ type Config struct {
 	Protocol        string
 	Dial            func(ctx context.Context, network, addr string) (net.Conn, error)
 	LookupHost      func(ctx context.Context, host string) ([]string, error)
+	Proxied         bool                     // Dial comes from ThroughProxy
 	DialAddr        func(addr string) string // where to dial for an address
 	MaxListBytes    int
 	SettingNames    func(text string) string
@@ -80,7 +82,7 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 	return d
 }
 
-// Connect makes a connection ready. Each step has DialTimeout:
+// Connect makes a connection ready. Each step has DialTimeout, not counting the time that it waits for DNS:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
 //  2. negotiate:    ApiVersions, on up to three connections
@@ -99,7 +101,12 @@ func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 
 func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	defer d.silent.Store(false)
-	addresses := d.resolve(ctx)
+
+	addresses, err := d.resolve(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	c, index, err := d.negotiateFirst(ctx, addresses)
 	if err != nil {
 		return nil, err
@@ -139,18 +146,22 @@ const opDial = "dial"
 // open returns a connection on which the first request can be sent.
 func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 	d := n.d
-	dialCtx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
-	defer cancel()
-	nc, err := d.cfg.Dial(dialCtx, "tcp", n.address)
-	switch {
-	case err == nil:
-	case errors.Is(ctx.Err(), context.Canceled):
-		return nil, &Error{Kind: Closed, Addr: d.addr, Op: opDial, Err: errClosed}
-	case n.oneOfSeveral: // allFailed adds the address
-		return nil, &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(ioCause(n.address, err))}
-	default:
-		return nil, &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(err)}
+	withTimeout := context.WithTimeout
+	if d.cfg.Proxied { // Dial has yet to resolve the name of the proxy
+		withTimeout = dns.WithTimeout
 	}
+
+	dialCtx, cancel := withTimeout(ctx, d.cfg.DialTimeout)
+	defer cancel()
+
+	nc, err := d.cfg.Dial(dialCtx, "tcp", n.address)
+	if err != nil {
+		if n.oneOfSeveral { // allFailed adds the address
+			err = ioCause(n.address, err)
+		}
+		return nil, d.dialError(ctx, err)
+	}
+
 	d.silent.Store(true)
 	c := newConn(nc, d)
 	if err := d.secure(ctx, c); err != nil {
@@ -158,6 +169,15 @@ func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// dialError returns the error for a name that was not resolved, or for a connection that did not open.
+func (d *Dialer) dialError(ctx context.Context, err error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return &Error{Kind: Closed, Addr: d.addr, Op: opDial, Err: errClosed}
+	}
+
+	return &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(err)}
 }
 
 // source returns the setting that the address comes from, for advice.
@@ -202,15 +222,17 @@ func (d *Dialer) orLimit(limit string) string {
 // explainDial adds an explanation and advice to the dial errors that it recognizes.
 func (d *Dialer) explainDial(err error) error {
 	cause := ioCause(d.addr, err)
-	var dns *net.DNSError
+	var lookup *net.DNSError
 	switch {
 	case Advised(err): // Config.Dial has already added advice
 		return err
+	case dns.Failed(err):
+		return Advise(err, dns.Advice)
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Advise(fmt.Errorf("nothing is listening (%w)", cause), d.orCorrectAddress("start Kafka"))
-	case errors.As(err, &dns) && dns.IsNotFound:
+	case errors.As(err, &lookup) && lookup.IsNotFound:
 		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), d.orCorrectAddress("correct DNS"))
 	default:
 		return cause

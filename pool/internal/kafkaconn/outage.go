@@ -1,6 +1,10 @@
 package kafkaconn
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
+)
 
 // A LoginOutageError says that the service that issues the credentials is unreachable or overloaded. Nobody has
 // refused the credentials, so the login may succeed at any moment.
@@ -22,6 +26,9 @@ func IsLoginOutage(err error) bool { return errors.As(err, new(*LoginOutageError
 func adviseOnLogin(err error, advice string) error {
 	if outage, ok := errors.AsType[*LoginOutageError](err); ok {
 		advice = "retry, and if the error persists, check that " + outage.Service + " is up and that coordsvc can reach it"
+	}
+	if dns.Failed(err) {
+		advice = dns.Advice
 	}
 	return Advise(asPrintable(err), advice)
 }

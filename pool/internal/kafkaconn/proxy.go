@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/net/proxy"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -24,7 +26,11 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		nc, err := dial(ctx, network, at.Host)
 		if err != nil {
-			return nil, Advise(fmt.Errorf("cannot connect to the proxy %s (%w)", at.Host, ioCause(at.Host, err)), "start the proxy, or correct kafka.proxy")
+			advice := "start the proxy, or correct kafka.proxy"
+			if dns.Failed(err) {
+				advice = dns.Advice
+			}
+			return nil, Advise(fmt.Errorf("cannot connect to the proxy %s (%w)", at.Host, ioCause(at.Host, err)), advice)
 		}
 		socks, err := proxy.SOCKS5(network, at.Host, auth, opened{nc})
 		if err == nil {

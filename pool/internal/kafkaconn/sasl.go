@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -70,7 +71,7 @@ const (
 func (c *Conn) Authenticate(ctx context.Context) error {
 	sasl := c.cfg.SASL
 	m := mechanismOf(sasl.Mechanism)
-	soon, cancel := context.WithTimeout(ctx, max(c.cfg.DialTimeout, sasl.Timeout))
+	soon, cancel := dns.WithTimeout(ctx, max(c.cfg.DialTimeout, sasl.Timeout))
 	defer cancel()
 	conv, secret, err := m.begin(soon, c)
 	if err != nil {

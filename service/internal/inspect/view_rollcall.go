@@ -102,13 +102,52 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	if nodes == nil && len(r.replies) > 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
+
+	brief, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 	defer cancel()
-	for n, reply := range each(nodes, func(node int32) rollReply { return i.askForList(ctx, node) }) {
+
+	ask := func(node int32) rollReply {
+		reply := i.askForList(brief, node)
+		if reply.isLate() && i.awaitName(ctx, node) {
+			again, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
+			defer cancel()
+
+			return i.askForList(again, node)
+		}
+
+		return reply
+	}
+	for n, reply := range each(nodes, ask) {
 		r.replies[nodes[n]] = reply
 	}
 	r.pace = paceOf(slices.Collect(maps.Values(r.replies)), i.cluster.DialTime())
 	r.chooseSources()
+}
+
+// awaitName reports whether the dial to a broker was waiting for DNS, and no longer is. It waits for at most half of
+// the call's remaining time. Without it, no timeout would help against a slow name, because the roll call is brief.
+func (i *Inspector) awaitName(ctx context.Context, node int32) bool {
+	const poll = 100 * time.Millisecond
+
+	isResolving := func() bool {
+		contact := i.cluster.Contact(node)
+		return contact.DNSError != nil && contact.DialError == nil
+	}
+	deadline, ok := ctx.Deadline()
+	if !ok || !isResolving() {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
+	defer cancel()
+
+	for pause(ctx, poll) == nil {
+		if !isResolving() {
+			return true
+		}
+	}
+
+	return false
 }
 
 // rollWait returns how long a roll call waits for a silent broker.
