@@ -12,24 +12,26 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/pool"
 )
 
 // A Client logs in to the brokers of one cluster. It is safe for concurrent use.
 type Client struct {
-	settings config.KafkaKerberos
-	logger   *slog.Logger
-	keytab   *reload.Value[keys]  // nil without one
-	conf     atomic.Pointer[conf] // the last one that could be read
-	tickets  tickets
-	backoff  outage.Backoff
-	dns      resolver
+	settings  config.KafkaKerberos
+	logger    *slog.Logger
+	keytab    *reload.Value[keys]  // nil without one
+	conf      atomic.Pointer[conf] // the last one that could be read
+	tickets   tickets
+	backoff   outage.Backoff
+	dns       resolver
+	resolving dns.Watch // of all fetches, because they wait for the same login
 }
 
 // New reads krb5.conf and the keytab. It needs no ticket cache yet, because kinit may run later. It asks no KDC.
 func New(settings config.KafkaKerberos, logger *slog.Logger) (*Client, error) {
-	c := &Client{settings: settings, logger: logger, dns: net.DefaultResolver, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
+	c := &Client{settings: settings, logger: logger, dns: systemResolver{net.DefaultResolver}, tickets: tickets{logger: logger, slots: map[slotID]*slot{}}}
 	conf, err := readConf(settings.ConfigFile)
 	if err != nil {
 		return nil, err
@@ -96,6 +98,10 @@ func (c *Client) Begin(ctx context.Context, host string) (*pool.KerberosLogin, e
 	if err != nil {
 		return nil, err
 	}
+
+	stop := c.resolving.ShareWith(ctx)
+	defer stop()
+
 	host = cmp.Or(c.settings.DomainName, host)
 	id := slotID{current.owner, host}
 	t, err := c.tickets.get(ctx, id, func() (*ticket, error) { return c.fetchUnlessPaused(current, host) })
@@ -139,19 +145,20 @@ func (c *Client) fetchUnlessPaused(current credentials, host string) (*ticket, e
 // fetch gets a ticket for a broker.
 func (c *Client) fetch(current credentials, host string) (*ticket, error) {
 	conf := c.currentConf()
+	q := &queries{resolver: c.dns, watch: &c.resolving}
 	tgt := current.tgt
 	if tgt == nil {
 		var err error
-		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys) })
+		tgt, err = c.tickets.get(context.Background(), slotID{owner: current.owner}, func() (*ticket, error) { return conf.logIn(current.keys, q) })
 		if err != nil {
 			return nil, err
 		}
 	}
 	var unknown error // for the first name
-	for name := range conf.namesOf(host, c.dns) {
+	for name := range conf.namesOf(host, q) {
 		for _, realm := range conf.realmsOf(name, tgt.owner.realm) {
 			server := principal{c.settings.ServiceName + "/" + name, realm}
-			t, err := conf.ticketInRealm(server, tgt)
+			t, err := conf.ticketInRealm(server, tgt, q)
 			switch {
 			case errors.Is(err, errUnknownServer), errors.Is(err, errNoTrust), hasCode(err, noKDC):
 				unknown = cmp.Or(unknown, err)

@@ -2,29 +2,43 @@ package kerberos
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
-// A resolver has the methods of [net.Resolver] that complete the name of a broker.
-type resolver interface {
-	LookupHost(ctx context.Context, host string) ([]string, error)
-	LookupAddr(ctx context.Context, addr string) ([]string, error)
-	LookupCNAME(ctx context.Context, host string) (string, error)
-}
-
-// dnsTimeout limits the search for the other names of a broker.
-const dnsTimeout = 2 * time.Second
+// givenNameAfter is how long DNS may take to complete a short name before coordsvc tries that name as it is.
+const givenNameAfter = 2 * time.Second
 
 // namesOf returns the names that the principal of a broker may have, the most likely one first. It asks DNS only if
 // the caller gets that far.
-func (c *conf) namesOf(host string, dns resolver) iter.Seq[string] {
+func (c *conf) namesOf(host string, q *queries) iter.Seq[string] {
 	given := func() []string { return slices.Compact([]string{inKerberos(host), host}) }
-	reverse := func() []string { return reverseNames(host, dns) }
-	completed := func() []string { return completedNames(inKerberos(host), dns) }
+	reverse := func() []string { return reverseNames(host, q) }
+	isCompleted := false
+	complete := func(ctx context.Context) []string {
+		if isCompleted {
+			return nil
+		}
+
+		names, err := completedNames(ctx, inKerberos(host), q.resolver)
+		isCompleted = !dns.Failed(err)
+		return names
+	}
+	completed := func() []string { return complete(q.context()) }
+	completedQuickly := func() []string {
+		ctx, cancel := context.WithTimeout(q.context(), givenNameAfter)
+		defer cancel()
+
+		return complete(ctx)
+	}
+
 	var sources []func() []string
 	switch mode := c.first("libdefaults", "dns_canonicalize_hostname"); {
 	case net.ParseIP(host) != nil: // Kafka's Java client looks up the name in every mode
@@ -34,7 +48,7 @@ func (c *conf) namesOf(host string, dns resolver) iter.Seq[string] {
 	case strings.Contains(host, "."), strings.EqualFold(word(mode), "fallback"):
 		sources = append(sources, given, completed)
 	default:
-		sources = append(sources, completed, given)
+		sources = append(sources, completedQuickly, given, completed)
 	}
 	return func(yield func(string) bool) {
 		for _, source := range sources {
@@ -51,10 +65,8 @@ func (c *conf) namesOf(host string, dns resolver) iter.Seq[string] {
 func inKerberos(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
 // reverseNames returns the first name of an IP address, or nil.
-func reverseNames(addr string, dns resolver) []string {
-	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
-	defer cancel()
-	if found, _ := dns.LookupAddr(ctx, addr); len(found) > 0 {
+func reverseNames(addr string, q *queries) []string {
+	if found, _ := dns.Query(q.context(), addr, q.resolver.LookupAddr); len(found) > 0 {
 		return []string{inKerberos(found[0])}
 	}
 	return nil
@@ -63,20 +75,25 @@ func reverseNames(addr string, dns resolver) []string {
 // completedNames returns the names in DNS that add a domain to host. Like Java, it accepts no other name, because a
 // forged DNS response could then choose any principal. Java takes the name from a reverse lookup, and MIT Kerberos
 // also from the forward lookup.
-func completedNames(host string, dns resolver) (completed []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
-	defer cancel()
+// After an error, the names may be incomplete.
+func completedNames(ctx context.Context, host string, r resolver) (completed []string, err error) {
+	var canonical string
+	var forwardErr error
+	var forward sync.WaitGroup
+	forward.Go(func() { canonical, forwardErr = dns.Query(ctx, host, r.LookupCNAME) })
+
 	var found []string
-	addrs, _ := dns.LookupHost(ctx, host) // without DNS, the given name remains
-	canonical, _ := dns.LookupCNAME(ctx, host)
+	addrs, err := dns.Query(ctx, host, r.LookupHost)
 	if len(addrs) > 0 {
-		found, _ = dns.LookupAddr(ctx, addrs[0])
+		found, err = dns.Query(ctx, addrs[0], r.LookupAddr)
 	}
+	forward.Wait()
+
 	for _, name := range append(found, canonical) {
 		name = inKerberos(name)
 		if strings.HasPrefix(name, host+".") && !slices.Contains(completed, name) {
 			completed = append(completed, name)
 		}
 	}
-	return completed
+	return completed, errors.Join(err, forwardErr)
 }

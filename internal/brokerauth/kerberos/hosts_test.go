@@ -2,6 +2,7 @@ package kerberos
 
 import (
 	"context"
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
@@ -24,6 +26,10 @@ func (d fixedDNS) LookupAddr(context.Context, string) ([]string, error) {
 }
 
 func (d fixedDNS) LookupCNAME(context.Context, string) (string, error) { return d.canonical, nil }
+
+func (fixedDNS) LookupSRV(context.Context, string, string, string) (string, []*net.SRV, error) {
+	return "", nil, &net.DNSError{IsNotFound: true}
+}
 
 func TestNamesOfABroker(t *testing.T) {
 	const long = "kafka1.corp.test"
@@ -45,7 +51,7 @@ func TestNamesOfABroker(t *testing.T) {
 		"IP address":         {"192.0.2.1", "false", usual, []string{"192.0.2.1", long}},
 	} {
 		conf := &conf{profile{values: map[string][]string{pathOf("libdefaults", "dns_canonicalize_hostname"): {c.mode}}}}
-		require.Equal(t, c.want, slices.Collect(conf.namesOf(c.host, c.dns)), name)
+		require.Equal(t, c.want, slices.Collect(conf.namesOf(c.host, &queries{resolver: c.dns, watch: new(dns.Watch)})), name)
 	}
 }
 

@@ -1,6 +1,7 @@
 package kerberos
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -13,11 +14,15 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/asnAppTag"
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 const (
-	// kdcTimeout limits one request to one KDC.
+	// kdcTimeout limits one request to one KDC. It begins after the name of the KDC is resolved.
 	kdcTimeout = 5 * time.Second
+	// oneAtATime replaces nextKDCAfter if the next KDC may get a request only after the previous one has failed.
+	oneAtATime time.Duration = 0
 	// nextKDCAfter is how long one KDC may be silent before the next one gets the request too.
 	nextKDCAfter = 500 * time.Millisecond
 	// replicaAfter replaces nextKDCAfter for a primary KDC, which may be in a distant data center.
@@ -31,6 +36,7 @@ const (
 // A kdcList has the KDCs of a realm, for one login or one ticket.
 type kdcList struct {
 	realm     string
+	queries   *queries
 	addrs     []string // the KDC that responded last is first
 	primaries []string // those of addrs that get a head start
 	dnsFailed bool     // DNS has not responded, so it may know KDCs
@@ -38,12 +44,11 @@ type kdcList struct {
 }
 
 // kdcsOf returns the KDCs in krb5.conf, or else those in DNS.
-func (c *conf) kdcsOf(realm string) *kdcList {
-	list := &kdcList{realm: realm, addrs: c.kdcs(realm)}
+func (c *conf) kdcsOf(realm string, q *queries) *kdcList {
+	list := &kdcList{realm: realm, queries: q, addrs: c.kdcs(realm)}
 	if list.addrs == nil && c.asksDNS() {
-		_, records, err := net.LookupSRV("kerberos", "tcp", realm)
-		failed, ok := errors.AsType[*net.DNSError](err)
-		list.dnsFailed = ok && !failed.IsNotFound && len(records) == 0
+		records, err := q.recordsOf(realm)
+		list.dnsFailed = dns.Failed(err) && len(records) == 0
 		for _, record := range records[:min(len(records), maxKDCs)] {
 			list.addrs = append(list.addrs, net.JoinHostPort(strings.TrimSuffix(record.Target, "."), strconv.Itoa(int(record.Port))))
 		}
@@ -53,8 +58,8 @@ func (c *conf) kdcsOf(realm string) *kdcList {
 
 // kdcsForLogin puts the primary KDCs first, because a replica may not have a new key yet. kinit asks the primary after
 // a replica has refused the key, but then a wrong key counts as two failed logins.
-func (c *conf) kdcsForLogin(realm string) *kdcList {
-	list := c.kdcsOf(realm)
+func (c *conf) kdcsForLogin(realm string, q *queries) *kdcList {
+	list := c.kdcsOf(realm, q)
 	list.primaries = c.primaryKDCs(realm)
 	replicas := slices.DeleteFunc(list.addrs, list.isPrimary)
 	list.addrs = slices.Concat(list.primaries, replicas)
@@ -91,20 +96,20 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 		reply []byte
 		err   error
 	}
+
+	ctx, cancel := context.WithCancel(l.queries.context())
+	defer cancel()
+
 	results := make(chan result, len(l.addrs))
 	failure := l.failure(noResponse)
 	for started, ended := 0, 0; ended < len(l.addrs); {
 		var next <-chan time.Time
 		if started < len(l.addrs) {
 			go func(index int, addr string, useUDP bool) {
-				reply, err := roundTrip(addr, useUDP, request)
+				reply, err := l.roundTrip(ctx, addr, useUDP, request)
 				results <- result{index, reply, err}
 			}(started, l.addrs[started], l.useUDP)
-			wait := patience
-			if l.isPrimary(l.addrs[started]) {
-				wait = max(patience, replicaAfter)
-			}
-			next = time.After(wait)
+			next = l.nextTurn(l.addrs[started], patience)
 			started++
 		}
 		select {
@@ -117,6 +122,8 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 				return r.reply, nil
 			case errors.Is(r.err, errNotKerberos):
 				failure = &kdcError{code: notKDC, realm: l.realm, addrs: []string{l.addrs[r.index]}}
+			case dns.Failed(r.err) && failure.code == noResponse:
+				failure.unresolved = r.err
 			case !isRefusal, refused.ErrorCode == errorcode.KRB_ERR_RESPONSE_TOO_BIG: // for UDP, and TCP has failed
 			case refused.ErrorCode == errorcode.KDC_ERR_SVC_UNAVAILABLE:
 				failure = l.failure(refused.ErrorCode)
@@ -131,21 +138,39 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 	return nil, failure
 }
 
+// nextTurn returns a channel that fires when the KDC after addr should get the request too, or nil for never.
+func (l *kdcList) nextTurn(addr string, patience time.Duration) <-chan time.Time {
+	switch {
+	case patience == oneAtATime:
+		return nil
+	case l.isPrimary(addr):
+		return time.After(max(patience, replicaAfter))
+	default:
+		return time.After(patience)
+	}
+}
+
 var errNotKerberos = errors.New("the reply is not a Kerberos message")
 
 // roundTrip sends one request to one KDC (RFC 4120, section 7.2). If the KDC refuses, the error is a messages.KRBError.
-func roundTrip(addr string, useUDP bool, request []byte) ([]byte, error) {
+func (l *kdcList) roundTrip(ctx context.Context, addr string, useUDP bool, request []byte) ([]byte, error) {
 	network, exchange := "tcp", exchangeOverTCP
 	if useUDP {
 		network, exchange = "udp", exchangeOverUDP
 	}
-	dialer := net.Dialer{Deadline: time.Now().Add(kdcTimeout)}
-	conn, err := dialer.Dial(network, addr)
+
+	addrs, err := l.queries.addressesOf(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+
+	deadline := time.Now().Add(kdcTimeout)
+	conn, err := dns.Dialer{Timeout: kdcTimeout}.DialAny(ctx, network, addrs)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(dialer.Deadline); err != nil {
+	if err := conn.SetDeadline(deadline); err != nil {
 		return nil, err
 	}
 	reply, err := exchange(conn, request)

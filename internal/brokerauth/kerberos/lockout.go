@@ -37,14 +37,14 @@ func offerOf(k *keys, kdcs []string) *offer {
 }
 
 // logIn gets a ticket-granting ticket, unless the KDC has recently refused the keys.
-func (c *conf) logIn(k *keys) (*ticket, error) {
+func (c *conf) logIn(k *keys, q *queries) (*ticket, error) {
 	o := offerOf(k, c.kdcs(k.owner.realm))
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.refusal != nil && time.Since(o.refusedAt) < refusalPause {
 		return nil, o.refusal
 	}
-	tgt, err := c.kdcsForLogin(k.owner.realm).logIn(k)
+	tgt, err := c.kdcsForLogin(k.owner.realm, q).logIn(k)
 	explained := explainLogin(err, k)
 	if refusesKey(err) {
 		o.refusal = explained

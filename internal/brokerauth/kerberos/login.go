@@ -71,7 +71,7 @@ func (l *kdcList) askWithProof(request *messages.ASReq, k *keys) ([]byte, error)
 		return nil, l.failure(wrongKey)
 	}
 	request.PAData = append(request.PAData, types.PAData{PADataType: patype.PA_ENC_TIMESTAMP, PADataValue: proof})
-	return send(kdcTimeout) // one KDC at a time, because each one would count a wrong key as a failed login
+	return send(oneAtATime) // each KDC would count a wrong key as a failed login
 }
 
 // encryptedTimestamp proves that we have the key (RFC 4120, section 5.2.7.2).

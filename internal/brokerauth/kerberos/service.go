@@ -24,10 +24,10 @@ const (
 )
 
 // ticketInRealm first crosses to the realm of the server, if that is another one.
-func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
+func (c *conf) ticketInRealm(server principal, tgt *ticket, q *queries) (*ticket, error) {
 	if own := tgt.owner.realm; server.realm != own {
 		var err error
-		tgt, err = c.followReferrals(principal{trustPrefix + server.realm, own}, tgt)
+		tgt, err = c.followReferrals(principal{trustPrefix + server.realm, own}, tgt, q)
 		if errors.Is(err, errUnknownServer) {
 			return nil, noTrust(own, server.realm)
 		}
@@ -35,14 +35,14 @@ func (c *conf) ticketInRealm(server principal, tgt *ticket) (*ticket, error) {
 			return nil, err
 		}
 	}
-	return c.followReferrals(server, tgt)
+	return c.followReferrals(server, tgt, q)
 }
 
 // followReferrals gets a ticket for a server. A KDC that does not have the server may return a ticket for the next
 // realm instead (RFC 6806, section 8). tgt must be valid in server.realm.
-func (c *conf) followReferrals(server principal, tgt *ticket) (*ticket, error) {
+func (c *conf) followReferrals(server principal, tgt *ticket, q *queries) (*ticket, error) {
 	for range maxRealms {
-		t, err := c.kdcsOf(server.realm).ticketFor(server.name, tgt)
+		t, err := c.kdcsOf(server.realm, q).ticketFor(server.name, tgt)
 		if hasCode(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) {
 			return nil, unknownServer(server)
 		}

@@ -1,0 +1,73 @@
+package kerberos
+
+import (
+	"context"
+	"net"
+	"sync"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
+)
+
+// A resolver has the methods of [net.Resolver] that find KDCs and complete the name of a broker.
+type resolver interface {
+	LookupHost(ctx context.Context, host string) ([]string, error)
+	LookupAddr(ctx context.Context, addr string) ([]string, error)
+	LookupCNAME(ctx context.Context, host string) (string, error)
+	LookupSRV(ctx context.Context, service, proto, name string) (string, []*net.SRV, error)
+}
+
+// systemResolver is Go's resolver, with a LookupHost that can be canceled.
+type systemResolver struct{ *net.Resolver }
+
+func (systemResolver) LookupHost(ctx context.Context, host string) ([]string, error) {
+	return dns.LookupHost(ctx, host)
+}
+
+// queries asks DNS for one fetch of a ticket. A fetch sends several requests to the same KDC, so queries remembers the
+// answers, and a slow name server delays the fetch only once for each name.
+type queries struct {
+	resolver resolver
+	watch    *dns.Watch
+
+	addresses answers[[]string]   // by host:port
+	records   answers[[]*net.SRV] // by realm
+}
+
+// context returns the context for queries. It never ends, because a fetch outlives the caller that began it.
+func (q *queries) context() context.Context { return q.watch.Attach(context.Background()) }
+
+func (q *queries) addressesOf(ctx context.Context, kdc string) ([]string, error) {
+	return q.addresses.get(ctx, kdc, func() ([]string, error) { return dns.Resolve(ctx, q.resolver.LookupHost, kdc) })
+}
+
+func (q *queries) recordsOf(realm string) ([]*net.SRV, error) {
+	lookup := func(ctx context.Context, name string) ([]*net.SRV, error) {
+		_, records, err := q.resolver.LookupSRV(ctx, "kerberos", "tcp", name)
+		return records, err
+	}
+
+	ctx := q.context()
+	return q.records.get(ctx, realm, func() ([]*net.SRV, error) { return dns.Query(ctx, realm, lookup) })
+}
+
+// answers remembers the results of the queries that were not canceled.
+type answers[T any] struct{ byName sync.Map }
+
+type answer[T any] struct {
+	found T
+	err   error
+}
+
+func (a *answers[T]) get(ctx context.Context, name string, ask func() (T, error)) (T, error) {
+	stored, _ := a.byName.Load(name)
+	if known, ok := stored.(answer[T]); ok {
+		return known.found, known.err
+	}
+
+	found, err := ask()
+	if ctx.Err() == nil {
+		a.byName.Store(name, answer[T]{found, err})
+	}
+
+	return found, err
+}

@@ -1,0 +1,82 @@
+package kerberos
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/dns/dnstest"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// hostsDNS replaces the LookupHost of fixedDNS.
+type hostsDNS struct {
+	fixedDNS
+
+	lookup dns.LookupFunc
+}
+
+func (d hostsDNS) LookupHost(ctx context.Context, host string) ([]string, error) {
+	return d.lookup(ctx, host)
+}
+
+func byName(addr string) string { return strings.Replace(addr, "127.0.0.1", "kdc.test", 1) }
+
+// beginWithDNS logs in as a connection does, in simulated time.
+func beginWithDNS(t *testing.T, lookup dns.LookupFunc, kdcs ...string) (took time.Duration, err error) {
+	t.Helper()
+
+	client := newClient(t, settingsFor(t, "", kdcs...))
+	client.dns = hostsDNS{lookup: lookup}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := dns.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		began := time.Now()
+		_, err = client.Begin(ctx, "kafka.test")
+		took = time.Since(began)
+	})
+
+	return took, err
+}
+
+func TestWrongKeyCostsOneFailedLoginWithSlowDNS(t *testing.T) {
+	for _, delay := range []time.Duration{0, time.Second, kdcTimeout, 3 * kdcTimeout} {
+		var failures atomic.Int32
+		took, err := beginWithDNS(t, dnstest.Slow(delay, "127.0.0.1"), byName(strictKDC(t, &failures, 0)), byName(strictKDC(t, &failures, 0)))
+
+		require.ErrorContains(t, err, "the keytab has an old or wrong key")
+		require.EqualValues(t, 1, failures.Load())
+		require.Equal(t, delay, took, "the proof must not wait for DNS again")
+	}
+}
+
+func TestDeadDNSIsAnOutageUnlessAnotherKDCResponds(t *testing.T) {
+	kdc := refusingKDC(t, errorcode.KDC_ERR_CLIENT_REVOKED)
+
+	took, err := beginWithDNS(t, dnstest.Dead, byName(kdc))
+	require.ErrorContains(t, err, "DNS did not resolve kdc.test")
+	require.True(t, pool.IsLoginOutage(err))
+	require.Equal(t, dnstest.GivesUpAfter, took)
+
+	took, err = beginWithDNS(t, dnstest.Dead, byName(kdc), kdc)
+	require.ErrorContains(t, err, "is locked")
+	require.Equal(t, nextKDCAfter, took)
+}
+
+func TestSlowDNSCompletesAShortNameAfterItWasTried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := hostsDNS{fixedDNS{reverse: "kafka1.corp.test"}, dnstest.Slow(5*time.Second, "192.0.2.1")}
+		names := new(conf).namesOf("kafka1", &queries{resolver: slow, watch: new(dns.Watch)})
+
+		require.Equal(t, []string{"kafka1", "kafka1.corp.test"}, slices.Collect(names))
+	})
+}
