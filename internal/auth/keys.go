@@ -18,6 +18,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
@@ -26,9 +27,10 @@ import (
 // so these fetches are keyTimes.cooldown apart. While the issuer is down, the last keys stay
 // in use.
 type keySet struct {
-	issuer string
-	roots  func() *x509.CertPool // nil: the CAs of the system
-	times  keyTimes
+	issuer     string
+	roots      func() *x509.CertPool // nil: the CAs of the system
+	times      keyTimes
+	lookupHost dns.LookupFunc
 
 	current atomic.Pointer[publicKeys] // nil before the first fetch
 	waiting atomic.Int64               // calls that wait for a fetch
@@ -45,7 +47,7 @@ type keyTimes struct {
 	refresh  time.Duration // between fetches
 	cooldown time.Duration // between fetches for unknown keys
 	retry    time.Duration // after the first failed fetch; doubles after each further one
-	timeout  time.Duration // of a fetch
+	timeout  time.Duration // of a fetch, without its waits for DNS
 }
 
 var usualKeyTimes = keyTimes{refresh: 5 * time.Minute, cooldown: 10 * time.Second, retry: time.Second, timeout: 5 * time.Second}
@@ -59,7 +61,7 @@ const (
 
 func newKeySet(issuer string, roots func() *x509.CertPool, times keyTimes) *keySet {
 	return &keySet{
-		issuer: issuer, roots: roots, times: times,
+		issuer: issuer, roots: roots, times: times, lookupHost: dns.LookupHost,
 		wake:    make(chan struct{}, 1),
 		pending: make(chan struct{}), // run begins with a fetch
 	}
@@ -192,9 +194,10 @@ func (s *keySet) end() {
 
 // fetch finds the URL of the keys (OpenID Connect Discovery 1.0, section 4) and gets them.
 func (s *keySet) fetch(ctx context.Context) (publicKeys, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.times.timeout)
+	ctx, cancel := dns.WithTimeout(ctx, s.times.timeout)
 	defer cancel()
 	transport := &http.Transport{
+		DialContext:       dns.Dialer{Lookup: s.lookupHost, Timeout: s.times.timeout}.DialContext,
 		DisableKeepAlives: true, // two requests every few minutes
 		TLSClientConfig:   &tls.Config{MinVersion: tls.VersionTLS12},
 	}

@@ -20,13 +20,14 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/brokerauth/outage"
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
 const (
-	// fetchTimeout limits a fetch from the token endpoint.
+	// fetchTimeout limits a fetch from the token endpoint, without its waits for DNS.
 	fetchTimeout = 10 * time.Second
 	// refreshTimeout replaces fetchTimeout for a refresh token. The response may have the only valid one.
 	refreshTimeout = time.Minute
@@ -36,9 +37,10 @@ const oauthCAFile = "kafka.sasl.oauth.ca-file"
 
 // tokenEndpoint requests tokens. One goroutine may use it at a time.
 type tokenEndpoint struct {
-	settings *config.KafkaOAuth
-	grant    *grant
-	roots    func() *x509.CertPool // nil: the CAs of the system
+	settings   *config.KafkaOAuth
+	grant      *grant
+	lookupHost dns.LookupFunc
+	roots      func() *x509.CertPool // nil: the CAs of the system
 	// style says where the endpoint reads id and secret: in the header or in the body. It is
 	// the one that worked last, or AuthStyleAutoDetect.
 	style   oauth2.AuthStyle
@@ -54,7 +56,7 @@ func newTokenEndpoint(kafka *config.Kafka, logger *slog.Logger) (*tokenEndpoint,
 	if err != nil {
 		return nil, err
 	}
-	e := &tokenEndpoint{settings: settings, grant: grant}
+	e := &tokenEndpoint{settings: settings, grant: grant, lookupHost: dns.LookupHost}
 	if settings.CAFile == "" {
 		return e, nil
 	}
@@ -77,7 +79,7 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (*oauth2.Token, error) {
 	}
 	refresh.mu.Lock()
 	defer refresh.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := dns.WithTimeout(ctx, timeout)
 	defer cancel()
 	form, secrets := e.grant.form(refresh.current)
 	request := clientcredentials.Config{ // form may name another grant
@@ -110,6 +112,7 @@ func (e *tokenEndpoint) failed(err error) error {
 
 func (e *tokenEndpoint) client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.DialContext = dns.Dialer{Lookup: e.lookupHost, Timeout: fetchTimeout}.DialContext
 	envproxy.Use(transport)
 	transport.DisableKeepAlives = true // a token lives much longer than a connection
 	if e.roots != nil {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/coordsvc/coordsvc/internal/config"
+	"github.com/coordsvc/coordsvc/internal/dns"
 )
 
 const (
@@ -23,9 +24,10 @@ const (
 // tokens keeps the last token. All connections share it, so the endpoint gets one request
 // for each token.
 type tokens struct {
-	endpoint *tokenEndpoint
-	logger   *slog.Logger
-	fetches  singleflight.Group
+	endpoint  *tokenEndpoint
+	logger    *slog.Logger
+	fetches   singleflight.Group
+	resolving dns.Watch // of the fetches
 
 	mu      sync.Mutex
 	token   *oauth2.Token
@@ -43,7 +45,13 @@ func newTokens(kafka *config.Kafka, logger *slog.Logger) (*tokens, error) {
 // current returns a token for a broker. Concurrent callers wait for the same fetch. The fetch
 // continues after ctx ends, because the endpoint may have replaced the refresh token already.
 func (t *tokens) current(ctx context.Context) (string, error) {
-	fetched := t.fetches.DoChan("", func() (any, error) { return nil, t.fetchIfStale(context.WithoutCancel(ctx)) })
+	if token, _ := t.last(); !isUsable(token) { // a caller that can fall back on the last token need not wait for DNS
+		stop := t.resolving.ShareWith(ctx)
+		defer stop()
+	}
+
+	shared := t.resolving.Attach(context.WithoutCancel(ctx))
+	fetched := t.fetches.DoChan("", func() (any, error) { return nil, t.fetchIfStale(shared) })
 	var err error
 	select {
 	case result := <-fetched:
@@ -52,15 +60,18 @@ func (t *tokens) current(ctx context.Context) (string, error) {
 		err = asOutage(t.endpoint.failed(ctx.Err()))
 	}
 	token, fresh := t.last()
-	stillValid := token != nil && time.Until(token.Expiry) > minLifetime
 	switch {
 	case err == nil || fresh:
-	case stillValid:
+	case isUsable(token):
 		t.logger.Warn("cannot fetch a new token for the brokers; the last one is used until it expires", "expires", token.Expiry, "error", err.Error())
 	default:
 		return "", err
 	}
 	return token.AccessToken, nil
+}
+
+func isUsable(token *oauth2.Token) bool {
+	return token != nil && time.Until(token.Expiry) > minLifetime
 }
 
 func (t *tokens) last() (token *oauth2.Token, fresh bool) {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
@@ -75,6 +76,7 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err // without the query
 	}
+	unresolved, _ := errors.AsType[*dns.Error](err)
 	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
 	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
@@ -84,6 +86,8 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case unresolved != nil:
+		return outage("cannot reach the service at %s%s: %s; %s", c.base, c.route, unresolved, dns.Advice)
 	case proxy != nil && proxy.Lasting:
 		return c.mismatch("%s", proxy)
 	case proxy != nil:

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
 )
 
@@ -19,13 +20,13 @@ const (
 	maxRedirects = 5
 )
 
-// A DialFunc opens a connection to the service or to its proxy. Nil means a [net.Dialer].
+// A DialFunc opens a connection to the service or to its proxy. Nil means real sockets.
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 func (c *Client) newHTTPClient(secure *tls.Config, dial DialFunc) *http.Client {
 	step := max(c.timeout, responseSlack)
 	if dial == nil {
-		dial = (&net.Dialer{Timeout: step}).DialContext
+		dial = dns.Dialer{Lookup: dns.LookupHost, LookupTimeout: step, Timeout: step}.DialContext
 	}
 	if secure != nil {
 		own := append(secure.Certificates, tls.Certificate{})[0] // an empty one means none
