@@ -152,7 +152,7 @@ func (o Observation) Broker() Broker {
 	case o.Reply == ReplyStalled && o.Quorum == QuorumHears:
 		return Broker{State: BrokerSilent, Cause: stalledCause, Remedy: CheckHandlers}
 	case o.Reply == ReplyUnanswered && o.Quorum == QuorumHears && o.AnswersOthers:
-		cause := name + " answered some requests, but left another one unanswered, so either it is hung now, or it is only overloaded"
+		cause := name + " answered some requests, but did not answer another one. Either it is hung now or overloaded, or a proxy lost the response"
 		return Broker{State: BrokerNotChecked, Cause: cause, Advice: "Try again with a longer --timeout." + ifHung}
 	case o.Quorum == QuorumHears:
 		return o.suspect(name)

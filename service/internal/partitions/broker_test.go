@@ -38,7 +38,7 @@ var conditions = []condition{
 	},
 	{
 		name: "short of CPU for the rest of the call", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumHears, answersOthers: true,
-		state: BrokerNotChecked, says: `overloaded Try again with a longer --timeout.*is hung`, harms: outrightRestart,
+		state: BrokerNotChecked, says: `overloaded, or a proxy lost the response Try again with a longer --timeout.*is hung`, harms: outrightRestart,
 	},
 	{
 		name: "too short of CPU to keep up with the quorum", replies: []Reply{ReplyUnanswered}, listed: true, quorum: QuorumCatchingUp, answersOthers: true,
