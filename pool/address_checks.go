@@ -115,7 +115,7 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 // addresses is not at fault, and [identity.verify] deals with it.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
-	list := newBrokerList(resp)
+	list := c.shareList(resp)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b, ours := c.byAddr[strings.ToLower(addr)], c.id.id.Load()

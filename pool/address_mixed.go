@@ -38,34 +38,6 @@ type comparison struct {
 	problem *AddressProblem
 }
 
-// A brokerList has the address of each broker in a Metadata response, in lower case, and its node id. It never changes.
-type brokerList map[string]int32
-
-func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {
-	list := make(brokerList, min(len(resp.Brokers), maxBrokers))
-	for i := range resp.Brokers[:min(len(resp.Brokers), maxBrokers)] {
-		if m := &resp.Brokers[i]; dialable(m) {
-			list[endpointKey(m.Host, m.Port)] = m.NodeID
-		}
-	}
-	return list
-}
-
-func (list brokerList) has(addr string) bool {
-	_, found := list[addr]
-	return found
-}
-
-// addrOf returns the address of a node, or "" if the list lacks it.
-func (list brokerList) addrOf(node int32) string {
-	for addr, id := range list {
-		if id == node {
-			return addr
-		}
-	}
-	return ""
-}
-
 func overlap[K comparable, V any](a, b map[K]V) bool {
 	for key := range a {
 		if _, found := b[key]; found {
@@ -138,6 +110,7 @@ func (c *Cluster) compare(sides []*broker) {
 		for _, b := range sides {
 			if b.open() == 0 { // the address is down, so its list may be old
 				b.listed = nil
+				b.agreesWith = nil
 			}
 		}
 		return

@@ -180,7 +180,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 			failing = append(failing, b)
 		case b.isAlias():
 			aliases = append(aliases, b)
-		case b.discovered && b.health.connected && c.cfg.dialAddr(b.addr) != b.addr:
+		case len(c.cfg.AddressMap) > 0 && b.discovered && b.health.connected && c.cfg.dialAddr(b.addr) != b.addr:
 			tunneled = true
 		}
 	}

@@ -54,7 +54,7 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 		return known
 	}
 	changed := b.identified != cn || cn.leadsTo != node
-	isExpected := node == b.node.Load() && node != kafkawire.NoNode && !c.misleads(b)
+	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.misleads(b)
 	cn.identified, cn.leadsTo = true, node
 	if changed && (b.identified == cn || !c.misleads(b)) { // keep a wrong connection as evidence, even if later ones are right
 		b.identified = cn
@@ -68,7 +68,10 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 // Identified reports whether the pool knows which broker responds at the address of a broker. If the cluster has only
 // one broker, it is true. It sends no request.
 func (c *Cluster) Identified(node int32) bool {
-	return len(c.listedNodes()) < 2 || len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && c.leadsTo(b) != kafkawire.NoNode })) > 0
+	c.mu.Lock()
+	isKnown := slices.ContainsFunc(c.byNode[node], func(b *broker) bool { return c.leadsTo(b) != kafkawire.NoNode })
+	c.mu.Unlock()
+	return isKnown || len(c.listedNodes()) < 2
 }
 
 // IDsDenied reports whether Kafka denied the last request for a broker's configs. If so, granting DESCRIBE_CONFIGS on

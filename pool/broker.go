@@ -48,6 +48,7 @@ type broker struct {
 	identified       *conn                      // the connection that shows which broker is at the address, see [Cluster.leadsTo]
 	clusterID        string                     // the cluster behind a bootstrap address, see [Cluster.sawCluster]
 	listed           brokerList                 // the brokers that this broker last listed
+	agreesWith       *sharedList                // the same list, if the broker is in it
 	witness          witness                    // the list of another broker, which shows whether this one is cut off
 	cutOff           bool                       // see cutoff.go
 	clusterChecked   bool

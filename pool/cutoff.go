@@ -29,29 +29,34 @@ func (c *Cluster) CutOff() []string {
 }
 
 // noteList records the list that a broker has just returned, and decides again who is cut off. c.mu is held.
-func (c *Cluster) noteList(from *broker, list brokerList) {
+func (c *Cluster) noteList(from *broker, shared *sharedList) {
+	list := shared.list
 	if len(list) == 0 { // the broker has just started
 		return
 	}
-	if maps.Equal(list, c.lastList) {
-		list = c.lastList
-	}
-	c.lastList = list
-	unchanged := maps.Equal(list, from.listed)
+
+	unchanged := from.agreesWith == shared || maps.Equal(list, from.listed)
 	if from.listed != nil && !unchanged { // its list has changed, so it still gets updates and is not cut off
 		from.witness = witness{}
 	}
 	from.listed = list
+	from.agreesWith = nil
+	if list.has(strings.ToLower(from.addr)) {
+		from.agreesWith = shared
+	}
+
 	from.cutOff = from.isOmittedFrom(from.witness.list)
 	if from.cutOff && unchanged { // its old list must not count against brokers that have joined since
 		c.publishCutOff()
 		return
 	}
 	for _, b := range c.brokers {
-		if b == from || b.listed != nil && !overlap(b.listed, list) { // address_mixed.go handles separate clusters
+		agrees := b.agreesWith == shared // the usual case, which needs no look at the lists
+		isSeparate := !agrees && b.listed != nil && !overlap(b.listed, list)
+		if b == from || isSeparate { // address_mixed.go handles separate clusters
 			continue
 		}
-		omitted := b.isOmittedFrom(list)
+		omitted := !agrees && b.isOmittedFrom(list)
 		mayVouch := !from.cutOff || b.witness.broker == nil || b.witness.broker == from
 		if omitted || mayVouch {
 			b.witness = witness{from, list}

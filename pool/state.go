@@ -20,6 +20,7 @@ type Cluster struct {
 	id            identity
 	problems      atomic.Pointer[[]AddressProblem] // written under mu
 	cutOff        atomic.Pointer[[]string]         // the result of CutOff; written under mu
+	lastList      atomic.Pointer[sharedList]       // see shareList
 	noIDsUntil    atomic.Int64                     // when the pool may ask brokers for their ids again, see askAgainAfter
 	noProbesUntil atomic.Int64                     // when the pool may probe brokers with madeUpGroups again
 	idsDenied     atomic.Bool                      // see IDsDenied
@@ -56,8 +57,7 @@ type Cluster struct {
 	open         map[*conn]struct{}  // all connections, idle or in use
 	departed     map[int32]departure // brokers that Metadata listed before, by node id
 
-	lastList    brokerList // the latest broker list, so that equal lists can share one map
-	forgottenAt int64      // when the pool last replaced a silent connection, see alive.go
+	forgottenAt int64 // when the pool last replaced a silent connection, see alive.go
 
 	bootstrapCheck *check // compares the bootstrap addresses; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
