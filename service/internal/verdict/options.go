@@ -38,6 +38,7 @@ type Judge struct {
 	failingBrokers partitions.Nodes     // Metadata lists them, but they are down or silent
 	oddBrokers     []string             // warnings that are the same for every stop
 	byBroker       map[int32][]position // nil without IndexByBroker
+	sound          []soundTopics        // in the order of facts.Brokers; these topics are not in byBroker
 }
 
 // NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted

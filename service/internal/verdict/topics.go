@@ -124,6 +124,7 @@ type AffectedTopic struct {
 }
 
 func (s *Stop) addUserTopics() {
+	s.addSoundTopics()
 	for topic, list := range s.concernedTopics() {
 		if s.ignored[topic.Name] {
 			s.Ignored.Topics.add(topic.Name, s.maySee(topic.Name))

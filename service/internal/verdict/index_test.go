@@ -1,0 +1,33 @@
+package verdict
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+func TestIndexChangesNoVerdict(t *testing.T) {
+	r := rand.New(rand.NewPCG(31, 1)) //nolint:gosec // a test that can be repeated
+	summarized := 0
+	for range 1000 {
+		m := drawModel(r)
+		facts := m.facts()
+		options := Options{IgnoreTopics: []string{"topic-2"}[:r.IntN(2)]}
+		plain := judgeOf(facts, options)
+		indexed := judgeOf(facts, options)
+		facts.Evidence.Set(r.Int32N(modelNodes), partitions.Broker{State: partitions.BrokerNotChecked, Cause: "it is slow"})
+		indexed.IndexByBroker()
+
+		for place, node := range facts.Brokers {
+			want := plain.Stop([]int32{node})
+			got := indexed.Stop([]int32{node})
+			got.Judge = want.Judge
+			require.Equal(t, want, got, "broker %d of %+v", node, m)
+			summarized += indexed.sound[place].topics
+		}
+	}
+	require.Greater(t, summarized, 300, "the layouts must have sound topics")
+}
