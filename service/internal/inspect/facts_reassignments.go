@@ -61,11 +61,21 @@ func (i *Inspector) moves(ctx context.Context, f *Facts) Moves {
 		if err != nil {
 			return Moves{NotSeen: failed(err)}
 		}
-		const witnesses = 3
-		i.addEnded(ctx, f, moves, s.Topics, f.sources()[:min(witnesses, len(f.sources()))])
+		i.addEnded(ctx, f, moves, s.Topics, f.someSources())
 		s.moves = &moves
 	}
 	return *s.moves
+}
+
+// someSources returns a few sources. If all brokers were too slow for the roll call, it returns the broker that responded
+// first, from which the call has its other facts too.
+func (f *Facts) someSources() []int32 {
+	const few = 3
+	sources := f.sources()
+	if first := f.roll.first.node; len(sources) == 0 && first != kafkawire.NoNode {
+		return []int32{first}
+	}
+	return sources[:min(few, len(sources))]
 }
 
 // updateMoves reads the reassignments of the partitions that the second look has replaced. One reassignment may have
