@@ -16,7 +16,7 @@
 //     silently dropped. In some of these states, topics are being created and reassigned instead.
 //
 // Out of sixty seeds, six of the first two groups have a transient fault instead: on each Kafka version, one broker is
-// killed and restarted at once, and one is paused until its session expires. A throttle then keeps one of its replicas
+// killed and restarted at once, and one is paused until its session expires. The drill then keeps one of its replicas
 // out of sync. Meanwhile, the drill polls ok-to-stop and is-whole, at the terminal and over REST, through proxies that
 // refuse no dial. Four more calls begin before the fault, and wait for a ListGroups response until the broker is back.
 //

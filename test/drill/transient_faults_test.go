@@ -27,6 +27,9 @@ func (f *transientFault) interrupt() error {
 func (f *transientFault) restartQuickly() error {
 	f.follower.Kill()
 
+	// The throttle doesn't always hold back a new process, so its fetches get through only after the repair.
+	f.network.block(func(way route) bool { return replicationOf(f.follower)(way) && way.from == f.follower.ID })
+
 	var steps errgroup.Group
 	steps.Go(f.writeWithoutFollower)
 	steps.Go(func() error { return f.restart(f.follower) })
