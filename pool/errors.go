@@ -54,6 +54,10 @@ var ErrListTooLarge = kafkaconn.ErrListTooLarge
 // has the kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
+// ErrDropped says that the pool did not try to reach a broker, because Metadata had stopped listing it. The error around it
+// has the kind [Unreachable].
+var ErrDropped = errors.New("the cluster has not listed it")
+
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 

@@ -447,7 +447,7 @@ func (c *Cluster) notListed(want *Want) error {
 	if want.Node != nil {
 		if d, ok := c.departed[*want.Node]; ok {
 			return &Error{Kind: Unreachable, Addr: d.addr, Op: "acquire",
-				Err: fmt.Errorf("%s is down; the cluster has not listed it since %s", want, d.since.UTC().Format(time.TimeOnly))}
+				Err: fmt.Errorf("%s is down; %w since %s", want, ErrDropped, d.since.UTC().Format(time.TimeOnly))}
 		}
 	}
 	why := "the cluster does not list it"

@@ -121,6 +121,7 @@ func TestAcquireBrokerThatCannotBeHad(t *testing.T) {
 		require.Len(t, c.Brokers(), 2)
 		_, err = c.AcquireFor(t.Context(), Want{Node: &two})
 		requireKind(t, err, Unreachable, stubs[1].Addr(), "broker 2 is down; the cluster has not listed it since")
+		require.ErrorIs(t, err, ErrDropped)
 		require.NotErrorIs(t, err, ErrUnknownBroker)
 
 		// It is found again immediately, before the next refresh.

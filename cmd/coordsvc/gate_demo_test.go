@@ -60,7 +60,7 @@ func TestGateRejectsAForgottenDemo(t *testing.T) {
 				require.NoError(t, os.Mkdir(filepath.Dir(file), 0o700))
 				require.NoError(t, os.WriteFile(file, []byte(fill(c.file)), 0o600))
 
-				// The last command would wait in vain, because the demo has no broker 7.
+				// The last command would wait until its timeout, because the demo has no broker 7.
 				commands := []string{"ok-to-stop 2", "is-whole -o json", "ok-to-stop 2 --wait 10m -o json", "is-whole 7 --wait 10m"}
 				if c.says == "" {
 					commands = commands[:3]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
@@ -36,6 +37,24 @@ func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
 				require.InDelta(t, silence, i.cluster.Contact(3).Silence, float64(10*time.Millisecond))
 				require.Equal(t, c.want, i.observe(view, 3, err).Broker().State)
 			})
+		})
+	}
+}
+
+// Brokers without a quorum can disagree, so the pool may drop a broker and take it back within one call.
+func TestBrokerThatThePoolHasTakenBackIsVisited(t *testing.T) {
+	for isDead, want := range map[bool]partitions.BrokerState{true: partitions.BrokerDown, false: partitions.BrokerNotChecked} {
+		simulate(t, func(t *testing.T) {
+			s := newScript(t)
+			i, view := s.view(t)
+			i.note(view, 3, &pool.Error{Kind: pool.Unreachable, Op: "acquire", Err: pool.ErrDropped})
+			if isDead {
+				s.stubs[2].Down()
+			}
+			require.False(t, i.cluster.Contact(3).Dropped)
+
+			i.VisitMissing(t.Context(), view)
+			require.Equal(t, want, view.Evidence.Broker(3).State)
 		})
 	}
 }

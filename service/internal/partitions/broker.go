@@ -37,6 +37,8 @@ type Broker struct {
 	OutOfTime bool
 	// Suspect reports that the broker is not checked, but looks like one that has just failed.
 	Suspect bool
+	// Dropped is set if the broker is not checked and [Observation.Dropped] was set.
+	Dropped bool
 }
 
 // Fails reports whether the broker is known not to do its work.
@@ -57,6 +59,8 @@ type Observation struct {
 	Quorum        Hearing
 	// Listed reports that Metadata lists the broker.
 	Listed bool
+	// Dropped reports that the pool had given up the broker at the time of the request, although the view lists it.
+	Dropped bool
 	// Replicates reports that the broker is in the ISR of a partition that has a leader.
 	Replicates bool
 	// HasWorked reports that coordsvc has once reached the broker at its address.
@@ -146,7 +150,7 @@ func (o Observation) Broker() Broker {
 		cause := o.Cause + ". The timeout is probably too short, unless a broker that answered earlier is hung now"
 		return Broker{State: BrokerNotChecked, Cause: cause, Advice: o.Advice, OutOfTime: true}
 	case o.Reply == ReplyOutOfTime, o.Reply == ReplyOwnTrouble:
-		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime}
+		return Broker{State: BrokerNotChecked, Cause: o.Cause, Advice: o.Advice, OutOfTime: o.Reply == ReplyOutOfTime, Dropped: o.Dropped}
 	case o.Reply == ReplyProbesLate:
 		return Broker{State: BrokerSilent, Cause: o.Cause, Remedy: TryLonger}
 	case o.Reply == ReplyStalled && o.Quorum == QuorumHears:
