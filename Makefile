@@ -13,6 +13,8 @@ PLATFORMS :=
 KAFKA_VERSIONS ?= 0.8.2.2,0.9.0.1,0.10.1.1,0.10.2.2,1.1.1,2.3.1,2.4.1,2.7.2,2.8.2,3.0.2,3.7.2,3.9.2,4.4.0
 REPAIR_VERSIONS ?= 4.4.0,2.8.2
 PROBE_VERSIONS ?= 4.4.0,2.8.2
+# In CI, some targets get only the CPU time that the tests on real Kafka and the race tests leave, so they must outlast both.
+BESIDE_TIMEOUT := 70m
 
 .DEFAULT_GOAL := help
 
@@ -92,7 +94,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (20s)
 
 .PHONY: simulation
 simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
-	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(or $(SEEDS),2000)) -count=1 -timeout 30m
+	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(or $(SEEDS),2000)) -count=1 -timeout $(BESIDE_TIMEOUT)
 
 .PHONY: test-alerts
 test-alerts: ## Check and test the Prometheus alerts (promtool, of Debian's package prometheus)
@@ -107,7 +109,7 @@ chart-test: ## Check the Helm chart in every way: offline, in rolling updates, i
 # What looks at objects runs on the types of the newest release of Kubernetes, and on those of the oldest in support.
 .PHONY: chart-test-offline
 chart-test-offline: $(TOOLS)/helm4 $(TOOLS)/helm3 $(TOOLS)/.built ## Check the Helm chart offline, with Helm 4 and 3: lint, render, types, Pod Security, wrong values, notes
-	cd deploy/helm/test && go test $(GOTESTFLAGS) -count=1 -timeout 30m ./... && go test $(GOTESTFLAGS) -count=1 -modfile=oldest.mod -run '^Test(Objects|PodSecuritySeesFaults|DecodingIsStrict)$$' .
+	cd deploy/helm/test && go test $(GOTESTFLAGS) -count=1 -timeout $(BESIDE_TIMEOUT) ./... && go test $(GOTESTFLAGS) -count=1 -modfile=oldest.mod -run '^Test(Objects|PodSecuritySeesFaults|DecodingIsStrict)$$' .
 
 .PHONY: test-rollout
 test-rollout: $(TOOLS)/helm4 ## Play rolling updates with the times of the rendered chart, and count lost calls (4 min)
@@ -153,7 +155,7 @@ release: ## Make all that a release has in dist: image, chart, archives, deb, rp
 
 .PHONY: test-release
 test-release: $(TOOLS)/helm4 ## Check the release: install, upgrade and purge the deb, run the unit's command (as root; zsh, fish, rpm, man)
-	go test -C tools/release -count=1 -timeout 30m -v -skip '^TestImage$$' .
+	go test -C tools/release -count=1 -timeout $(BESIDE_TIMEOUT) -v -skip '^TestImage$$' .
 
 .PHONY: generate
 generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the generated docs, the chart's schema and README (jq)
