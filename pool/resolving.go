@@ -17,6 +17,9 @@ const (
 	hedgeSlowNameAfter = 2 * slowNameAfter
 )
 
+// IsDNSFailure reports whether DNS did not answer, or not in time. It is false for a name that doesn't exist.
+func IsDNSFailure(err error) bool { return dns.Failed(err) }
+
 // slowName returns an error if the broker has no connection only because a dial is waiting for DNS, and otherwise nil.
 // The name may also be that of a proxy, a token endpoint or a KDC. The caller holds the cluster's lock.
 func (b *broker) slowName() *BrokerError {

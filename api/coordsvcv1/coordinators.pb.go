@@ -2032,8 +2032,11 @@ type BrokerError struct {
 	// Whether the error happened in the TLS handshake, the login or the version negotiation. If so,
 	// the broker may still be up and serving other clients.
 	HandshakeFailed bool `protobuf:"varint,6,opt,name=handshake_failed,json=handshakeFailed,proto3" json:"handshake_failed,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Whether DNS did not answer, or not in time, so the error says nothing about the broker. It is
+	// false for a name that doesn't exist.
+	DnsFailed     bool `protobuf:"varint,7,opt,name=dns_failed,json=dnsFailed,proto3" json:"dns_failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BrokerError) Reset() {
@@ -2104,6 +2107,13 @@ func (x *BrokerError) GetAdvice() string {
 func (x *BrokerError) GetHandshakeFailed() bool {
 	if x != nil {
 		return x.HandshakeFailed
+	}
+	return false
+}
+
+func (x *BrokerError) GetDnsFailed() bool {
+	if x != nil {
+		return x.DnsFailed
 	}
 	return false
 }
@@ -4874,14 +4884,16 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\bproblems\x18\x06 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\"2\n" +
 	"\fVersionRange\x12\x10\n" +
 	"\x03min\x18\x01 \x01(\x05R\x03min\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x05R\x03max\"\xc8\x01\n" +
+	"\x03max\x18\x02 \x01(\x05R\x03max\"\xe7\x01\n" +
 	"\vBrokerError\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
 	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12\x16\n" +
 	"\x06advice\x18\x05 \x01(\tR\x06advice\x12)\n" +
-	"\x10handshake_failed\x18\x06 \x01(\bR\x0fhandshakeFailed\"R\n" +
+	"\x10handshake_failed\x18\x06 \x01(\bR\x0fhandshakeFailed\x12\x1d\n" +
+	"\n" +
+	"dns_failed\x18\a \x01(\bR\tdnsFailed\"R\n" +
 	"\x11BrokerConnections\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x05R\x04open\x12\x12\n" +
 	"\x04idle\x18\x02 \x01(\x05R\x04idle\x12\x15\n" +

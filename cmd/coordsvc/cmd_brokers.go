@@ -29,7 +29,7 @@ func (brokersCmd) Help() string {
     coordsvc brokers
     coordsvc brokers --kafka-brokers kafka-1.example:9092 -o json
 
-If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. STATE describes coordsvc's connection to the broker. It is "unusable" if the TLS handshake, the login or the version negotiation fails, although the broker may work for other clients. If a broker is not up, HEALTH says what is wrong, as is-whole does.
+If a lookup fails, start here. The command connects to each address in kafka.brokers and to each broker of the cluster. With --server, it shows the connections of the service. STATE describes coordsvc's connection to the broker. It is "unusable" if the TLS handshake, the login or the version negotiation fails, and "unresolved" if DNS doesn't answer, although the broker may work for other clients. If a broker is not up, HEALTH says what is wrong, as is-whole does.
 
 Exit codes: 0 every broker is up; 1 some are not, an address is wrong, or a disk has failed; 2 wrong usage; 3 the cluster or the service cannot be reached.`
 }
@@ -162,12 +162,16 @@ func stateText(b *coordsvcv1.Broker) string {
 	return stateTexts[b.GetState()]
 }
 
-// notConnectedText doesn't call a broker or a cluster "down" if only coordsvc's handshake with it fails.
+// notConnectedText doesn't call a broker or a cluster "down" if only DNS or coordsvc's handshake with it fails.
 func notConnectedText(last *coordsvcv1.BrokerError) string {
-	if last.GetHandshakeFailed() {
+	switch {
+	case last.GetHandshakeFailed():
 		return "unusable"
+	case last.GetDnsFailed():
+		return "unresolved"
+	default:
+		return "down"
 	}
-	return "down"
 }
 
 // none is the text of an empty cell.

@@ -94,3 +94,14 @@ func TestDeadDNSIsNotTheFaultOfABroker(t *testing.T) {
 		})
 	}
 }
+
+func TestBrokersTellsDeadDNSFromAMissingName(t *testing.T) {
+	for state, lookup := range map[string]dns.LookupFunc{"unresolved": dnstest.Dead, "down": dnstest.Slow(0)} {
+		simulate(t, func(t *testing.T, n network) {
+			n = n.namedBrokers(t, "kafka-2", lookup)
+
+			got := n.coordsvc(t, "brokers", "--timeout", "60s", "--kafka-brokers", "kafka-1:9092")
+			require.Regexp(t, `kafka-2:9092 +`+state, got.out)
+		})
+	}
+}
