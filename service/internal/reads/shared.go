@@ -226,6 +226,7 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}) {
 		r := s.next(id)
 		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 		r.value, r.err = r.read(r.account.Yielding(waits.With(ctx, &r.waits)), &r.account)
+		r.read = nil // the result remains for a while, and must not keep all that its reader refers to
 		cancel()
 		s.weigh(id, r)
 		s.leave(id, r)

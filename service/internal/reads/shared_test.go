@@ -2,11 +2,13 @@ package reads
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -125,5 +127,22 @@ func TestAReadUsesTheReaderOfOneOfItsCalls(t *testing.T) {
 		}
 		calls.Wait()
 		time.Sleep(2 * linger) // the reader ends
+	})
+}
+
+// The reader of a second look refers to all topics of the cluster, while its result is small.
+func TestKeptResultLetsGoOfItsReader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shared := NewShared[int, byte](Unlimited())
+		topics := new([largeResult]byte)
+		watched := weak.Make(topics)
+
+		_, err := shared.Get(t.Context(), 0, time.Now(), func(context.Context, *Account) (byte, error) { return topics[0], nil })
+		require.NoError(t, err)
+		time.Sleep(2 * linger) // the reader ends
+
+		runtime.GC()
+		require.True(t, watched.Value() == nil)
+		require.Len(t, shared.latest, 1)
 	})
 }
