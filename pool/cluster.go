@@ -19,6 +19,7 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		cfg:      cfg.withDefaults(),
 		clock:    clock{time.Now()},
 		wakeup:   make(chan struct{}, 1),
+		starting: make(chan struct{}, maxStarting),
 		open:     make(map[*conn]struct{}),
 		byAddr:   make(map[string]*broker),
 		departed: make(map[int32]departure),
@@ -76,6 +77,10 @@ func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs
 // to another broker. If the broker cannot tell (see [Cluster.Identified]),
 // AcquireFor trusts an address that only this broker advertises.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
+	if want.Node != nil && isYielding(ctx) {
+		c.giveWay(ctx)
+	}
+
 	want.recalls = true
 	if want.Node != nil {
 		lease, err = c.acquireNode(ctx, want)

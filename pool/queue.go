@@ -25,6 +25,7 @@ type waiter struct {
 	granted chan grant
 	place   *list.Element
 	served  bool // it has got a connection; under Cluster.mu
+	paced   bool // see [Cluster.defersDial]; under Cluster.mu
 }
 
 // waitsForOther reports whether the waiter accepts only a broker other than node. It is false for NoNode.
@@ -67,7 +68,7 @@ func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
 		c.count.exhausted.Add(1)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
 	}
-	w := &waiter{want: want, node: kafkawire.NoNode, granted: make(chan grant, 1)}
+	w := &waiter{want: want, node: kafkawire.NoNode, granted: make(chan grant, 1), paced: c.mayPace(&want)}
 	if want.Node != nil {
 		w.node = *want.Node
 	}
@@ -109,6 +110,7 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		w.paced = false
 		c.serveQueueAt(w.node)
 		c.recallFor(w)
 	})
@@ -338,7 +340,12 @@ func (c *Cluster) growForOneBroker(node int32, now int64) (others int) {
 		want := &w.want
 		if !want.oneBroker() {
 			others++
-		} else if b := c.nextDial(want, now); b != nil && b.dialing == b.slow && !c.lacksShare(want, b) {
+			continue
+		}
+
+		b := c.nextDial(want, now)
+		needsDial := b != nil && b.dialing == b.slow && !c.lacksShare(want, b)
+		if needsDial && !c.defersDial(w, b) {
 			c.dial(b)
 		}
 	}

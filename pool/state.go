@@ -35,6 +35,8 @@ type Cluster struct {
 	wakeup chan struct{}  // wakes the background goroutine, see [Cluster.maintain]
 	start  sync.Once
 
+	starting chan struct{} // has an element for each caller in [Cluster.giveWay]
+
 	// mu guards the fields below and the marked part of each broker. Nothing waits for the network while it
 	// holds mu.
 	mu           sync.Mutex
