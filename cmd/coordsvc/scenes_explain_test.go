@@ -44,32 +44,32 @@ func TestScenesOfExplain(t *testing.T) {
 		layout democluster.Layout
 		rows   []sceneRow
 	}{
-		"stuck clients": {
+		"stuck-clients": {
 			democluster.Layout{
 				Brokers: 3, Groups: groups, TransactionalIDs: []string{"ledger"}, Alter: stallSecondMember,
 				OddGroups: []kafkawire.ListedGroup{{ID: "stuck", Type: "consumer", State: "Reconciling"}},
 			},
 			[]sceneRow{
-				{"explain --strict billing-daily", "SERVING", exitOK, "192.0.2.1  6", "Broker 2 is the coordinator for billing-daily"},
-				{"explain stuck", "SERVING", exitOK, "12 (awaited)", awaited},
-				{"explain --strict stuck", "SERVING", exitFailed, awaited, awaited},
-				{"explain nobody", "SERVING", exitOK, "may also have expired", "may also have expired"},
-				{"explain --strict nobody", "SERVING", exitFailed, "does not exist", "does not exist"},
-				{"explain --strict ledger", "SERVING", exitFailed, "A transactional id has this name", "exists, but with a different key type"},
-				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "and is responding", "is the coordinator for"},
+				{"explain --strict billing-daily", "SERVING", exitOK, "Broker 2 is the coordinator for billing-daily"},
+				{"explain stuck", "SERVING", exitOK, awaited},
+				{"explain --strict stuck", "SERVING", exitFailed, awaited},
+				{"explain nobody", "SERVING", exitOK, "may also have expired"},
+				{"explain --strict nobody", "SERVING", exitFailed, "does not exist"},
+				{"explain --strict ledger", "SERVING", exitFailed, "exists, but with a different key type"},
+				{"explain --strict --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "SERVING", exitOK, "is the coordinator for"},
 			},
 		},
-		"one replica": {
+		"one-replica": {
 			democluster.Layout{Brokers: 3, Groups: groups, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "SERVING", exitOK, repair, repair},
-				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair, repair}, //nolint:dupword // one for each key
+				{"explain billing-daily", "SERVING", exitOK, repair},
+				{"explain --strict billing-daily orders", "SERVING SERVING", exitOK, repair}, //nolint:dupword // one for each key
 			},
 		},
-		"one replica, one down": {
+		"one-replica-down": {
 			democluster.Layout{Brokers: 3, Groups: groups, Down: []int32{2}, OneReplica: true},
 			[]sceneRow{
-				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica and is down.\nStart broker 2.\nIf broker 2 is permanently lost, try to recover its data", "its only replica"},
+				{"explain billing-daily", "NO_LEADER", exitFailed, "its only replica"},
 			},
 		},
 	} {
@@ -81,6 +81,7 @@ func TestScenesOfExplain(t *testing.T) {
 					t.Log(row.command)
 					s.compareWithoutFlag(t, row)
 				}
+				s.requireTranscript(t, "explain-"+name, commandsOf(scene.rows))
 			})
 		})
 	}

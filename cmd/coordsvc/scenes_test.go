@@ -23,212 +23,205 @@ type sceneRow struct {
 	// or the reason of an error.
 	decision string
 	exit     int
-	// terminal and console are texts that they must show, besides all reasons of the API.
-	terminal, console string
+	// console is a text that the page must show below its headline. The transcripts have all other words.
+	console string
 }
 
 var scenes = map[string][]sceneRow{
 	"staging": {
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2 in cluster coordsvc-demo: 9 groups will move", "SAFE to stop broker 2"},
-		{"ok-to-stop 2 2", "SAFE", exitOK, "IF BROKER 2 STOPS", "SAFE to stop broker 2"},
-		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, "\nStop them one at a time, and run this check before each stop.\n", "NOT SAFE to stop brokers 1 and 2"},
-		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller", "Broker 1 is the active controller"},
-		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "The pattern orders.* matches no topic", "not regular expressions"},
-		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, "no broker would remain after stopping brokers 1, 2 and 3. Keep at least one broker running", "NOT SAFE to stop brokers 1, 2 and 3"},
-		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the cluster has no broker 7", "The cluster has no broker 7"},
-		{"explain billing-daily", "SERVING", exitOK, "Broker 2 is the coordinator for", "Broker 2 is the coordinator for billing-daily"},
-		{"explain orders,payments", "SERVING", exitOK, "looks like a list", "looks like a list"},
-		{"lookup orders,payments", "found", exitOK, "looks like a list", "looks like a list"},
-		{`watch --until-stable=1ms ""`, "found", exitOK, `""  127.0.0.1:`, "(empty key)"},
+		{"ok-to-stop 2", "SAFE", exitOK, ""},
+		{"ok-to-stop 2 2", "SAFE", exitOK, ""},
+		{"ok-to-stop 1 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, ""},
+		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller"},
+		{"ok-to-stop 2 --ignore-topic=orders.*", "SAFE", exitOK, "not regular expressions"},
+		{"ok-to-stop 1 2 3", "INVALID_ARGUMENT NO_BROKER_REMAINS", exitUsage, ""},
+		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "The cluster has no broker 7"},
+		{"explain billing-daily", "SERVING", exitOK, ""},
+		{"explain orders,payments", "SERVING", exitOK, "looks like a list"},
+		{"lookup orders,payments", "found", exitOK, "looks like a list"},
+		{`watch --until-stable=1ms ""`, "found", exitOK, ""},
 	},
 	"prod-eu": {
-		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, "It is not safe to stop broker 2", "NOT SAFE to stop broker 2"},
-		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "offset commits are failing", "1 group cannot commit"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL NO_COORDINATOR COMMITS_FAIL", exitFailed, ""},
+		{"explain orders billing-daily", "SERVING COMMITS_FAIL", exitFailed, "1 group cannot commit"},
 	},
 	"healing": {
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},
-		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, "Wait until replicas on broker 2", "NOT SAFE to stop broker 3"},
+		{"ok-to-stop 2", "SAFE", exitOK, ""},
+		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, ""},
 	},
 	"catching-up": {
-		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "RECORDS LOST", "orders Writes fail 12 Partition 0 has 2 of 3 replicas in sync and needs 2"},
-		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "This check covered 150 coordinator partitions, 14 partitions of 3 topics and the controller quorum"},
+		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "orders Writes fail 12 Partition 0 has 2 of 3 replicas in sync and needs 2"},
+		{"ok-to-stop 1", "SAFE", exitOK, "This check covered 150 coordinator partitions, 14 partitions of 3 topics and the controller quorum"},
 	},
 	"scratch": {
-		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "--ignore-topic scratch", "scratch Goes offline"},
-		{"ok-to-stop 2 --ignore-topic=scr*", "SAFE", exitOK, `this check ignored topic "scratch"`, "--strict --ignore-topic 'scr*' --wait 10m"},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "scratch Goes offline"},
+		{"ok-to-stop 2 --ignore-topic=scr*", "SAFE", exitOK, "--strict --ignore-topic 'scr*' --wait 10m"},
 	},
 	"retired": {
-		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, "--ignore-broker 4", "WAIT before you stop broker 2"},
-		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "this check ignored broker 4", "this check ignored broker 4"},
+		{"ok-to-stop 2", "WAIT REPLICAS_LAGGING", exitFailed, ""},
+		{"ok-to-stop 2 --ignore-broker=4", "SAFE", exitOK, "this check ignored broker 4"},
 	},
 	"controllers": {
-		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, "Start controller 9 if it is down", "NOT SAFE to stop broker 1"},
-		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the controller quorum", "ignored the controller quorum"},
-		{"ok-to-stop 2", "SAFE", exitOK, "It is safe to stop broker 2", "the controller quorum (nodes 1, 8 and 9)"},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop controller 8", "NOT SAFE to stop controller 8"},
-		{"ok-to-stop 9", "SAFE", exitOK, "the controller quorum will keep its majority", "SAFE to stop controller 9"},
-		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the controllers are 8 and 9", "the controllers are 8 and 9"},
+		{"ok-to-stop 1", "NOT_SAFE NO_MAJORITY", exitFailed, ""},
+		{"ok-to-stop 1 --ignore-quorum", "SAFE", exitOK, "ignored the controller quorum"},
+		{"ok-to-stop 2", "SAFE", exitOK, "the controller quorum (nodes 1, 8 and 9)"},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, ""},
+		{"ok-to-stop 9", "SAFE", exitOK, ""},
+		{"ok-to-stop 7", "INVALID_ARGUMENT", exitUsage, "the controllers are 8 and 9"},
 	},
 	"resized": {
-		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "would leave open transactions hanging", "old producers unfenced"},
-		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "ignored the internal topics' partition count", "--strict --ignore-partition-count --wait 10m"},
-		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "but the group id hashes to a __consumer_offsets partition led by broker 2", "A proxy that adds a prefix"},
+		{"ok-to-stop 2", "NOT_SAFE PARTITIONS_CHANGED", exitFailed, "old producers unfenced"},
+		{"ok-to-stop 2 --ignore-partition-count", "SAFE", exitOK, "--strict --ignore-partition-count --wait 10m"},
+		{"explain orders", "PARTITIONS_CHANGED", exitFailed, "A proxy that adds a prefix"},
 	},
 	"no-quorum": {
-		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"ok-to-stop 2 --ignore-quorum", "UNKNOWN QUORUM_SILENT", exitFailed, "COMMITS FAIL       99          11", "--ignore-quorum doesn't apply while the quorum is down"},
-		{"is-whole --ignore-quorum", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "is not healthy"},
-		{"explain billing-daily", "SERVING", exitOK, "If any in-sync replica goes down, commits will time out", "If any in-sync replica goes down, commits will time out"},
+		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, ""},
+		{"ok-to-stop 2 --ignore-quorum", "UNKNOWN QUORUM_SILENT", exitFailed, "--ignore-quorum doesn't apply while the quorum is down"},
+		{"is-whole --ignore-quorum", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, ""},
+		{"explain billing-daily", "SERVING", exitOK, "If any in-sync replica goes down, commits will time out"},
 	},
 	"hidden-topic": {
-		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "1 topic hidden by ACLs", "--topic '*'"},
-		{"ok-to-stop 2 --strict --ignore-topic=salaries", "SAFE", exitOK, "ignored 1 topic", "ignored 1 topic"},
-		{"ok-to-stop 3 --strict", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
+		{"ok-to-stop 2 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "--topic '*'"},
+		{"ok-to-stop 2 --strict --ignore-topic=salaries", "SAFE", exitOK, "ignored 1 topic"},
+		{"ok-to-stop 3 --strict", "SAFE", exitOK, ""},
 	},
 	"hidden-quorum": {
-		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "--ignore-quorum", "--operation Describe --cluster"},
+		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "--operation Describe --cluster"},
 	},
 	"outage": {
-		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, "Start broker 2.", "NOT SAFE to stop broker 1"},
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "1 partition of topic __consumer_offsets has no leader.", "permanently lost"},
-		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "broker 2 is already down", "Broker 2 is already down"},
-		{"explain billing-daily", "NO_LEADER", exitFailed, "Start broker 2.", "billing-daily has no coordinator"},
-		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail", "--group audit-trail"},
-		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "GROUP_AUTHORIZATION_FAILED", "not allowed to see 1 group"},
+		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, ""},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "permanently lost"},
+		{"is-whole --ignore-broker=2", "whole=false waitingHelps=true REPLICAS_LAGGING", exitFailed, ""},
+		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "Broker 2 is already down"},
+		{"keys --broker=2", "INVALID_ARGUMENT", exitUsage, ""},
+		{"explain billing-daily", "NO_LEADER", exitFailed, ""},
+		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail"},
+		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "not allowed to see 1 group"},
 	},
 	"one-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, `Cluster coordsvc-demo is not healthy, because broker 1 is down.
-  - 162 partitions of 4 topics are under-replicated, with broker 1 out of the ISR.
-  - Only 2 of the 3 quorum voters are available.
-Start broker 1. To proceed without it, add --ignore-broker 1. The affected partitions will then stay under-replicated.
-
-If broker 1 is permanently lost, replace the broker as described at https://`, "is not healthy"},
-		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, `It is not safe to stop broker 2 in cluster coordsvc-demo, because broker 1 is down.
-  - Writes to 12 partitions of topic "orders" would fail.
-  - 20 groups would be unable to commit.
-  - Only 1 of 3 voters would be left, and the controller quorum needs 2.
-Start broker 1.
-`, "NOT SAFE to stop broker 2"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, ""},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL NO_MAJORITY", exitFailed, ""},
 	},
 	"one-replica": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, `have only one replica, so some clients lose their coordinator whenever a broker stops. To add replicas, see https://`, "#add-replicas-to-an-internal-topic"},
-		{"partitions --problems", "150 HEALTHY", exitOK, "and 147 more: The partition has only one replica", "#add-replicas-to-an-internal-topic"},
-		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, "because the replication factor is too low for 3 topics", "NOT SAFE to stop broker 2"},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, "#add-replicas-to-an-internal-topic"},
+		{"partitions --problems", "150 HEALTHY", exitOK, "#add-replicas-to-an-internal-topic"},
+		{"ok-to-stop 2", "NOT_SAFE NO_COORDINATOR", exitFailed, ""},
 	},
 	"one-replica-down": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "\nIf broker 2 is permanently lost, try to recover its data", "its only replica on broker 2"},
-		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "because broker 2 is down.", "Start broker 2."},
-		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Broker 2 has its only replica and is down", "Start broker 2"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING", exitFailed, "its only replica on broker 2"},
+		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR NO_MAJORITY", exitFailed, "Start broker 2."},
+		{"partitions", "99 HEALTHY 51 NO_LEADER", exitFailed, "Start broker 2"},
 	},
 	"refused-quorum": {
-		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "denied the request to describe the quorum, although coordsvc has DESCRIBE on CLUSTER", ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, ""},
 	},
 	"no-quorum-api": {
-		{"is-whole", "whole=true waitingHelps=false", exitOK, "is healthy, but coordsvc could not check everything", ""},
-		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, "The brokers don't support DescribeQuorum", ""},
-		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, "rerun with --ignore-quorum", "UNKNOWN whether broker 2 may stop"},
+		{"is-whole", "whole=true waitingHelps=false", exitOK, ""},
+		{"is-whole --strict", "whole=false waitingHelps=false QUORUM_NOT_SEEN", exitFailed, ""},
+		{"ok-to-stop 2 --strict", "UNKNOWN QUORUM_NOT_SEEN", exitFailed, ""},
 	},
 	"crashed": {
-		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, "cannot tell whether it is safe", "UNKNOWN whether broker 1 may stop"},
-		{"explain billing-daily", "UNREACHABLE", exitFailed, "although it sent the controller a heartbeat moments ago", "cannot reach the coordinator of billing-daily"},
+		{"ok-to-stop 1", "UNKNOWN BROKER_SILENT", exitFailed, ""},
+		{"explain billing-daily", "UNREACHABLE", exitFailed, ""},
 	},
 	"empty": {
-		{"ok-to-stop 2", "SAFE", exitOK, "it doesn't coordinate any groups or transactions", "SAFE to stop broker 2"},
-		{"explain orders", "TOPIC_MISSING", exitFailed, "Kafka has not created __consumer_offsets yet", "orders has no coordinator yet"},
+		{"ok-to-stop 2", "SAFE", exitOK, ""},
+		{"explain orders", "TOPIC_MISSING", exitFailed, ""},
 	},
 	"hidden": {
-		{"ok-to-stop 2", "UNKNOWN PARTITIONS_NOT_SEEN", exitFailed, "grant coordsvc DESCRIBE on TOPIC __consumer_offsets", "--topic __consumer_offsets"},
+		{"ok-to-stop 2", "UNKNOWN PARTITIONS_NOT_SEEN", exitFailed, "--topic __consumer_offsets"},
 	},
 	"no-controller": {
-		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "Wait until the cluster has elected", "coordsvc ok-to-stop 2 --strict --wait 10m"},
+		{"ok-to-stop 2", "UNKNOWN NO_CONTROLLER", exitFailed, "coordsvc ok-to-stop 2 --strict --wait 10m"},
 	},
 	"loading": {
-		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, "Wait until broker 1 has finished loading.", "WAIT before you stop broker 2"},
+		{"ok-to-stop --timeout=2s 2", "WAIT LOADING", exitFailed, ""},
 	},
 	"hidden-minimum": {
-		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "Grant coordsvc DESCRIBE_CONFIGS", "--operation DescribeConfigs"},
+		{"ok-to-stop 2", "UNKNOWN MIN_IN_SYNC_NOT_SEEN", exitFailed, "--operation DescribeConfigs"},
 	},
 	"redpanda": {
-		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, "Redpanda's own tools", "UNKNOWN whether broker 2 may stop"},
+		{"ok-to-stop 2", "UNKNOWN REDPANDA", exitFailed, ""},
 	},
 	"old-single": {
-		{"explain orders", "COMMITS_FAIL", exitFailed, "has only 1 in-sync replica, but min.insync.replicas requires 2", "has only 1 in-sync replica, but min.insync.replicas requires 2"},
-		{"partitions", "150 COMMITS_FAIL", exitOK, "__consumer_offsets-31", "20 groups cannot commit"},
-		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, "higher than min.insync.replicas", "is not healthy"},
+		{"explain orders", "COMMITS_FAIL", exitFailed, "has only 1 in-sync replica, but min.insync.replicas requires 2"},
+		{"partitions", "150 COMMITS_FAIL", exitOK, "20 groups cannot commit"},
+		{"is-whole", "whole=false waitingHelps=false ALREADY_FAILING", exitFailed, ""},
 	},
 	"no-address": {
-		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, "INVALID_ANSWER", "Kafka returns an invalid response for orders"},
-		{"explain orders", "INVALID_ANSWER", exitFailed, "invalid coordinator address", "Kafka returns an invalid response for orders"},
+		{"lookup --timeout=1s orders", "INVALID_ANSWER", exitFailed, ""},
+		{"explain orders", "INVALID_ANSWER", exitFailed, ""},
 	},
 	"poisoned": {
-		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, "poison  INVALID_REQUEST", "1 of 2 groups"},
-		{"explain orders poison", "SERVING NOT_SERVING", exitFailed, "Correct the key.", "Correct the key."},
+		{"lookup orders poison", "found INVALID_REQUEST", exitFailed, ""},
+		{"explain orders poison", "SERVING NOT_SERVING", exitFailed, "Correct the key."},
 	},
 	"damaged": {
-		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "Search the server log of broker 2", "billing-daily"},
-		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "it leads __consumer_offsets-43, but does not serve it", "__consumer_offsets-43"},
-		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "Broker 2 is rejecting requests for a partition that it leads", "The keys in 3 partitions are not served"},
-		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "__consumer_offsets-43, __transaction_state-43 and __share_group_state-43", "__consumer_offsets-43"},
-		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, "fix the cause and restart the broker", "WAIT before you stop broker 3"},
+		{"explain billing-daily orders", "NOT_SERVING SERVING", exitFailed, "billing-daily"},
+		{"keys --timeout=2s", "18 keys, incomplete=true", exitFailed, "__consumer_offsets-43"},
+		{"partitions --timeout=2s", "147 HEALTHY 3 NOT_SERVED", exitFailed, "The keys in 3 partitions are not served"},
+		{"is-whole --timeout=2s", "whole=false waitingHelps=false NOT_SERVED", exitFailed, "__consumer_offsets-43"},
+		{"ok-to-stop --timeout=2s 3", "WAIT NOT_SERVED", exitFailed, ""},
 	},
 	"failed-disk": {
-		{"explain billing-daily", "SERVING", exitOK, "Broker 1 is up, but one of its log directories has failed", "log directories has failed"},
-		{"brokers", "DISK_FAILED", exitFailed, "Check the server log", "Check the server log"}, // not the first call: ListBrokers does not wait for a first connection
-		{"partitions", "150 HEALTHY", exitOK, "1 (disk)", "log directories has failed"},
-		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "\nCheck the server log", "Check the server log"},
-		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, "ignored broker 1", ""},
-		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "\nCheck the server log", "Check the server log"},
-		{"ok-to-stop 1", "SAFE", exitOK, "Warning: Broker 1 is up, but one of its log directories has failed", "Check the server log"},
+		{"explain billing-daily", "SERVING", exitOK, "log directories has failed"},
+		{"brokers", "DISK_FAILED", exitFailed, "Check the server log"}, // not the first call: ListBrokers does not wait for a first connection
+		{"partitions", "150 HEALTHY", exitOK, "log directories has failed"},
+		{"is-whole", "whole=false waitingHelps=false DISK_FAILED ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "Check the server log"},
+		{"is-whole --ignore-broker=1", "whole=true waitingHelps=false", exitOK, ""},
+		{"ok-to-stop 2", "NOT_SAFE COMMITS_FAIL DISK_FAILED", exitFailed, "Check the server log"},
+		{"ok-to-stop 1", "SAFE", exitOK, "Check the server log"},
 	},
 	"frozen": {
-		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "brokers 1 and 3 are down but still in the ISR. The controller quorum", "Start brokers 1 and 3"},
-		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The controller quorum", "The controller quorum"},
-		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "can't shrink the ISR", "can't shrink the ISR"},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "Start brokers 1 and 3"},
+		{"explain --type=share orders:AAAAAAAAAAAAAAAAAAAAAQ:0", "COMMITS_FAIL", exitFailed, "The controller quorum"},
+		{"partitions", "51 COMMITS_FAIL 99 LEADER_SILENT", exitFailed, "can't shrink the ISR"},
 	},
 	"behind": {
-		{"ok-to-stop 2", "WAIT BROKER_CUT_OFF", exitFailed, "check the network between broker 1 and the controllers", "WAIT before you stop broker 2"},
-		{"ok-to-stop 1", "SAFE", exitOK, "It is safe to stop broker 1", "SAFE to stop broker 1"},
-		{"brokers", "BROKER_CUT_OFF", exitFailed, "up     cut off", "broker 1 is cut off"},
+		{"ok-to-stop 2", "WAIT BROKER_CUT_OFF", exitFailed, ""},
+		{"ok-to-stop 1", "SAFE", exitOK, ""},
+		{"brokers", "BROKER_CUT_OFF", exitFailed, ""},
 	},
 	"loading-logs": {
-		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "because broker 1 is running, but not serving yet.", "Broker 1 Starting"},
-		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL", exitFailed, "\nWait until broker 1 has started, and watch its log.", "NOT SAFE to stop broker 2"},
-		{"brokers", "", exitFailed, "down   starting", "broker 1 is starting"},
+		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "Broker 1 Starting"},
+		{"ok-to-stop 2", "NOT_SAFE WRITES_FAIL COMMITS_FAIL", exitFailed, ""},
+		{"brokers", "", exitFailed, ""},
 	},
 	"no-controllers": {
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT BROKER_SILENT BROKER_DOWN", exitFailed, "\nCheck that a majority of the controllers are running", "Broker 3 Down"},
-		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "\nCheck that a majority of the controllers are running", "The controller quorum is not responding"},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT BROKER_SILENT BROKER_DOWN", exitFailed, "Broker 3 Down"},
+		{"ok-to-stop 3", "UNKNOWN QUORUM_SILENT BROKER_SILENT", exitFailed, ""},
+		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "The controller quorum is not responding"},
 	},
 	"migration": {
-		{"ok-to-stop 2 --strict", "SAFE", exitOK, "It is safe to stop broker 2", "SAFE to stop broker 2"},
+		{"ok-to-stop 2 --strict", "SAFE", exitOK, ""},
 	},
 	"migration-frozen": {
-		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, "Check that a majority", "UNKNOWN whether broker 2 may stop"},
-		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, "is not healthy", "the controller quorum is not responding"},
+		{"ok-to-stop 2", "UNKNOWN QUORUM_SILENT", exitFailed, ""},
+		{"is-whole", "whole=false waitingHelps=true QUORUM_SILENT", exitFailed, ""},
 	},
 	"no-listener": {
-		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, "It is not safe to stop broker 4", "NOT SAFE to stop broker 4"},
-		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "would fail over to broker 4, which doesn't advertise", "Configure broker 4 with the listener"},
-		{"ok-to-stop 3", "SAFE", exitOK, "It is safe to stop broker 3", "SAFE to stop broker 3"},
+		{"ok-to-stop 4", "NOT_SAFE WRITES_FAIL", exitFailed, ""},
+		{"ok-to-stop 2", "NOT_SAFE TOPICS_OFFLINE", exitFailed, "Configure broker 4 with the listener"},
+		{"ok-to-stop 3", "SAFE", exitOK, ""},
 	},
 	"no-listener-hidden": {
-		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, "that node may also be a broker (combined mode)", "UNKNOWN whether controller 4 may stop"},
+		{"ok-to-stop 4 --strict", "UNKNOWN TOPICS_NOT_SEEN", exitFailed, ""},
 	},
 	"racks": {
-		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "Start controller 9 if it is down", "pass their ids instead of --rack"},
-		{"ok-to-stop --rack=a 9", "SAFE", exitOK, "It is safe to stop", "SAFE to stop"},
-		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, "It is not safe to stop", "NOT SAFE to stop"},
+		{"ok-to-stop --rack=a", "WAIT RACK_MAY_HAVE_VOTER", exitFailed, "pass their ids instead of --rack"},
+		{"ok-to-stop --rack=a 9", "SAFE", exitOK, ""},
+		{"ok-to-stop --rack=a 8", "NOT_SAFE NO_MAJORITY", exitFailed, ""},
 	},
 	"observer": {
-		{"is-whole 8", "whole=true waitingHelps=false", exitOK, "is healthy", ""},
+		{"is-whole 8", "whole=true waitingHelps=false", exitOK, ""},
 	},
 	"new-disk": {
-		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, "The unavailable voter is controller 9", ""},
-		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "remove controller 9 from the quorum and add it back", "remove-controller"},
+		{"is-whole", "whole=false waitingHelps=false VOTERS_LAGGING", exitFailed, ""},
+		{"ok-to-stop 8", "NOT_SAFE NO_MAJORITY", exitFailed, "remove-controller"},
 	},
 	"gone": {
-		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},
-		{"explain orders", "BROKER_UNREACHABLE", exitUnreachable, "BROKER_UNREACHABLE", "is responding"},
+		{"ok-to-stop 2", "BROKER_UNREACHABLE", exitUnreachable, ""},
+		{"explain orders", "BROKER_UNREACHABLE", exitUnreachable, ""},
 	},
 }
 
@@ -273,14 +266,14 @@ func (s *stage) compare(t *testing.T, row sceneRow) {
 
 	terminal := s.run(t, words...)
 	require.Equal(t, row.exit, terminal.code, "the terminal: %v", terminal)
-	shows(t, "the terminal", terminal.out+terminal.err, append(reasons, row.terminal))
+	shows(t, "the terminal", terminal.out+terminal.err, reasons)
 	if words[0] == "ok-to-stop" || words[0] == "is-whole" {
 		headline, _, _ := strings.Cut(terminal.out, "\n")
 		require.LessOrEqual(t, len(headline), 120, headline)
 	}
 	served := s.ask(t, words...)
 	require.Equal(t, row.exit, served.code, "--server: %v", served)
-	shows(t, "--server", served.out+served.err, append(reasons, row.terminal))
+	shows(t, "--server", served.out+served.err, reasons)
 	if row.exit == exitOK && words[0] != "watch" { // other outputs have times, and the broker that responded
 		require.Equal(t, terminal, served)
 	}
@@ -311,6 +304,10 @@ func (s *stage) compareWithAllBrokers(t *testing.T, stop *coordsvcv1.OkToStopRes
 	i := slices.IndexFunc(list.GetBrokers(), func(b *coordsvcv1.RunningBroker) bool { return b.GetNodeId() == stop.GetNodeIds()[0] })
 	require.Equal(t, stop.GetVerdict(), list.GetBrokers()[i].GetVerdict(), "ListPartitions")
 	require.EqualExportedValues(t, stop.GetReasons(), list.GetBrokers()[i].GetReasons(), "ListPartitions")
+
+	if list.GetBrokers()[i].GetNoResponse() != "" { // the page doesn't offer to stop such a broker
+		return
+	}
 
 	short := map[string]string{"SAFE": "Safe", "WAIT": "Wait", "NOT_SAFE": "Not safe", "UNKNOWN": "Unknown"}[stop.GetVerdict().String()]
 	require.Regexp(t, "Stop "+english.Brokers(stop.GetNodeIds())+": "+short, s.page(t, "brokers?"+query))
@@ -354,7 +351,7 @@ var questions = map[string]question{
 // parameters has the flags that REST and the console take, too.
 var parameters = map[string]string{
 	"--timeout": "timeout", "--strict": "strict", "--ignore-topic": "ignoreTopics", "--ignore-broker": "ignoreBrokers", "--ignore-quorum": "ignoreQuorum",
-	"--ignore-partition-count": "ignorePartitionCount", "--rack": "racks", "--type": "keyType",
+	"--ignore-partition-count": "ignorePartitionCount", "--rack": "racks", "--broker": "nodeIds", "--type": "keyType",
 }
 
 func (q question) query(args []string) url.Values {

@@ -101,6 +101,10 @@ var (
 func (s *stage) page(t *testing.T, path string) string {
 	t.Helper()
 	_, page := s.network.get(t, s.url+"/console/"+path)
+	return wordsOfPage(page)
+}
+
+func wordsOfPage(page string) string {
 	page = anyTag.ReplaceAllString(inlineTag.ReplaceAllString(copyAs.ReplaceAllString(page, ""), ""), " ")
 	return strings.Join(strings.Fields(html.UnescapeString(page)), " ")
 }
