@@ -54,6 +54,9 @@ var ErrListTooLarge = kafkaconn.ErrListTooLarge
 // has the kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
+// ErrNotListening says that the address of a broker refuses connections, and not that of a tunnel or a proxy.
+var ErrNotListening = kafkaconn.ErrNotListening
+
 // ErrDropped says that the pool did not try to reach a broker, because Metadata had stopped listing it. The error around it
 // has the kind [Unreachable].
 var ErrDropped = errors.New("the cluster has not listed it")

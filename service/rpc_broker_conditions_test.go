@@ -133,7 +133,7 @@ func TestStartingBrokerGetsNoRepair(t *testing.T) {
 		a := askEverything(t, s, 0)
 		explained, err := Call(t.Context(), s, &coordsvcv1.FindCoordinatorsRequest{Keys: democluster.Names(10), Explain: true}, (*CoordinatorService).FindCoordinators)
 		require.NoError(t, err)
-		require.Contains(t, fmt.Sprint(explained), "Broker 1 has its only replica and is still starting.")
+		require.Contains(t, fmt.Sprint(explained), "Broker 1 has its only replica and is starting or shutting down.")
 		require.Equal(t, "DOWN", a.whole.GetBrokerHealth()[0].GetState())
 		require.True(t, a.whole.GetBrokerHealth()[0].GetStarting())
 		wrong := regexp.MustCompile(`(?i).{0,100}(start broker|\d is down|not running|permanently lost|ignore-broker|restart)`)
@@ -147,7 +147,7 @@ func TestStopOfAStartingBrokerIsRefused(t *testing.T) {
 		layout.Topics = nil
 		err := askEverything(t, newLink(t, layout, time.Millisecond).service(t), 0).errs[0]
 		require.Equal(t, codes.InvalidArgument, status.Code(err))
-		require.Contains(t, status.Convert(err).Message(), "broker 1 is running, but not serving yet. Wait until it has started")
+		require.Contains(t, status.Convert(err).Message(), "broker 1 is running, but not serving, so it is starting or shutting down")
 	})
 }
 

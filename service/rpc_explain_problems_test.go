@@ -311,8 +311,8 @@ func TestLastResort(t *testing.T) {
 	all := explainAll(t, s, coordsvcv1.KeyType_GROUP, "billing-daily", "orders")
 	last := all[0].GetLastResort()
 	require.Equal(t, "If broker 2 is permanently lost", last.GetCondition())
-	require.Regexp(t, `^Try to recover its data first.* can lose committed offsets`, last.GetAdvice())
-	require.Regexp(t, `^kafka-leader-election.sh --bootstrap-server 127\S+ --admin.config admin.properties --election-type unclean --topic __consumer_offsets --partition 43$`, last.GetCommand())
+	require.Regexp(t, `^Try to recover its data first.* before you start a replacement`, last.GetAdvice())
+	require.Empty(t, last.GetCommand())
 	require.Nil(t, all[1].GetLastResort())
 
 	allDown := explainInLayout(t.Context(), t, democluster.Layout{Brokers: 6, Down: []int32{1, 2, 3, 4}, Voters: []int32{5}}, coordsvcv1.KeyType_GROUP, "billing-daily")

@@ -77,7 +77,7 @@ func TestListPartitions(t *testing.T) {
 	// This broker does not offer the APIs that return settings, groups and offsets.
 	require.Len(t, resp.GetNotSeen(), 5, resp.GetNotSeen())
 	require.False(t, resp.GetIncomplete(), "an old release is no failure")
-	require.Contains(t, resp.GetNotSeen(), "groups in 1 partition of __consumer_offsets without a leader: no broker lists them")
+	require.Contains(t, resp.GetNotSeen(), "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader")
 
 	resp, err = s.ListPartitions(t.Context(), &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_TRANSACTION})
 	require.NoError(t, err)

@@ -25,7 +25,7 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 		stop, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
 		require.NoError(t, err)
 		for _, summary := range []*coordsvcv1.Summary{stop.GetSummary(), a.whole.GetSummary()} {
-			require.Contains(t, summary.GetHeadline(), "because brokers 1 and 3 are down")
+			require.Contains(t, summary.GetHeadline(), "because the controller quorum is not responding, and brokers 1 and 3 are down")
 		}
 		require.Contains(t, a.explanation().GetMessage(), "brokers 1 and 3 are down")
 

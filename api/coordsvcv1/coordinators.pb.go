@@ -1439,7 +1439,10 @@ type ListBrokersResponse struct {
 	GrantCommand []string `protobuf:"bytes,5,rep,name=grant_command,json=grantCommand,proto3" json:"grant_command,omitempty"`
 	// The brokers that are down, cut off, not responding or not checked, as in IsWholeResponse.
 	// `Broker.state` describes only coordsvc's connection. Empty if no broker responds.
-	BrokerHealth  []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	BrokerHealth []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	// What to do about the brokers that are down or not responding, or about a lost controller
+	// quorum, in whole sentences. Empty if there is nothing to do, or with `omit_health`.
+	Advice        string `protobuf:"bytes,7,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1514,6 +1517,13 @@ func (x *ListBrokersResponse) GetBrokerHealth() []*BrokerHealth {
 		return x.BrokerHealth
 	}
 	return nil
+}
+
+func (x *ListBrokersResponse) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 // AddressProblem is a problem with a broker, usually that the broker can't be reached at its
@@ -2405,8 +2415,8 @@ type BrokerHealth struct {
 	Cause string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
 	// What to do about `NOT_CHECKED`. Empty for the other states.
 	Advice string `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
-	// Whether a broker that is `DOWN` is running, but not serving yet, for example because it is
-	// loading its logs. coordsvc can tell only if it can read the controller quorum.
+	// Whether a broker that is `DOWN` is running, but not serving, because it is starting or
+	// shutting down. coordsvc can tell only if it can read the controller quorum.
 	Starting      bool `protobuf:"varint,5,opt,name=starting,proto3" json:"starting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3380,10 +3390,10 @@ type LastResort struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// When the advice applies. Example: `If broker 2 is permanently lost`.
 	Condition string `protobuf:"bytes,1,opt,name=condition,proto3" json:"condition,omitempty"`
-	// What to do, and what data you could lose by doing it, in whole sentences. While the controller
-	// quorum or ZooKeeper is down, the advice is to restore it first, and there is no `command`.
+	// What to do, in whole sentences, with a link to the repair. While the controller quorum or
+	// ZooKeeper is down, the advice is to restore it first.
 	Advice string `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
-	// A shell command that carries out `advice`, if there is one.
+	// Always empty, because a step of a repair can lose data if it runs on its own.
 	Command       string `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3995,7 +4005,11 @@ type IsWholeResponse struct {
 	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
 	BrokerHealth []*BrokerHealth `protobuf:"bytes,12,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
 	// The id that Kafka gave the cluster. Empty before Kafka 0.10.1.
-	ClusterId     string `protobuf:"bytes,13,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId string `protobuf:"bytes,13,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// Whether a partition is known to fail, or the controller quorum or ZooKeeper is known to be
+	// lost. It is false if a broker is down but all partitions still work, and if coordsvc cannot
+	// tell. What the `ignore_*` fields exclude doesn't count.
+	Outage        bool `protobuf:"varint,14,opt,name=outage,proto3" json:"outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4119,6 +4133,13 @@ func (x *IsWholeResponse) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *IsWholeResponse) GetOutage() bool {
+	if x != nil {
+		return x.Outage
+	}
+	return false
 }
 
 // StopReason is one reason not to stop brokers, or one reason why the cluster is not healthy.
@@ -4348,7 +4369,8 @@ type Gap struct {
 	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	// The permission that coordsvc needs for this check. Absent if no Kafka ACL would help.
 	MissingAcl *Acl `protobuf:"bytes,6,opt,name=missing_acl,json=missingAcl,proto3" json:"missing_acl,omitempty"`
-	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none.
+	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none. All
+	// gaps that lack an ACL on a topic share one command.
 	Command string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
 	// Whether `summary` says the same, for example that a broker is down. Don't show both.
 	InSummary     bool `protobuf:"varint,8,opt,name=in_summary,json=inSummary,proto3" json:"in_summary,omitempty"`
@@ -4837,14 +4859,15 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x12ListBrokersRequest\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\x12\x1f\n" +
 	"\vomit_health\x18\x01 \x01(\bR\n" +
-	"omitHealth\"\xb9\x02\n" +
+	"omitHealth\"\xd1\x02\n" +
 	"\x13ListBrokersResponse\x12-\n" +
 	"\abrokers\x18\x01 \x03(\v2\x13.coordsvc.v1.BrokerR\abrokers\x12/\n" +
 	"\bdeparted\x18\x02 \x03(\v2\x13.coordsvc.v1.BrokerR\bdeparted\x127\n" +
 	"\bproblems\x18\x03 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\x12$\n" +
 	"\x04gaps\x18\x04 \x03(\v2\x10.coordsvc.v1.GapR\x04gaps\x12#\n" +
 	"\rgrant_command\x18\x05 \x03(\tR\fgrantCommand\x12>\n" +
-	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"p\n" +
+	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\x12\x16\n" +
+	"\x06advice\x18\a \x01(\tR\x06advice\"p\n" +
 	"\x0eAddressProblem\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -5075,7 +5098,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x14\n" +
 	"\x05hosts\x18\b \x03(\tR\x05hosts\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\x80\x04\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x98\x04\n" +
 	"\x0fIsWholeResponse\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -5092,7 +5115,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\asummary\x18\v \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\x12>\n" +
 	"\rbroker_health\x18\f \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\r \x01(\tR\tclusterId\"\xd2\x01\n" +
+	"cluster_id\x18\r \x01(\tR\tclusterId\x12\x16\n" +
+	"\x06outage\x18\x0e \x01(\bR\x06outage\"\xd2\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +

@@ -73,7 +73,7 @@ func TestBrokersOfASilentCluster(t *testing.T) {
 		silent := n.listen(t)
 		got := n.coordsvc(t, "brokers", "--kafka-brokers", silent.Addr().String(), "--timeout", "3s")
 		require.Equal(t, exitUnreachable, got.code, got.err)
-		require.Regexp(t, `down +- .*DEADLINE_EXCEEDED: .*accepts connections but does not respond`, got.out)
+		require.Regexp(t, `(?s)down +- .*DEADLINE_EXCEEDED: .*accepts connections but does not respond`, got.out)
 	})
 }
 
@@ -331,12 +331,12 @@ func TestDemo(t *testing.T) {
 	b.waitFor(t, "Press Ctrl-C")
 	printed := b.out.String()
 	require.Contains(t, printed, "REST does not use its default port, because 127.0.0.1:8080 is in use.")
-	require.Regexp(t, `(?m)^orders +127\.0\.0\.1:\d+ \(\d\)$`, printed)
+	require.LessOrEqual(t, strings.Count(printed, "\n"), 24, "the greeting fits a terminal")
 
-	_, commands, _ := strings.Cut(printed, "Try, in another terminal:\n\n")
+	_, commands, _ := strings.Cut(printed, "Or look up a coordinator:\n\n")
 	commands, _, _ = strings.Cut(commands, "\n\n")
 	lines := strings.Split(commands, "\n")
-	require.Len(t, lines, 6)
+	require.Len(t, lines, 3)
 	for _, line := range lines {
 		t.Run(strings.Fields(line)[0], func(t *testing.T) { runDemoLine(t, strings.TrimSpace(line)) })
 	}
@@ -496,7 +496,7 @@ func TestBrokerThatRefusesTheLoginIsNotCalledDown(t *testing.T) {
 			got := n.coordsvc(t, command, "--kafka-brokers", stub.Addr(),
 				"--kafka-sasl-mechanism", "PLAIN", "--kafka-sasl-username", "ops", "--kafka-sasl-password-file", password)
 			require.Equal(t, exitUnreachable, got.code, got.err)
-			require.Regexp(t, ` unusable .*SASL_AUTHENTICATION_FAILED`, got.out)
+			require.Regexp(t, `(?s) unusable .*SASL_AUTHENTICATION_FAILED`, got.out)
 		}
 	})
 }

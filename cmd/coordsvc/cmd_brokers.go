@@ -1,15 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"io"
-	"net"
 	"slices"
-	"strconv"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -101,132 +95,4 @@ func nodeIDs(list *coordsvcv1.ListBrokersResponse) (ids []string) {
 		}
 	}
 	return slices.Compact(ids)
-}
-
-func addressText(b *coordsvcv1.Broker) string {
-	if b.GetHost() == "" {
-		return none
-	}
-	return net.JoinHostPort(b.GetHost(), strconv.Itoa(int(b.GetPort())))
-}
-
-// printBrokers has the column HEALTH only if a broker is not up, and RACK only if the cluster uses racks.
-func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
-	racks := slices.ContainsFunc(resp.GetBrokers(), func(b *coordsvcv1.Broker) bool { return b.GetRack() != "" })
-	health := len(resp.GetBrokerHealth()) > 0
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	cell := func(shown bool, text string) {
-		if shown {
-			printf(table, "%s\t", cmp.Or(text, none))
-		}
-	}
-	fmt.Fprint(table, "NODE\tADDRESS\tSTATE\t")
-	cell(health, "HEALTH")
-	cell(racks, "RACK")
-	fmt.Fprintln(table, "FINDCOORDINATOR\tAPIVERSIONS\tRELEASE\tSASL\tOPEN\tLAST ERROR")
-	for _, b := range resp.GetBrokers() {
-		printf(table, "%s\t%s\t%s\t", nodeText(b), addressText(b), stateText(b))
-		cell(health, brokerHealthText(b.GetNodeId(), resp.GetBrokerHealth()))
-		cell(racks, b.GetRack())
-		printf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
-			findCoordinatorText(b), rangeText(b.GetApiVersionsRange()), cmp.Or(b.GetRelease(), none), saslText(b), b.GetConnections().GetOpen(), brokerErrorText(b))
-	}
-	return table.Flush()
-}
-
-// brokerHealthText returns "" for an address that is not known to be a broker.
-func brokerHealthText(node int32, notUp []*coordsvcv1.BrokerHealth) string {
-	n := slices.IndexFunc(notUp, func(b *coordsvcv1.BrokerHealth) bool { return b.GetNodeId() == node })
-	switch {
-	case node < 0:
-		return ""
-	case n < 0:
-		return "up"
-	case notUp[n].GetStarting():
-		return "starting"
-	default:
-		return strings.ToLower(strings.ReplaceAll(notUp[n].GetState(), "_", " "))
-	}
-}
-
-var stateTexts = map[coordsvcv1.BrokerState]string{
-	coordsvcv1.BrokerState_BROKER_STATE_UNTRIED: "untried",
-	coordsvcv1.BrokerState_BROKER_STATE_UP:      "up",
-	coordsvcv1.BrokerState_BROKER_STATE_SUSPECT: "suspect",
-}
-
-func stateText(b *coordsvcv1.Broker) string {
-	if b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_DOWN {
-		return notConnectedText(b.GetLastError())
-	}
-	return stateTexts[b.GetState()]
-}
-
-// notConnectedText doesn't call a broker or a cluster "down" if only DNS or coordsvc's handshake with it fails.
-func notConnectedText(last *coordsvcv1.BrokerError) string {
-	switch {
-	case last.GetHandshakeFailed():
-		return "unusable"
-	case last.GetDnsFailed():
-		return "unresolved"
-	default:
-		return "down"
-	}
-}
-
-// none is the text of an empty cell.
-const none = "-"
-
-func nodeText(b *coordsvcv1.Broker) string {
-	if b.GetNodeId() < 0 {
-		return none
-	}
-	return strconv.Itoa(int(b.GetNodeId()))
-}
-
-func findCoordinatorText(b *coordsvcv1.Broker) string {
-	if b.FindCoordinatorVersion == nil {
-		return none
-	}
-	return fmt.Sprintf("v%d of %s", b.GetFindCoordinatorVersion(), rangeText(b.GetFindCoordinatorRange()))
-}
-
-func rangeText(r *coordsvcv1.VersionRange) string {
-	if r == nil {
-		return none
-	}
-	return fmt.Sprintf("%d-%d", r.GetMin(), r.GetMax())
-}
-
-func saslText(b *coordsvcv1.Broker) string {
-	switch {
-	case b.GetSaslMechanism() == "":
-		return none
-	case b.GetReauthenticatesIn() == nil:
-		return b.GetSaslMechanism()
-	default:
-		return fmt.Sprintf("%s, again in %v", b.GetSaslMechanism(), b.GetReauthenticatesIn().AsDuration().Round(time.Second))
-	}
-}
-
-// brokerErrorText omits the advice if the broker has come up since the error, because nothing is left to fix.
-func brokerErrorText(b *coordsvcv1.Broker) string {
-	e := b.GetLastError()
-	isUp := b.GetState() == coordsvcv1.BrokerState_BROKER_STATE_UP
-	hasRecovered := isUp && e.GetTime().AsTime().Before(b.GetStateSince().AsTime())
-	if hasRecovered && e.GetCause() != "" { // an older service sends no cause
-		return errorText(e, e.GetCause())
-	}
-	return lastErrorText(e)
-}
-
-func lastErrorText(e *coordsvcv1.BrokerError) string {
-	if e == nil {
-		return none
-	}
-	return errorText(e, e.GetMessage())
-}
-
-func errorText(e *coordsvcv1.BrokerError, text string) string {
-	return fmt.Sprintf("%s: %s (%s)", e.GetReason(), text, e.GetTime().AsTime().Local().Format(time.DateTime))
 }

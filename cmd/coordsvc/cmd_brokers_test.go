@@ -27,9 +27,9 @@ func TestBrokersOfWhichOneIsStuck(t *testing.T) {
 		for asked.Load() == 0 {
 			got := n.coordsvc(t, "brokers", "--kafka-brokers", addrs, "--timeout", "4s")
 			require.NotEqual(t, exitUnreachable, got.code, got.err)
-			require.Regexp(t, `(?m)^1 .*\n2 +\S+ +up .*\n3 +\S+ +up .*\n\z`, got.out)
+			require.Regexp(t, `(?m)^1 .*\n2 +\S+ +up .*\n3 +\S+ +up .*\n$`, got.out)
 			if asked.Load() > 0 {
-				require.Regexp(t, `(?m)^1 .* DEADLINE_EXCEEDED: .*Metadata v\d+: no answer within [12]s`, got.out)
+				require.Regexp(t, `(?m)^Last error of broker 1: DEADLINE_EXCEEDED: .*Metadata v\d+: no answer within [12]s`, got.out)
 			}
 		}
 	})
@@ -44,7 +44,7 @@ func TestBrokersWhereSASLIsWanted(t *testing.T) {
 		for range 20 {
 			got := n.coordsvc(t, "brokers", "--kafka-brokers", stub.Addr())
 			require.Equal(t, exitUnreachable, got.code, got.out)
-			require.Regexp(t, `(?m)^- +\S+ +down .*the listener probably requires SASL`, got.out)
+			require.Regexp(t, `(?ms)^- +\S+ +down .*the listener probably requires SASL`, got.out)
 		}
 	})
 }
@@ -87,7 +87,7 @@ func TestBrokers(t *testing.T) {
 			got = n.coordsvc(t, "brokers", "--kafka-brokers", given, "--timeout", "10s")
 			require.Equal(t, exitFailed, got.code, got.err)
 			require.Less(t, time.Since(began), 9*time.Second)
-			require.Regexp(t, `(?m)^- +127\.0\.0\.1:1 +down .*refused.*\n- +`+regexp.QuoteMeta(alias.Addr())+` +up .*\n1 .*\n2 .*\n3 .*\n\z`, got.out)
+			require.Regexp(t, `(?m)^- +127\.0\.0\.1:1 +down .*\n- +`+regexp.QuoteMeta(alias.Addr())+` +up .*\n1 .*\n2 .*\n3 .*\n\nLast error of 127\.0\.0\.1:1: .*refused.*\n\z`, got.out)
 		}
 
 		stubs[2].Down()
@@ -95,7 +95,7 @@ func TestBrokers(t *testing.T) {
 		require.Equal(t, exitFailed, got.code, "one is down")
 		require.Regexp(t, `1 +\S+ +up +up +v6 of 0-6 +0-5 +4\.4 or later +-`, got.out)
 		require.Regexp(t, `2 +\S+ +up +up +v3 of 0-3`, got.out)
-		require.Regexp(t, `3 +\S+ +down +silent +- +- +- +- +0 +BROKER_UNREACHABLE: .*refused`, got.out)
+		require.Regexp(t, `(?s)3 +\S+ +down +silent +- +- +- +- +0\n.*BROKER_UNREACHABLE: .*refused.*check that broker 3 is running`, got.out)
 
 		stubs[0].Down()
 		got = n.coordsvc(t, "brokers", "--kafka-brokers", seed, "--timeout", "1s")

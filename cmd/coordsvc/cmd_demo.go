@@ -12,9 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
-	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/democluster"
@@ -22,7 +19,7 @@ import (
 )
 
 type demoCmd struct {
-	Outages bool `help:"Crash and restart broker 2 about once a minute, so that you can try watch, explain and ok-to-stop during an outage."`
+	Outages bool `help:"Crash and restart broker 2 every two minutes, so that you can try watch, explain and ok-to-stop during an outage."`
 
 	settingsFlags
 }
@@ -70,7 +67,6 @@ func (c *demoCmd) Run(inv *invocation) error {
 	}
 	defer open.Close()
 
-	// The server runs during the first lookup, so that Ctrl-C works at any time.
 	ctx, cancel := context.WithCancel(inv.ctx)
 	defer cancel()
 	stopped := make(chan error, 1)
@@ -78,18 +74,14 @@ func (c *demoCmd) Run(inv *invocation) error {
 		defer cancel()
 		stopped <- open.Run(ctx)
 	}()
-	err = c.show(ctx, inv, loaded, open, moved)
-	if err == nil && c.Outages {
+	c.greet(inv, loaded, open, moved)
+	if c.Outages {
 		err = playOutages(ctx, inv.out, cluster, time.After)
 	}
 	if err != nil {
 		cancel()
 	}
-	runErr := <-stopped
-	if inv.ctx.Err() != nil {
-		return runErr // the user stopped the demo, so the lookup does not matter
-	}
-	return errors.Join(err, runErr)
+	return errors.Join(err, <-stopped)
 }
 
 // demoSettings changes the defaults for a demo: ports that only this machine can reach, or free
@@ -134,39 +126,35 @@ func taken(address string) bool {
 	return false
 }
 
-// show makes one lookup and prints commands to try.
-func (c *demoCmd) show(ctx context.Context, inv *invocation, loaded *config.Loaded, open *app.Service, moved []string) error {
-	answer, err := open.Clusters.FindCoordinators(ctx, &coordsvcv1.FindCoordinatorsRequest{
-		Keys: demoKeys[:min(len(demoKeys), loaded.Lookup.MaxKeys)], Timeout: durationpb.New(10 * time.Second),
-	})
-	if err != nil {
-		return lookupFailure(err)
-	}
+// greet prints the addresses, and commands to try.
+func (c *demoCmd) greet(inv *invocation, loaded *config.Loaded, open *app.Service, moved []string) {
 	out := inv.out
 	fmt.Fprintf(out, "A simulated Kafka cluster with three brokers is running at %s.\ncoordsvc serves gRPC at %s, REST at %s, health at %s.\n",
 		strings.Join(loaded.Kafka.Brokers, ", "), open.GRPCAddr(), open.HTTPAddr(), open.AdminAddr())
 	for _, line := range moved {
 		fmt.Fprintln(out, line+".")
 	}
-	fmt.Fprint(out, "\nWho coordinates these groups?\n\n")
-	table := &tablePrinter{w: out, style: styleFor(out, inv.environ)}
-	table.results(answer.GetResults())
-	table.end(int(answer.GetFailed()))
 
-	fmt.Fprintf(out, "\nTo use the commands in another terminal, first paste this line there:\n\n  %s\n\n", exportLine(dialable(open.HTTPAddr())))
-	fmt.Fprint(out, "  coordsvc explain billing-daily\n  coordsvc watch orders\n  coordsvc ok-to-stop 2\n")
-	fmt.Fprint(out, "\nTry, in another terminal:\n\n")
-	for _, line := range demoLines(ownCommand(inv.program), grpcurlCommand(), open, loaded) {
-		fmt.Fprintln(out, "  "+line)
-	}
 	if loaded.HTTP.Console {
-		fmt.Fprintf(out, "\nOpen the console in a browser: http://%s/console\n", dialable(open.HTTPAddr()))
+		fmt.Fprintf(out, "Open the console in a browser: http://%s/console\n", dialable(open.HTTPAddr()))
 	}
 	if loaded.HTTP.Docs {
-		fmt.Fprintf(out, "\nRead and try the API in a browser: http://%s/docs\n", dialable(open.HTTPAddr()))
+		fmt.Fprintf(out, "Read and try the API in a browser: http://%s/docs\n", dialable(open.HTTPAddr()))
 	}
+
+	fmt.Fprintf(out, "\nTo ask the demo, paste these lines into another terminal:\n\n  %s\n", exportLine(dialable(open.HTTPAddr())))
+	fmt.Fprint(out, "  coordsvc explain billing-daily\n  coordsvc is-whole\n  coordsvc ok-to-stop 2\n")
+
+	if c.Outages {
+		fmt.Fprintf(out, "\nBroker 2 will crash in %.0f seconds.", firstOutage.Seconds())
+	} else {
+		fmt.Fprint(out, "\nOr look up a coordinator:\n\n")
+		for _, line := range demoLines(ownCommand(inv.program), grpcurlCommand(), open, loaded) {
+			fmt.Fprintln(out, "  "+line)
+		}
+	}
+
 	fmt.Fprint(out, "\nPress Ctrl-C to stop the demo.\n")
-	return nil
 }
 
 // exportLine returns the command that points a terminal at the demo. If the shell would not find this
@@ -186,12 +174,9 @@ func exportLine(rest string) string {
 
 // demoLines returns commands to copy. Each works in a POSIX shell as it is.
 func demoLines(own, grpcurl string, open *app.Service, loaded *config.Loaded) []string {
-	rest, admin := dialable(open.HTTPAddr()), dialable(open.AdminAddr())
+	rest := dialable(open.HTTPAddr())
 	lines := []string{
 		fmt.Sprintf("curl 'http://%s/v1/coordinators/GROUP/orders'", rest),
-		fmt.Sprintf(`curl 'http://%s/v1/coordinators:find' -H 'Content-Type: application/json' -d '{"keyType":"TRANSACTION","keys":["billing-1","billing-2"]}'`, rest),
-		fmt.Sprintf("curl 'http://%s/v1/brokers'", rest),
-		fmt.Sprintf("curl 'http://%s/readyz'", admin),
 		fmt.Sprintf("%s lookup --kafka-brokers %s orders payments", own, loaded.Kafka.Brokers[0]),
 	}
 	if loaded.GRPC.Reflection { // which grpcurl needs

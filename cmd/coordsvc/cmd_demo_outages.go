@@ -22,13 +22,13 @@ var lastInSync = map[int32][]int32{43: {1, 3}}
 // outageSteps are healthy for longer than the default of --stable-for, so that --wait can succeed.
 var outageSteps = []outageStep{
 	{"Broker 2 has crashed. The others have not noticed yet.", 4 * time.Second, democluster.State{Crashed: []int32{2}, Lagging: lastInSync}},
-	{"Broker 2 is down. The group orders has moved, and billing-daily has no coordinator.", 12 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
+	{"Broker 2 is down. The group orders has moved, and billing-daily has no coordinator.", 45 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
 	{"Broker 2 is back. Replicas are catching up.", 6 * time.Second, democluster.State{Lagging: lastInSync}},
-	{"The cluster is healthy.", 40 * time.Second, democluster.State{}},
+	{"The cluster is healthy.", 65 * time.Second, democluster.State{}},
 }
 
-// firstOutage is the time until the first step.
-const firstOutage = 5 * time.Second
+// firstOutage leaves time to read the greeting, and to open another terminal.
+const firstOutage = 20 * time.Second
 
 // playOutages repeats the steps until ctx ends. after is time.After.
 func playOutages(ctx context.Context, out io.Writer, cluster *democluster.Cluster, after func(time.Duration) <-chan time.Time) error {

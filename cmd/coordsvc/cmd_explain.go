@@ -97,7 +97,6 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 	printCommand(w, e.GetCommand())
 	if last := e.GetLastResort(); last != nil {
 		printf(w, "%s\n", lastResortText(last))
-		printCommand(w, last.GetCommand())
 	}
 	if warning := e.GetPartition().GetWarning(); warning != "" {
 		printf(w, "Warning: %s\n", warning)

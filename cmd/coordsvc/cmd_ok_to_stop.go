@@ -82,7 +82,7 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 		return nil
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nTOPIC\tEFFECT\tPARTITIONS\tSUCH AS\tREPLICAS\tIN SYNC\tNEEDED\tWAITING HELPS")
+	fmt.Fprintln(table, "\nTOPIC\tEFFECT\tPARTITIONS\tEXAMPLE\tREPLICAS\tIN SYNC\tNEEDED\tWAITING HELPS")
 	for _, t := range topics.GetWorst() {
 		needed, helps := none, "no"
 		if t.RequiredInSync != nil {
@@ -91,8 +91,8 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 		if t.GetWaitingHelps() {
 			helps = "yes"
 		}
-		printf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", t.GetTopic(), cmp.Or(effectTexts[t.GetEffect()], t.GetEffect().String()),
-			t.GetPartitions(), t.GetExamplePartition(), nodesText(t.GetReplicas()), nodesText(t.GetInSync()), needed, helps)
+		printf(table, "%s\t%s\t%d\t%s-%d\t%s\t%s\t%s\t%s\n", t.GetTopic(), cmp.Or(effectTexts[t.GetEffect()], t.GetEffect().String()),
+			t.GetPartitions(), t.GetTopic(), t.GetExamplePartition(), nodesText(t.GetReplicas()), nodesText(t.GetInSync()), needed, helps)
 	}
 	if more := int(topics.GetAffectedTopics()) - len(topics.GetWorst()); more > 0 {
 		printf(table, "and %s more\n", english.Number(more))
@@ -103,8 +103,12 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if nodes := resp.GetNodeIds(); len(resp.GetOutcomes()) > 0 {
-		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t\n",
-			english.Form(len(nodes), "BROKER", "BROKERS"), nodesText(nodes), english.Form(len(nodes), "STOPS", "STOP"))
+		failing := ""
+		if _, names := outcomeTexts(resp.GetOutcomes()[0]); names != "" { // the worst comes first
+			failing = "EXAMPLES"
+		}
+		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t%s\n",
+			english.Form(len(nodes), "BROKER", "BROKERS"), nodesText(nodes), english.Form(len(nodes), "STOPS", "STOP"), failing)
 	}
 	for _, o := range resp.GetOutcomes() {
 		what, names := outcomeTexts(o)

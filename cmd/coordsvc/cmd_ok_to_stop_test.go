@@ -142,7 +142,7 @@ func TestWaitEndsIfWaitingCannotHelp(t *testing.T) {
 		require.Equal(t, exitFailed, got.code, got)
 		require.Contains(t, got.err, "Waiting will not help")
 		require.Contains(t, got.out, "--ignore-topic scratch")
-		require.Regexp(t, `(?m)^scratch +OFFLINE +1 +0 +2 +2 +1 +no$`, got.out)
+		require.Regexp(t, `(?m)^scratch +OFFLINE +1 +scratch-0 +2 +2 +1 +no$`, got.out)
 	})
 }
 
@@ -183,7 +183,7 @@ func TestStopTable(t *testing.T) {
 	}
 	require.Equal(t, []string{
 		"",
-		"IF BROKER 2 STOPS    PARTITIONS  GROUPS  TRANSACTIONAL IDS",
+		"IF BROKER 2 STOPS    PARTITIONS  GROUPS  TRANSACTIONAL IDS  EXAMPLES",
 		"NO COORDINATOR       1           51      0                  __consumer_offsets-1",
 		"broker 3 takes over  2           15+     0",
 		"no change            1           -       0",

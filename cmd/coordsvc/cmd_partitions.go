@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -18,7 +19,7 @@ import (
 type partitionsCmd struct {
 	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only the coordinator partitions for this key type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
-	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica."`
+	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica. The table shows the worst first."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
 	lookupSettings
@@ -86,7 +87,7 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 
 // print removes the partitions that the flags do not select from resp, and prints the rest.
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
-	empty := "No partition matches."
+	empty := "No partition matches. This command lists only the internal topics, and is-whole checks all topics."
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
 		if len(resp.GetGaps()) == 0 {
@@ -103,6 +104,9 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 		if len(resp.GetPartitions()) == 0 {
 			_, err := fmt.Fprintln(w, empty)
 			return err
+		}
+		if c.Problems {
+			slices.SortStableFunc(resp.GetPartitions(), func(a, b *coordsvcv1.KeyPartition) int { return urgency(b) - urgency(a) })
 		}
 		return printPartitions(w, resp.GetPartitions())
 	})
@@ -126,15 +130,33 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 
 func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE\tKEYS\tIF THE LEADER STOPS")
+	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE\tKEYS\tHEALTH\tIF THE LEADER STOPS")
 	for _, p := range list {
 		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
-		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
-			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p), countText(p.GetKeys(), notCounted), fateText(p))
+		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
+			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p), countText(p.GetKeys(), notCounted), partitionHealthText(p), fateText(p))
 	}
 	err := table.Flush()
 	printPartitionProblems(w, list)
 	return err
+}
+
+// healthsByUrgency has the values of KeyPartition.health, with the worst last.
+var healthsByUrgency = []string{"HEALTHY", "NOT_CHECKED", "LOADING", "COMMITS_FAIL", "LISTENER_MISSING", "NOT_SERVED", "LEADER_SILENT", "NO_LEADER"}
+
+func urgency(p *coordsvcv1.KeyPartition) int { return slices.Index(healthsByUrgency, p.GetHealth()) }
+
+// partitionHealthText uses upper case for a partition that fails.
+func partitionHealthText(p *coordsvcv1.KeyPartition) string {
+	text := strings.ReplaceAll(p.GetHealth(), "_", " ")
+	switch {
+	case p.GetHealth() == "HEALTHY" && len(p.GetInSync()) < len(p.GetReplicas()):
+		return "under-replicated"
+	case p.GetHealth() == "HEALTHY", p.GetHealth() == "NOT_CHECKED":
+		return strings.ToLower(text)
+	default:
+		return cmp.Or(text, none) // an older service sends no health
+	}
 }
 
 // printPartitionProblems prints each problem once, with the first partitions that have it.
@@ -188,13 +210,17 @@ func nodesText(nodes []int32) string {
 }
 
 func fateText(p *coordsvcv1.KeyPartition) string {
+	if p.Leader == nil {
+		return none
+	}
+
 	switch p.GetFate() {
 	case coordsvcv1.Fate_MOVES:
-		return fmt.Sprintf("broker %d takes over", p.GetNextLeader())
+		return fmt.Sprintf("broker %d would take over", p.GetNextLeader())
 	case coordsvcv1.Fate_COMMITS_FAIL:
-		return "commits fail"
+		return "commits would fail"
 	case coordsvcv1.Fate_NO_COORDINATOR:
-		return "no coordinator"
+		return "no broker would take over"
 	default:
 		return none
 	}

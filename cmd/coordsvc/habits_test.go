@@ -38,7 +38,7 @@ func TestListsAndFilters(t *testing.T) {
 			"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
 			"partitions --problems -b 2":       `^No partition matches`,
 			"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
-			"partitions -t share":              `__share_group_state-0 .* - +- +broker 2 takes over`,
+			"partitions -t share":              `__share_group_state-0 .* - +- +healthy +broker 2 would take over`,
 			"keys --broker 2147483645":         `means broker 2`,
 			"partitions -b 2147483645":         `means broker 2`,
 			"is-whole 2147483645":              `means broker 2`,

@@ -116,6 +116,16 @@ func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
 // gapText returns a gap as the field not_seen has it.
 func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
 
+// printParagraph prints an empty line and the lines, or nothing if there are none.
+func printParagraph(w io.Writer, lines []string) {
+	if lines != nil {
+		fmt.Fprintln(w)
+	}
+	for _, line := range lines {
+		printf(w, "%s\n", line)
+	}
+}
+
 func printProblems(w io.Writer, prefix string, problems []*coordsvcv1.AddressProblem) {
 	for _, problem := range problems {
 		printf(w, "problem: %s\n", strings.TrimSpace(prefix+problem.GetMessage()+" "+problem.GetAdvice()))

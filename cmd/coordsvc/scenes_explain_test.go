@@ -36,7 +36,7 @@ func stallSecondMember(_ int32, resp kafkawire.Response) {
 func TestScenesOfExplain(t *testing.T) {
 	t.Parallel()
 	const (
-		repair  = `has only one replica, so it has no coordinator while that broker is down. To add replicas, see https://`
+		repair  = `has only one replica, so it would have no coordinator if its broker stopped. To add replicas, see https://`
 		awaited = `waiting for member "stuck-2" on 192.0.2.2 to give up partitions`
 	)
 	groups := []string{"billing-daily", "orders"}
@@ -106,7 +106,7 @@ func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 		shows(t, "the other type", risky.page(t, "explain?key=ledger"), []string{"Explain the transactional id"})
 
 		outage := n.serveLayout(t, democluster.Scene("outage"))
-		want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "--election-type unclean --topic __consumer_offsets --partition 43"}
+		want := []string{"If broker 2 is permanently lost", "Try to recover its data first", "before you start a replacement"}
 		shows(t, "the console", outage.page(t, "explain?key=billing-daily"), want)
 		shows(t, "the terminal", outage.run(t, "explain", "billing-daily").out, want)
 	})

@@ -91,12 +91,15 @@ var scenes = map[string][]sceneRow{
 	"outage": {
 		{"ok-to-stop 1", "NOT_SAFE NO_COORDINATOR COMMITS_FAIL NO_MAJORITY ALREADY_FAILING", exitFailed, ""},
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING ALREADY_FAILING REPLICAS_LAGGING", exitFailed, "permanently lost"},
-		{"is-whole --ignore-broker=2", "whole=false waitingHelps=true REPLICAS_LAGGING", exitFailed, ""},
+		{"is-whole --ignore-broker=2", "whole=false waitingHelps=true BROKER_DOWN ALREADY_FAILING REPLICAS_LAGGING", exitFailed, ""},
 		{"ok-to-stop 2", "INVALID_ARGUMENT", exitUsage, "Broker 2 is already down"},
 		{"keys --broker=2", "INVALID_ARGUMENT", exitUsage, ""},
 		{"explain billing-daily", "NO_LEADER", exitFailed, ""},
 		{"explain audit-trail", "NOT_ALLOWED", exitFailed, "--group audit-trail"},
 		{"lookup orders audit-trail", "found GROUP_AUTHORIZATION_FAILED", exitFailed, "not allowed to see 1 group"},
+	},
+	"demo-outage": {
+		{"is-whole --ignore-broker=2", "whole=false waitingHelps=true BROKER_DOWN ALREADY_FAILING", exitFailed, ""},
 	},
 	"one-down": {
 		{"is-whole", "whole=false waitingHelps=true BROKER_DOWN VOTERS_LAGGING REPLICAS_LAGGING", exitFailed, ""},
@@ -192,7 +195,11 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 3", "UNKNOWN QUORUM_SILENT BROKER_SILENT", exitFailed, ""},
 		{"explain billing-daily", "COMMITS_FAIL", exitFailed, "The controller quorum is not responding"},
 	},
+	"zookeeper": {
+		{"ok-to-stop 1", "SAFE", exitOK, "Broker 1 is the active controller"},
+	},
 	"migration": {
+		{"ok-to-stop 1", "SAFE", exitOK, ""},
 		{"ok-to-stop 2 --strict", "SAFE", exitOK, ""},
 	},
 	"migration-frozen": {

@@ -29,6 +29,7 @@ type answer struct {
 	Headline headline
 	Cause    string
 	Effects  []string  // one line each, below the cause
+	Action   string    // stands between the headline and the effects
 	Alarm    bool      // tint the head, although it has no verdict
 	Checked  time.Time // zero if the page did not ask Kafka
 	Millis   int

@@ -97,7 +97,7 @@ var (
 	stateCutOff       = mark{warn, "Cut off"}
 	stateNotChecked   = mark{unknown, "Not checked"}
 	stateDown         = mark{bad, "Down"}
-	stateStarting     = mark{warn, "Starting"}
+	stateStarting     = mark{warn, "Starting or stopping"}
 
 	// brokerStates has the mark for each value of BrokerHealth.state.
 	brokerStates = map[string]mark{"": stateUp, "CUT_OFF": stateCutOff, "DOWN": stateDown, "SILENT": stateUnresponsive, notChecked: stateNotChecked}
@@ -268,7 +268,7 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		highest = max(highest, all.ledBy(row.Node).keys())
 	}
 	percent := func(keys int) float64 { return math.Round(9900*float64(keys)/float64(highest)) / 100 }
-	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) {
+	if exact := exactShare(resp, kind); exact >= minEvenShare && allCounted(resp, kind) && t.allWork(resp) {
 		share.Keys = int(math.Round(exact))
 		share.X = percent(share.Keys)
 	}
@@ -286,6 +286,12 @@ func (t *brokerTable) addLoads(column int, resp *coordsvcv1.ListPartitionsRespon
 		}
 		row.Loads[column] = l
 	}
+}
+
+// allWork reports whether all brokers are up and no partition fails. Otherwise the balance is beside the point.
+func (t *brokerTable) allWork(resp *coordsvcv1.ListPartitionsResponse) bool {
+	fails := func(p *partition) bool { return p.GetHealth() != "HEALTHY" && p.GetProblem() != "" }
+	return len(t.inState(stateUp)) == len(t.Rows) && !slices.ContainsFunc(resp.GetPartitions(), fails)
 }
 
 func allCounted(resp *coordsvcv1.ListPartitionsResponse, kind *keyKind) bool {
@@ -334,6 +340,8 @@ func (t *brokerTable) mostLoaded(resp *coordsvcv1.ListPartitionsResponse) string
 		return "The cluster has no groups yet."
 	case !allCounted(resp, groups):
 		return "The cluster has at least " + groups.count(total) + ", but coordsvc could not count the groups on every broker."
+	case !t.allWork(resp):
+		return ""
 	}
 	top := slices.MinFunc(t.Rows, brokerOrders["groups"].compare)
 	keys := top.Loads[0].keys

@@ -92,9 +92,9 @@ func (t *brokerTable) brokerProblems(all partitions, known *coordsvcv1.ListBroke
 		case row.State == stateNotChecked:
 			list = append(list, notice{Tone: warn, Lead: fmt.Sprintf("coordsvc could not check broker %d.", row.Node), Text: cause, More: row.health.GetAdvice()})
 		case row.State == stateCutOff:
-			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: "Check the network between the broker and the controllers."})
+			list = append(list, notice{Tone: warn, Lead: row.stateSince(), Text: cause, More: "If this persists, check the network between the broker and the controllers."})
 		case row.State == stateStarting:
-			list = append(list, notice{Tone: warn, Lead: brokersAre([]int32{row.Node}, "running, but not serving yet"), Text: "Wait until it has started, and watch its log."})
+			list = append(list, notice{Tone: warn, Lead: brokersAre([]int32{row.Node}, "running, but not serving"), Text: "Wait until it has finished starting or shutting down, and watch its log."})
 		case row.running != nil:
 			list = append(list, notice{Tone: row.State.Tone, Lead: row.stateSince(), Text: "Kafka still lists it as running.", More: cause + " " + checkProcess})
 		default:

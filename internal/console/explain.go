@@ -117,7 +117,7 @@ func (s *explainScreen) fix(p *page, r *result) *fix {
 		box.Command = p.command("watch", s.Keys, s.Kind.flags("--until-stable", "30s")...)
 	}
 	if last := r.GetExplanation().GetLastResort(); last != nil {
-		box.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice(), Command: last.GetCommand()}
+		box.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 	}
 	return box
 }

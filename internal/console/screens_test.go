@@ -21,13 +21,13 @@ func TestScreens(t *testing.T) {
 	c := onCall(t)
 	for path, want := range map[string][]string{
 		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not healthy, because replicas on brokers 1 and 3 are not in sync",
-			"Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
-			"Wait until replicas", "coordsvc is-whole --cluster prod-eu --wait 10m",
-			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions No group is rebalancing"},
+			"Wait until replicas", "Broker 1 Up kafka-1.eu.example:9093, rack a 809 groups Safe to stop? Broker 2 Up", "823 groups", "754 groups",
+			"coordsvc is-whole --cluster prod-eu --wait 10m",
+			"Commits fail: 1 partition Under-replicated: 2 partitions Healthy: 47 partitions Consumer groups"},
 		"lookup?cluster=staging": {"Broker 3 Up", "Healthy: 50 partitions", "The table shows the first few groups, sorted by name.", "billing-daily 2 kafka-2.staging.example:9093 43 Stable"},
-		"lookup?cluster=outage": {"because broker 2 is down 1 partition of topic __consumer_offsets has no leader.", "Only 2 of the 3 quorum voters are available.",
-			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "Start broker 2.", "If broker 2 is permanently lost Try to recover its data",
-			"Could not check: groups in 1 partition", "Unavailable: 1 partition (groups not fully counted)", "None of the groups that coordsvc could check is rebalancing"},
+		"lookup?cluster=outage": {"because broker 2 is down Start broker 2. The groups in 1 of 50 partitions", "Only 2 of the 3 quorum voters are available.",
+			"Broker 2 Down kafka-2.outage.example:9093, rack b Broker 3 Up", "If broker 2 is permanently lost Try to recover its data",
+			"Could not check: groups in __consumer_offsets-43", "Unavailable: 1 partition (groups not fully counted)", "Consumer groups All groups"},
 		"lookup?cluster=crashed":                           {"cannot tell", "Broker 2 Not checked", "Either the broker has just crashed", "Not checked: 17 partitions"},
 		"lookup?cluster=hidden":                            {"cannot tell", "Broker 1 Up", "Broker 2 Up", "Could not check:", "--topic __consumer_offsets"},
 		"lookup?cluster=empty":                             {"is healthy", "Broker 3"},
@@ -52,7 +52,7 @@ func TestScreens(t *testing.T) {
 
 		"explain?cluster=outage&key=billing-daily": {
 			"Start broker 2. The clients", "coordsvc watch billing-daily --cluster outage --until-stable 30s", "If broker 2 is permanently lost Try to recover its data first",
-			"--topic __consumer_offsets --partition 43", "Preferred leader: Broker 2 kafka-2.outage.example Down Was in sync before it failed", "Up Out of sync, so it can't lead"},
+			"before you start a replacement", "Preferred leader: Broker 2 kafka-2.outage.example Down Was in sync before it failed", "Up Out of sync, so it can't lead"},
 		"explain?cluster=crashed&key=billing-daily": {"Broker 2 kafka-2.crashed.example Not checked Still listed in the ISR", "Up In sync"},
 		"explain?cluster=staging&key=billing-daily": {
 			"Broker 2 is the coordinator for billing-daily If this broker stops, broker 3 takes over.", "Coordinator Broker 2", "Next Broker 3", "node 2147483645", "3 (commits need 2)"},
@@ -60,9 +60,10 @@ func TestScreens(t *testing.T) {
 		"explain?cluster=staging&keyType=SHARE&key=g:nT3i4OXyR0mr0my1RZx9pQ:0": {"__share_group_state-", "Result SERVING"},
 		"explain?cluster=hidden&key=orders":                                    {"orders does not exist", "Could not check: the partitions of __consumer_offsets"},
 
+		"brokers?cluster=healing&sort=groups": {"Broker 2 coordinates 827 of 2,396 groups. An even share would be 799.", "If evenly balanced: 799 groups"},
 		"brokers?cluster=prod-eu&sort=Groups": {
-			"All 3 brokers are up Broker 2 coordinates 823 of 2,386 groups. An even share would be 795.",
-			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition If evenly balanced: 795 groups and 180 transactional ids per broker",
+			"All 3 brokers are up Checked at",
+			"823 188 Stop broker 2: Not safe: 151 groups at risk", "809 180", "754 172", "one segment per partition",
 			"52 groups cannot commit. __consumer_offsets-43: The __consumer_offsets partition has only 1 in-sync replica, but min.insync.replicas requires 2."},
 		"brokers?cluster=prod-us": {
 			"29 of 30 brokers are up", "Broker 14 has been down since", "Until it is back, don't stop broker 12, 13, 15 or 16.", "Down 14 kafka-14.us.example:9093 b", "Already down"},
@@ -100,11 +101,11 @@ func TestScreens(t *testing.T) {
 func TestOutages(t *testing.T) {
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
-		"lookup?cluster=two-down":                    {"Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Then start brokers 2 and 3", "Could not check:"},
+		"lookup?cluster=two-down":                    {"Then start brokers 2 and 3", "Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Could not check:"},
 		"lookup?cluster=cut-off":                     {"Broker 1 Cut off", "Broker 2 Up"},
 		"lookup?cluster=behind":                      {"Broker 1 Cut off", "Broker 2 Up"},
 		"lookup?cluster=large":                       {"150 brokers are up Show Broker 1 49 groups"},
-		"lookup?cluster=large-outage":                {"Broker 14 Down", "Broker 15 Down", "147 other brokers are up", "Start brokers 14 and 15"},
+		"lookup?cluster=large-outage":                {"Start brokers 14 and 15", "Broker 14 Down", "Broker 15 Down", "147 other brokers are up"},
 		"brokers?cluster=two-down":                   {"1 of 3 brokers is up, and brokers 2 and 3 are down", "Down 2", "Already down Down 3", "Already down", "Kafka still lists it"},
 		"explain?cluster=two-down&key=billing-daily": {"Broker 2 is down", "The controller quorum is not responding", "kafka-2.two-down.example Down", "kafka-3.two-down.example Down"},
 		"brokers?cluster=cut-off":                    {"2 of 3 brokers are up, and broker 1 is cut off", "Cut off 1", "Kafka doesn't list it Up 2"},

@@ -11,13 +11,10 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// startScreen is Find without keys. It shows whether the cluster is healthy, next to the empty form.
+// startScreen is the lookup page without keys. It shows whether the cluster is healthy, next to the empty form.
 type startScreen struct {
 	req coordsvcv1.IsWholeRequest
 }
-
-// outages are the reasons that color the answer red.
-var outages = []string{"BROKER_DOWN", "DISK_FAILED", "NOT_SERVED", "ALREADY_FAILING"}
 
 // IsStart reports whether this is the start page.
 func (p *page) IsStart() bool {
@@ -54,8 +51,9 @@ func (s *startScreen) answer(ctx context.Context, shown *page) (*answer, error) 
 	flags := verdictFlags(&s.req)
 	a.Copies = &copies{"is-whole", p.command("is-whole", names, flags...), p.curl("/v1/cluster:isWhole", p.verdictQuery(&s.req)), resp}
 	if a.Fix != nil && resp.GetWaitingHelps() {
-		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster is healthy")
+		a.Fix.offerToWait(p.command("is-whole", names, append(flags, "--wait", "10m")...), "the cluster has been healthy")
 	}
+	a.raiseAction(resp.GetSummary().GetAction())
 	a.Overview = p.overview(ctx, resp)
 	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), a.Overview.gaps))
 	return a, nil
@@ -74,9 +72,8 @@ func (p *page) withBrokers() *page {
 }
 
 func wholeTone(resp *coordsvcv1.IsWholeResponse) tone {
-	isOutage := func(r *coordsvcv1.StopReason) bool { return slices.Contains(outages, r.GetName()) }
 	switch {
-	case slices.ContainsFunc(resp.GetReasons(), isOutage):
+	case resp.GetOutage():
 		return bad
 	case !resp.GetWhole(), len(resp.GetNotChecked()) > 0:
 		return warn

@@ -68,7 +68,9 @@ func (p *page) overview(ctx context.Context, whole *coordsvcv1.IsWholeResponse) 
 		rebalancing, _ = p.api.ListKeys(ctx, req) // after an error, the page has the link instead
 	}
 	if rebalancing != nil {
-		o.addRebalancing(p, rebalancing)
+		if rebalancing.GetTotalSize() > 0 || !whole.GetOutage() { // that none is rebalancing would sound like good news
+			o.addRebalancing(p, rebalancing)
+		}
 		o.gaps = append(o.gaps, rebalancing.GetGaps()...)
 	}
 	if rebalancing == nil || rebalancing.GetNextPageToken() != "" {

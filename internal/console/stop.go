@@ -189,7 +189,7 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 		}
 	}
 	if a.Fix != nil && resp.GetWaitingHelps() {
-		a.Fix.offerToWait(wait, "it is safe to stop "+nameNodes(resp))
+		a.Fix.offerToWait(wait, "it has been safe to stop "+nameNodes(resp))
 	}
 }
 

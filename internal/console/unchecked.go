@@ -101,6 +101,9 @@ func factsOf(gaps []*coordsvcv1.Gap) (facts []string) {
 // grantOnTopics returns one command for gaps that lack ACLs on topics.
 func (p *page) grantOnTopics(gaps []*coordsvcv1.Gap) string {
 	args := []string{"--operation", "DescribeConfigs"}
+	if n := slices.IndexFunc(gaps, needsWildcard); n >= 0 { // it covers the other topics
+		gaps = gaps[n : n+1]
+	}
 	for _, gap := range gaps {
 		if topic := gap.GetMissingAcl().GetResourceName(); !slices.Contains(args, topic) {
 			args = append(args, "--topic", topic)

@@ -76,7 +76,7 @@ func (a *answer) addSummary(resp verdictResponse) {
 	if len(resp.GetReasons()) > 0 {
 		a.Fix = adviceBox(summary.GetAction())
 		if last := summary.GetLastResort(); last != nil {
-			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice(), Command: last.GetCommand()}
+			a.Fix.LastResort = &fix{Title: last.GetCondition(), Text: last.GetAdvice()}
 		}
 		if ignored := resp.GetIgnored().GetSummary(); ignored != "" { // the cause of a good answer names them
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
@@ -87,8 +87,22 @@ func (a *answer) addSummary(resp verdictResponse) {
 	}
 }
 
+// raiseAction moves the action right under the headline, so that a phone shows it on the first screen.
+func (a *answer) raiseAction(action string) {
+	if a.Fix == nil {
+		return
+	}
+
+	a.Action = action
+	a.Fix.Title = "Next steps"
+	a.Fix.Text = ""
+	if a.Fix.Command == "" && a.Fix.LastResort == nil {
+		a.Fix = nil
+	}
+}
+
 // offerToWait adds a command that waits until the condition holds.
 func (f *fix) offerToWait(command, condition string) {
-	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 as soon as " + condition + ":"
+	f.AboutCommand = "This command waits up to 10 minutes, and exits with 0 once " + condition + " for 30 seconds:"
 	f.Command = command
 }

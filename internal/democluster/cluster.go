@@ -38,8 +38,9 @@ type Cluster struct {
 
 // Start starts the brokers that are not down. The caller must call Close.
 func Start(layout Layout) (*Cluster, error) {
-	if layout.Listen == nil {
-		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
+	listen := layout.Listen
+	if listen == nil {
+		listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Cluster{layout: layout, topics: layout.topics(), ctx: ctx, stop: stop}
@@ -53,7 +54,7 @@ func Start(layout Layout) (*Cluster, error) {
 		if slices.Contains(layout.Down, node) {
 			continue
 		}
-		listener, err := layout.Listen(node)
+		listener, err := listen(node)
 		if err != nil {
 			stop()
 			return nil, err

@@ -34,6 +34,7 @@ func Scene(name string) Layout {
 		"prod-eu":          {Brokers: 3, Groups: groups, TransactionalIDs: ids, Lagging: lagging, Topics: catchingUp[:1]},
 		"prod-us":          {Brokers: 30, Groups: groups, TransactionalIDs: ids, Down: []int32{14}, Alter: denyAudit},
 		"outage":           {Brokers: 3, Groups: groups, Lagging: lagging, Down: []int32{2}, Alter: denyAudit},
+		"demo-outage":      {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders}, Lagging: map[int32][]int32{43: {1, 3}}, Down: []int32{2}},
 		"healing":          {Brokers: 3, Groups: groups, Lagging: map[int32][]int32{0: {2}}, Topics: []Topic{{Name: "logs", Replicas: []int32{1, 2, 3}, Lagging: []int32{2}, MinInSync: 1}}},
 		"empty":            {Brokers: 3, Unused: true},
 		"vendor":           {Brokers: 3, Groups: Names(20), Alter: failInternalTopics(kafkawire.ErrUnknownTopicOrPartition)},

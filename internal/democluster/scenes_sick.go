@@ -22,6 +22,7 @@ func sickScenes() map[string]Layout {
 		"frozen":             {Brokers: 3, Groups: groups, Crashed: []int32{1, 3}, Alter: loseQuorum},
 		"behind":             {Brokers: 3, Groups: groups, Voters: dedicated, Alter: observe(1, false)},
 		"migration":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNone)},
+		"zookeeper":          {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrNotController)},
 		"migration-frozen":   {Brokers: 3, Groups: groups, Alter: playMigration(kafkawire.ErrRequestTimedOut)},
 		"no-listener":        {Brokers: 4, Unused: true, Topics: aroundFour, Alter: hideFour},
 		"no-listener-hidden": {Brokers: 4, Unused: true, Topics: []Topic{{Name: "ledger", Replicas: []int32{1, 4}, Hidden: true}}, Alter: hideFourAndTopics},

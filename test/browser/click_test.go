@@ -68,7 +68,7 @@ func signedIn(t *testing.T, path string) *tab {
 
 func TestKeyboard(t *testing.T) {
 	b := signedIn(t, "/console")
-	for _, want := range []string{"Skip to the answer", "Cluster", "Find", "Brokers", "Keys", "Sign out", "API", "keys"} {
+	for _, want := range []string{"Skip to the answer", "Cluster", "Overview", "Brokers", "Keys", "Sign out", "API", "keys"} {
 		b.do(chromedp.KeyEvent(kb.Tab))
 		require.Contains(t, eval[string](b, "document.activeElement.id || document.activeElement.innerText"), want)
 		require.Equal(t, "solid", eval[string](b, "getComputedStyle(document.activeElement).outlineStyle"))

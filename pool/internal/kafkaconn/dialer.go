@@ -231,13 +231,16 @@ func (d *Dialer) explainDial(err error) error {
 	case d.target != d.addr:
 		return Advise(fmt.Errorf("cannot connect to %s, its target in kafka.address-map (%w)", d.target, ioCause(d.target, err)), "start the tunnel, or correct the entry")
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Advise(fmt.Errorf("nothing is listening (%w)", cause), d.orCorrectAddress("start Kafka"))
+		return Advise(fmt.Errorf("%w (%w)", ErrNotListening, cause), d.orCorrectAddress("start Kafka"))
 	case errors.As(err, &lookup) && lookup.IsNotFound:
 		return Advise(fmt.Errorf("this host name does not exist (%w)", cause), d.orCorrectAddress("correct DNS"))
 	default:
 		return cause
 	}
 }
+
+// ErrNotListening says that the address of a broker itself refuses connections.
+var ErrNotListening = errors.New("nothing is listening")
 
 var errClosed = errors.New("the pool was closed")
 

@@ -198,10 +198,12 @@ func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []strin
 	return list, d.notSeen
 }
 
-// ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper.
+// ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper. During a migration
+// to KRaft, it is not known: Metadata names a random broker, and every broker forwards requests to the real controller.
 func (f *Facts) ActiveController() (node int32, known bool) {
 	if f.Quorum.ZooKeeper {
-		return f.controller, f.controller != kafkawire.NoNode
+		isMigrating := f.Quorum.listedMoves.Without([]int32{f.controller}) != nil
+		return f.controller, f.controller != kafkawire.NoNode && !isMigrating
 	}
 	return f.Quorum.Leader, f.Quorum.Voters != nil
 }

@@ -53,9 +53,9 @@ func (f *Facts) CheckNode(node int32) error {
 	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
 	case f.Evidence.Broker(node).State == partitions.BrokerCutOff:
-		return fmt.Errorf("%s, so Kafka already treats it as down. Check its network, or restart it. %s", partitions.CutOffClause([]int32{node}), valid)
+		return fmt.Errorf("%s, so Kafka already treats it as down. %s %s", f.Evidence.CutOffClause([]int32{node}), f.Evidence.CutOffAdvice([]int32{node}), valid)
 	case f.Evidence.Broker(node).IsStarting():
-		return fmt.Errorf("%s. Wait until it has started before you stop any broker. %s", f.Evidence.DownClause([]int32{node}), valid)
+		return fmt.Errorf("%s, so it is starting or shutting down. Don't stop any broker until it is back. %s", f.Evidence.DownClause([]int32{node}), valid)
 	case f.IsBroker(node) && f.Evidence.Frozen:
 		return fmt.Errorf("broker %d is already down, and %s. %s %s", node, f.Evidence.FrozenClause(), f.Evidence.Outage(nil).Advice(), valid)
 	case f.IsBroker(node):

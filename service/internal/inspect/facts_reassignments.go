@@ -19,6 +19,10 @@ type Moves struct {
 	NotSeen Cause
 }
 
+// InProgress reports whether the controller has listed a move. The other entries of [Moves] only excuse replicas that have
+// caught up during the call, perhaps without any reassignment.
+func InProgress(move kafkawire.Reassignment) bool { return move.Replicas != nil }
+
 // A replica is one copy of a partition.
 type replica struct {
 	topic           string

@@ -42,7 +42,7 @@ func TestBrokerThatStarts(t *testing.T) {
 		s.serves(stub)
 	}
 	i := s.inspector(t)
-	const want = "groups in 1 partition of __consumer_offsets without a leader: no broker lists them"
+	const want = "groups in __consumer_offsets-1: Kafka can't list them while this partition has no leader"
 	_, notSeen, err := listedGroups(t, i, nil, nil)
 	require.NoError(t, err)
 	require.Contains(t, texts(notSeen), want)

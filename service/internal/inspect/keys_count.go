@@ -94,7 +94,7 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
-			} else if t.Size() > 0 {
+			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // see Leaderless
 				elsewhere++
 			}
 		}
@@ -118,22 +118,21 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 // Leaderless returns a gap for the chosen partitions that have no leader, because no broker lists their keys. This can
 // happen even if all brokers are up, since a broker starts before it leads. It returns nil if all have a leader.
 func (t *Topic) Leaderless(chosen func(*partitions.Partition) bool) []Gap {
-	count := 0
-	var disks []int32
+	var indexes, disks []int32
 	for i := range t.Partitions {
 		if p := &t.Partitions[i]; p.Leader == kafkawire.NoNode && chosen(p) {
-			count++
+			indexes = append(indexes, p.Index)
 			disks = insertAll(disks, p.OnFailedDisk)
 		}
 	}
-	if count == 0 || !Listable(t.KeyType) {
+	if indexes == nil || !Listable(t.KeyType) {
 		return nil
 	}
-	why := Cause{Text: "no broker lists them"}
+	why := Cause{Text: "Kafka can't list them while " + english.Form(len(indexes), "this partition has", "these partitions have") + " no leader"}
 	if disks != nil {
 		why.Text = partitions.DiskProblem(disks)
 	}
-	return []Gap{t.keysGap(fmt.Sprintf("in %s of %s without a leader", english.Count(count, "partition"), t.Name), why)}
+	return []Gap{t.keysGap("in "+t.Names(indexes), why)}
 }
 
 // HiddenKeys returns gaps for the keys of the topic that ACLs or an old Kafka version may hide from coordsvc. It returns

@@ -25,7 +25,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	}
 	for _, node := range brokers {
 		if !slices.Contains(view.Brokers, node) {
-			return nil, &WrongBrokersError{fmt.Sprintf("broker %d is not running. %s", node, runningClause(view.Brokers))}
+			return nil, view.notRunning(node)
 		}
 	}
 	for _, p := range indexes {
@@ -63,4 +63,13 @@ func (t *Topic) coordinators(view *View, brokers, indexes []int32) []int32 {
 		}
 		return leads && selects(brokers, node)
 	})
+}
+
+func (view *View) notRunning(node int32) error {
+	problem := fmt.Sprintf("broker %d is not running. %s", node, runningClause(view.Brokers))
+	if view.HasReplica(node) {
+		problem += fmt.Sprintf(". To see which partitions have no leader until it returns, run: coordsvc partitions --broker %d", node)
+	}
+
+	return &WrongBrokersError{problem}
 }

@@ -35,6 +35,7 @@ type Quorum struct {
 	fetching        partitions.Nodes // those that are behind, but have just fetched
 	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
+	listedMoves     partitions.Nodes // with ZooKeeper, the broker that answered checkMigration as only a controller can
 }
 
 const (
@@ -116,7 +117,10 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 
 // sharedQuorum returns the quorum from a request that was sent after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	sources := rotate(roll.sources, 1) // the view uses the first source, so starting at the next saves a connection
+	sources := rotate(roll.sources, 1)                             // the view uses the first source, so starting at the next saves a connection
+	if first := roll.first.view; first != nil && !i.kraft.Load() { // only another broker's response shows a migration
+		sources = rotate(sources, slices.Index(sources, first.controller)+1)
+	}
 	enough := roll.pace.enoughForRequest()
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
@@ -218,7 +222,8 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := lease.Do(ctx, new(kafkawire.DescribeQuorumRequest), &resp); {
 	case pool.KindOf(err) == pool.Unsupported && showsZooKeeper(lease):
-		return &Quorum{ZooKeeper: true}, checkMigration(ctx, lease)
+		q := &Quorum{ZooKeeper: true}
+		return q, q.checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
 		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers don't support DescribeQuorum"}}, nil
 	case err != nil:
@@ -242,7 +247,7 @@ func showsZooKeeper(lease *pool.Lease) bool {
 // checkMigration returns an error if the cluster is migrating to KRaft and its controller quorum is down. A broker in
 // ZooKeeper mode can't describe the quorum, so we send ListPartitionReassignments. During a migration, the broker
 // forwards that request to the quorum. Otherwise it responds by itself.
-func checkMigration(ctx context.Context, lease *pool.Lease) error {
+func (q *Quorum) checkMigration(ctx context.Context, lease *pool.Lease) error {
 	if !lease.Offers(kafkawire.APIKeyDescribeTransactions) { // before Kafka 3.0, which cannot migrate
 		return nil
 	}
@@ -252,6 +257,9 @@ func checkMigration(ctx context.Context, lease *pool.Lease) error {
 		return nil
 	case err == nil && resp.ErrorCode == kafkawire.ErrRequestTimedOut:
 		return codeError(resp.ErrorCode)
+	case err == nil && resp.ErrorCode == kafkawire.ErrNone:
+		q.listedMoves = partitions.Nodes{lease.Node()}
+		return nil
 	default:
 		return err
 	}

@@ -132,13 +132,15 @@ func (o Observation) Broker() Broker {
 
 	case o.Reply == ReplyAnswered && o.Listed && !isBehind:
 		return Broker{State: BrokerUp}
+	case o.Reply == ReplyAnswered && o.Quorum == QuorumHears:
+		return Broker{State: BrokerCutOff, Cause: "it responds and the controllers hear it, but the other brokers don't list it"}
 	case o.Reply == ReplyAnswered:
 		return Broker{State: BrokerCutOff, Cause: "it responds, but is cut off from the controllers"}
 
 	case !o.Listed && o.Replicates && !isBehind:
-		return Broker{State: BrokerNotChecked, Cause: "it doesn't advertise the listener that coordsvc uses"}
+		return Broker{State: BrokerNotChecked, Cause: "it doesn't advertise the listener that coordsvc uses", Advice: ListenerAdvice([]int32{o.Node})}
 	case !o.Listed && isFetching:
-		return Broker{State: BrokerDown, Cause: "it is running, but not serving yet", Remedy: AwaitStart}
+		return Broker{State: BrokerDown, Cause: "it is running, but not serving", Remedy: AwaitStart}
 	case !o.Listed:
 		return Broker{State: BrokerDown, Cause: "Kafka does not list it", Remedy: o.remedyIfDown()}
 

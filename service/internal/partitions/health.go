@@ -120,3 +120,8 @@ func NotServedAdvice(leaders []int32, count int) string {
 	return "Search the server log of " + english.Brokers(leaders) + " for errors about " + english.Form(count, "this partition", "these partitions") +
 		". If you find any, fix the cause and restart the broker."
 }
+
+// ListenerAdvice returns the remedy for brokers that don't advertise the listener that coordsvc uses.
+func ListenerAdvice(nodes []int32) string {
+	return "Configure " + english.Brokers(nodes) + " with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."
+}

@@ -38,8 +38,8 @@ var remedyTexts = []struct {
 		"If %s is already running, check its log: wait if it is still starting, or restart it if it is hung.",
 		"If %s are already running, check their logs: wait if they are still starting, or restart them if they are hung."},
 	{AwaitStart,
-		"Wait until %s has started, and watch its log. If it makes no progress, check its listeners too.",
-		"Wait until %s have started, and watch their logs. If they make no progress, check their listeners too."},
+		"Wait until %s has finished starting or shutting down, and watch its log. If it makes no progress, check its listeners too.",
+		"Wait until %s have finished starting or shutting down, and watch their logs. If they make no progress, check their listeners too."},
 	{TryLonger,
 		"Try again with a longer --timeout, because %s answers other requests and may only be overloaded. If that fails too, it is probably hung and needs a restart.",
 		"Try again with a longer --timeout, because %s answer other requests and may only be overloaded. If that fails too, they are probably hung and need a restart, one at a time."},
@@ -92,10 +92,13 @@ func (o Outage) Advice() string {
 		first = append(first, "Start "+english.Nodes(o.controllers, o.controllers)+english.Form(n, " if it is down.", " if they are down."))
 	}
 	if o.cutOff != nil {
-		first = append(first, CutOffAdvice(o.cutOff))
+		first = append(first, o.evidence.CutOffAdvice(o.cutOff))
 	}
 	return sequence(strings.TrimSpace(strings.Join(first, " ")), "Once every other node is up,", o.repairs(o.Silent))
 }
+
+// CoversAll reports whether Advice also has the steps for the lost controllers and for the brokers that are cut off.
+func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
 // adviceWithoutQuorum begins with the controllers, unless a failing broker is known to be a voter itself.
 func (o Outage) adviceWithoutQuorum() string {
@@ -145,7 +148,7 @@ func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }
 
-// DownClause returns "brokers 2 and 3 are down", or "broker 3 is running, but not serving yet", or both.
+// DownClause returns "brokers 2 and 3 are down", or "broker 3 is running, but not serving", or both.
 func (e *Evidence) DownClause(down []int32) string {
 	var clauses []string
 	stopped := e.Stopped(down)
@@ -153,7 +156,7 @@ func (e *Evidence) DownClause(down []int32) string {
 		clauses = append(clauses, english.Brokers(stopped)+english.Form(len(stopped), " is", " are")+" down")
 	}
 	if starting := NodesOf(down).Without(stopped); starting != nil {
-		clauses = append(clauses, english.Brokers(starting)+english.Form(len(starting), " is", " are")+" running, but not serving yet")
+		clauses = append(clauses, english.Brokers(starting)+english.Form(len(starting), " is", " are")+" running, but not serving")
 	}
 	return strings.Join(clauses, ", and ")
 }
@@ -163,14 +166,25 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
+// HearsAll reports whether all the brokers keep up with the quorum. If the other brokers omit such a broker, they have
+// probably not learned yet that it was unfenced.
+func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
+
 // CutOffClause returns "broker 3 is cut off from the controllers".
-func CutOffClause(nodes []int32) string {
+func (e *Evidence) CutOffClause(nodes []int32) string {
+	if e.HearsAll(nodes) {
+		return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " missing from the other brokers' metadata"
+	}
 	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers"
 }
 
 // CutOffAdvice returns the remedy for CutOffClause.
-func CutOffAdvice(nodes []int32) string {
-	return "Check the network between " + english.Brokers(nodes) + " and the controllers."
+func (e *Evidence) CutOffAdvice(nodes []int32) string {
+	network := "the network between " + english.Brokers(nodes) + " and the controllers."
+	if e.HearsAll(nodes) {
+		return "Try again in a few seconds, because " + english.Brokers(nodes) + " may just be joining or leaving the cluster. If this persists, check " + network
+	}
+	return "Check " + network
 }
 
 // FrozenClause says what has frozen the cluster.

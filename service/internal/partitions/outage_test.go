@@ -36,7 +36,7 @@ func TestOrderOfAdvice(t *testing.T) {
 		},
 		"a dead and a starting broker": {
 			brokers: brokers{2: {State: BrokerDown, Remedy: AwaitStart}, 3: dead},
-			want:    "Start broker 3. Wait until broker 2 has started, and watch its log. If it makes no progress, check its listeners too.",
+			want:    "Start broker 3. Wait until broker 2 has finished starting or shutting down, and watch its log. If it makes no progress, check its listeners too.",
 		},
 		"only controllers are down": {frozen: true, want: "Check that a majority of the controllers are running."},
 		"dedicated controllers come before a broker": {
@@ -59,4 +59,14 @@ func TestOrderOfAdvice(t *testing.T) {
 			require.Equal(t, c.want, e.Outage(c.ignored).Advice())
 		})
 	}
+}
+
+func TestBrokerThatWasJustUnfencedIsNotBlamed(t *testing.T) {
+	e := &Evidence{Current: Nodes{1, 2}, Behind: Nodes{3}}
+
+	require.NotContains(t, e.CutOffClause([]int32{2}), "cut off")
+	require.Regexp(t, "^Try again", e.CutOffAdvice([]int32{2}))
+
+	require.Contains(t, e.CutOffClause([]int32{3}), "cut off")
+	require.Regexp(t, "^Check the network", e.CutOffAdvice([]int32{3}))
 }

@@ -49,14 +49,17 @@ func (l Loss) Repair(e *Evidence) string {
 	if e.Frozen {
 		return "Restore the controller quorum first, because no repair works without it. Don't touch the disk of a surviving controller. See " + quorumPage + "."
 	}
-	replace := l.form("the broker", "the brokers") + " as described at " + replacePage + "."
+
+	read := "Read " + replacePage + " before you start a replacement"
 	if l.OnlyDisks {
-		replace = l.form("the disk", "the disks") + " as described at " + diskPage + "."
+		read = "Read " + diskPage + " before you replace " + l.form("the disk", "the disks")
 	}
+
 	if l.Leaderless {
-		return "Try to recover " + l.form("its", "their") + " data first, because no other broker has a complete copy of the offline partitions. Then replace " + replace
+		return "Try to recover " + l.form("its", "their") + " data first, because no other broker has a complete copy of the offline partitions. " +
+			read + ", because a wrong step can lose data."
 	}
-	return "Replace " + replace
+	return read + "."
 }
 
 func (l Loss) form(one, several string) string { return english.Form(len(l.Brokers), one, several) }

@@ -14,8 +14,8 @@ func TestLossLinksToRepairThatCanWork(t *testing.T) {
 		evidence *Evidence
 		want     string
 	}{
-		"a broker":                 {broker, &Evidence{}, `^Replace the broker .*#replace-a-permanently-lost-broker\.$`},
-		"a disk":                   {disk, &Evidence{}, `^Try to recover its data .* replace the disk .*#if-the-disk-is-dead\.$`},
+		"a broker":                 {broker, &Evidence{}, `^Read .*#replace-a-permanently-lost-broker before you start a replacement\.$`},
+		"a disk":                   {disk, &Evidence{}, `^Try to recover its data .*#if-the-disk-is-dead before you replace the disk`},
 		"a broker and no quorum":   {broker, &Evidence{Frozen: true}, `^Restore the controller quorum first.*#restore-the-quorum-first\.$`},
 		"a disk without ZooKeeper": {disk, &Evidence{Frozen: true, ZooKeeperDown: true}, `^Restore ZooKeeper first.*#restore-the-quorum-first\.$`},
 	} {

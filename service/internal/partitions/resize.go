@@ -25,7 +25,7 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	case kafkawire.KeyTypeShare:
 		return "Before you restart a broker, stop the consumers of share groups, and save their offsets. Restore these after all brokers have restarted."
 	default:
-		return "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
+		return "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
 			"so that their stale offsets can't be reloaded. Finally, restart all brokers and restore the offsets."
 	}
 }

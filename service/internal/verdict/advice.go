@@ -38,17 +38,18 @@ func (r Reason) stopsTooMany() bool {
 	return r.choice == stopFewerBrokers || r.choice == stopFewerVoters
 }
 
-// adviceAmong returns the advice of r, with the flags of all reasons that have the same remedy. It offers no flags
+// stepsAmong returns the advice of r, with the flags of all reasons that have the same remedy. It offers no flags
 // while too many nodes stop.
-func (r *Reason) adviceAmong(reasons []Reason) string {
+func (r *Reason) stepsAmong(reasons []Reason) []string {
 	if r.choice.remedy == "" {
-		return r.Advice
+		return r.steps
 	}
 	if slices.ContainsFunc(reasons, Reason.stopsTooMany) {
-		return choice{remedy: r.choice.remedy}.String()
+		return []string{choice{remedy: r.choice.remedy}.String()}
 	}
 	alike := filter(reasons, func(other Reason) bool { return other.choice.remedy == r.choice.remedy })
-	return choice{remedy: r.choice.remedy, flags: join(alike, " ", func(other Reason) string { return other.choice.flags })}.String()
+	flags := join(alike, " ", func(other Reason) string { return other.choice.flags })
+	return []string{choice{remedy: r.choice.remedy, flags: flags}.String()}
 }
 
 // failure returns the reason for failing partitions of internal topics, or nil if there are none.
@@ -75,12 +76,16 @@ func (s *Stop) topicFailure(t *tally, predicate string) *Reason {
 // reasonFor chooses the advice for the partitions of a tally. leaders would have to lead them, but lack the listener.
 func (s *Stop) reasonFor(t *tally, message string, leaders []int32) *Reason {
 	switch {
+	case t.obstacle == tooFewReplicas && s.whole: // writes fail now, and more replicas may need more brokers
+		c := t.choice()
+		c.remedy = "Add replicas or lower min.insync.replicas for " + t.lasting.String()
+		return c.reason(message)
 	case t.obstacle > noListener:
 		return t.choice().reason(message)
 	case leaders != nil:
 		return &Reason{Message: message, Brokers: leaders,
 			cause:  english.Brokers(leaders) + english.Form(len(leaders), " is", " are") + " missing a listener",
-			Advice: "Configure " + english.Brokers(leaders) + " with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."}
+			Advice: partitions.ListenerAdvice(leaders)}
 	case t.failedDisk:
 		return s.repairDisks(message)
 	default:
@@ -129,7 +134,11 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 		r.cause = "replicas on " + english.Brokers(s.lagging) + " are not in sync"
 		r.action = "Wait until replicas on " + english.Brokers(s.lagging) + " are back in sync."
 	}
-	r.Advice = s.afterOutage(r.action)
+	r.Advice = r.action
+	r.outageFirst = true
+	if s.lagging != nil && s.damage.fails() {
+		r.action += " If that takes more than a few minutes, look for replication errors in the server log of " + english.Brokers(s.lagging) + "."
+	}
 	s.blameCutOff(r, s.cutOff())
 	s.blameDown(r, s.down)
 	return r
@@ -142,25 +151,32 @@ func (s *Stop) blameDown(r *Reason, nodes partitions.Nodes) {
 	}
 	r.toStart = nodes
 	r.cause = s.facts.Evidence.DownClause(nodes)
-	r.action = s.outageWith(nodes)
+	r.action = s.outageWith(nodes).Advice()
 	if s.stalledOn != nil {
 		r.action += " Or cancel the reassignment to " + english.Brokers(distinct(s.stalledOn)) + "."
 	}
 }
 
 // blameCutOff does the same for brokers that are cut off.
-func (*Stop) blameCutOff(r *Reason, nodes []int32) {
-	if nodes != nil {
-		r.cause = partitions.CutOffClause(nodes)
-		r.action = partitions.CutOffAdvice(nodes)
+func (s *Stop) blameCutOff(r *Reason, nodes []int32) {
+	if nodes == nil {
+		return
+	}
+
+	r.cause = s.facts.Evidence.CutOffClause(nodes)
+	if !s.outageCoversAll {
+		r.action = s.facts.Evidence.CutOffAdvice(nodes)
 	}
 }
 
-// afterOutage puts the steps of the outage before the advice. If the advice has them already, they move to the front.
-func (s *Stop) afterOutage(advice string) string {
-	if s.outage == "" {
-		return advice
+// joinSteps joins pieces of advice, and leaves out the empty and the repeated ones.
+func joinSteps(steps ...string) string {
+	var kept []string
+	for _, step := range steps {
+		if step != "" && !slices.Contains(kept, step) {
+			kept = append(kept, step)
+		}
 	}
-	rest := strings.Fields(strings.ReplaceAll(advice, s.outage, ""))
-	return strings.Join(slices.Insert(rest, 0, s.outage), " ")
+
+	return strings.Join(kept, " ")
 }

@@ -1,17 +1,57 @@
 package verdict
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
 // A damage sorts the partitions that are not in order now, whatever stops, by what their clients notice.
 type damage struct {
-	onlyReplica, leaderless, noListener, refusing, lagging tally
+	failures // of user topics
+
+	noListener, lagging tally
 	// Metadata doesn't show these yet, or can't without a quorum.
 	internal, user stalled
+	// coordinators has the failures of each internal topic, by key type.
+	coordinators [kafkawire.KeyTypeShare + 1]failures
+}
+
+// failures has the partitions that Metadata shows to have no leader, or too few in-sync replicas for a write.
+type failures struct {
+	onlyReplica, leaderless, refusing tally
+}
+
+func (d *damage) hasLeaderless() bool {
+	count := d.onlyReplica.partitions + d.leaderless.partitions
+	for _, c := range d.coordinators {
+		count += c.onlyReplica.partitions + c.leaderless.partitions
+	}
+
+	return count > 0
+}
+
+// fails reports whether clients can't use some partition.
+func (d *damage) fails() bool {
+	failing := []tally{d.noListener, d.refusing, d.internal.byLeader, d.internal.byFollower, d.user.byLeader, d.user.byFollower}
+	for _, c := range d.coordinators {
+		failing = append(failing, c.refusing)
+	}
+
+	return d.hasLeaderless() || slices.ContainsFunc(failing, func(t tally) bool { return t.partitions > 0 })
+}
+
+// IsOutage reports whether a partition is known to fail, or the quorum is known to be lost. What the --ignore flags have
+// excluded doesn't count.
+func (r *Report) IsOutage() bool {
+	if r.Verdict == Safe || r.facts.Mixed != nil {
+		return false
+	}
+
+	return r.facts.Evidence.Frozen || r.damage.fails() || r.unserved != nil
 }
 
 // stalled has the partitions that wait for a broker that fails, although Kafka still lists it.
@@ -47,21 +87,27 @@ func (s *Stop) noteDamage(topic string, p *placement) {
 			inSync++
 		}
 	}
+
+	f := &s.damage.failures
+	if n := slices.IndexFunc(s.facts.Topics, func(t inspect.Topic) bool { return t.Name == topic }); n >= 0 {
+		f = &s.damage.coordinators[s.facts.Topics[n].KeyType]
+	}
+
 	var t *tally
 	switch {
 	case p.Hidden:
 		t = &s.damage.noListener
 	case p.leaderless() && len(p.Replicas) == 1:
-		t = &s.damage.onlyReplica
+		t = &f.onlyReplica
 	case p.leaderless():
-		t = &s.damage.leaderless
+		t = &f.leaderless
 	case inSync < p.needed():
-		t = &s.damage.refusing
+		t = &f.refusing
 	default:
 		t = &s.damage.lagging
 	}
 	s.addTo(t, topic)
-	if t == &s.damage.onlyReplica {
+	if t == &f.onlyReplica {
 		t.awaited = union(t.awaited, p.Replicas)
 	} else {
 		t.awaited = union(t.awaited, s.awaited(p))
@@ -80,9 +126,14 @@ func (s *Stop) damageClauses() (list []string) {
 			list = append(list, t.String()+when+english.Form(t.partitions, singular, plural))
 		}
 	}
-	host := english.Form(len(d.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(d.onlyReplica.awaited))
+	for n := range s.facts.Topics {
+		topic := &s.facts.Topics[n]
+		list = append(list, d.coordinators[topic.KeyType].coordinatorClauses(topic, when)...)
+	}
+
+	host := d.onlyHost()
 	add(&d.onlyReplica, "has no leader, because its only replica is on "+host, "have no leader, because each has its only replica on "+host)
-	add(&d.leaderless, "has no leader", "have no leader")
+	add(&d.leaderless, "has no leader, so clients can't read or write it", "have no leader, so clients can't read or write them")
 	add(&d.noListener, "has no leader on this listener", "have no leader on this listener")
 	if n := d.internal.byLeader.partitions; n > 0 {
 		list = append(list, "the groups and transactions in "+english.Count(n, "partition")+" of the internal topics"+when+"have no working coordinator")
@@ -106,5 +157,39 @@ func (s *Stop) damageClauses() (list []string) {
 	if d.lagging.partitions > 0 {
 		list = append(list, d.lagging.String()+english.Form(d.lagging.partitions, " is", " are")+when+"under-replicated"+where)
 	}
+	return list
+}
+
+// onlyHost names the brokers that have the only replicas.
+func (f *failures) onlyHost() string {
+	return english.Form(len(f.onlyReplica.awaited), "broker ", "one of brokers ") + english.And(distinct(f.onlyReplica.awaited))
+}
+
+// coordinatorWords says who uses each internal topic, and what they can't do without a leader or without writes.
+var coordinatorWords = map[kafkawire.KeyType]struct{ users, withoutLeader, withoutWrites string }{
+	kafkawire.KeyTypeGroup:       {"groups", "they can't join or commit", "can't commit"},
+	kafkawire.KeyTypeTransaction: {"transactional ids", "their transactions can't begin or end", "can't commit"},
+	kafkawire.KeyTypeShare:       {"share partitions", "their consumers are stalled", "can't store acknowledgments"},
+}
+
+// coordinatorClauses describes the failures of an internal topic by what its users notice.
+func (f *failures) coordinatorClauses(topic *inspect.Topic, when string) (list []string) {
+	words := coordinatorWords[topic.KeyType]
+	subject := func(count int) string {
+		return fmt.Sprintf("the %s in %d of %s of %s%s", words.users, count, english.Count(len(topic.Partitions), "partition"), topic.Name, when)
+	}
+
+	if count := f.leaderless.partitions + f.onlyReplica.partitions; count > 0 {
+		clause := subject(count) + "have no coordinator, so " + words.withoutLeader
+		if f.leaderless.partitions == 0 {
+			clause += english.Form(count, ". That partition", ". Each of these partitions") + " has its only replica on " + f.onlyHost()
+		}
+		list = append(list, clause)
+	}
+
+	if count := f.refusing.partitions; count > 0 {
+		list = append(list, subject(count)+words.withoutWrites+", because fewer replicas than min.insync.replicas are in sync")
+	}
+
 	return list
 }

@@ -111,7 +111,7 @@ func topicsNotSeen(s *Stop) *Reason {
 		facts = append(facts, d.Fact)
 		switch r.WaitingHelps = r.WaitingHelps && d.Cause.Failed; {
 		case d.Cause.Failed:
-			advice = append(advice, sentence(d.Cause.Text)+" "+d.Cause.Advice())
+			advice = append(advice, sentence(d.Cause.Text), d.Cause.Advice())
 		case d.Cause == inspect.DescribeTopics && !s.IAM:
 			advice = append(advice, english.Capitalized(d.Cause.Text)+", and check that no DENY ACL overrides it.")
 		default:
@@ -119,18 +119,36 @@ func topicsNotSeen(s *Stop) *Reason {
 		}
 	}
 	r.action = advice[0]
+	if first := deciding[0].Cause; first.Failed {
+		r.action += " " + first.Advice()
+	}
 	if !r.WaitingHelps {
-		const accept = "To proceed anyway, drop --strict. If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
+		accept := "To proceed anyway, drop --strict."
+		if s.knowsHiddenNames() {
+			accept += " If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
+		}
 		advice = append(advice, accept)
 		r.action += " " + accept
 	}
-	r.Message, r.Advice = "it could not check "+english.And(slices.Compact(facts)), strings.Join(slices.Compact(advice), " ")
+	r.Message = "it could not check " + english.And(slices.Compact(facts))
+	r.Advice = joinSteps(advice...)
+	r.steps = advice
 	r.cause = "it could not check some topics"
 	if !s.readsTopics() && slices.ContainsFunc(s.Nodes, s.facts.OnlyObserves) {
 		r.cause = english.Form(len(s.Nodes), "that node may also be a broker", "these nodes may also be brokers") + " (combined mode)"
 	}
 	r.effects = []string{"coordsvc could not check " + english.And(slices.Compact(facts))}
 	return r
+}
+
+// knowsHiddenNames reports whether coordsvc could tell that a list in --ignore-topic has all the hidden topics.
+func (s *Stop) knowsHiddenNames() bool {
+	isUnlisted := func(node int32) bool {
+		v := s.facts.Visibility[node]
+		return v.Unlisted != (inspect.Cause{}) && !v.Likely
+	}
+
+	return s.facts.HostsNotSeen == (inspect.Cause{}) && !slices.ContainsFunc(s.concerned(), isUnlisted)
 }
 
 func (s *Stop) doubts() []doubt {
@@ -154,8 +172,8 @@ func notCheckedClause(gaps []inspect.Gap) string {
 	return "coordsvc could not check " + english.And(facts)
 }
 
-// gaps returns all facts that coordsvc could not see, whether they decide or not. effects are those of the summary.
-func (s *Stop) gaps(effects []string) []inspect.Gap {
+// gaps returns all facts that coordsvc could not see, whether they decide or not.
+func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
 	if gap := s.facts.NotConfirmed; gap != nil {
 		gaps = append(gaps, *gap)
@@ -171,7 +189,7 @@ func (s *Stop) gaps(effects []string) []inspect.Gap {
 		b := s.broker(node)
 		gaps = append(gaps, inspect.Gap{
 			Kind: inspect.GapBroker, Fact: fmt.Sprintf("whether broker %d is healthy", node), Cause: inspect.Cause{Text: b.Cause}, Brokers: []int32{node},
-			InSummary: b.Fails() || slices.Contains(effects, sentence(b.Cause)),
+			InSummary: b.Fails() || slices.ContainsFunc(reasons, func(r Reason) bool { return slices.Contains(r.explained, node) }),
 		})
 	}
 	if s.whole || s.Brokers == nil { // the answer has no numbers of keys

@@ -61,7 +61,7 @@ func (s *Stop) effectOn(p *placement) Effect {
 		return Offline
 	case touched && left < p.needed():
 		return WritesFail
-	case fails && !s.givenUp(p) && !s.repairs(p):
+	case s.awaitsLeader(p), fails && !s.givenUp(p) && !s.repairs(p):
 		return AlreadyFailing
 	case lagMatters && s.awaited(p) != nil:
 		return Lagging
@@ -92,8 +92,11 @@ func (s *Stop) inSync(p *placement, node int32) bool {
 	return slices.Contains(p.InSync, node) && !justDied
 }
 
-// behind returns the replicas that are not in sync, and may catch up.
+// behind returns the replicas that are not in sync, and may catch up. Without a leader, none can.
 func (s *Stop) behind(p *placement) []int32 {
+	if p.reallyLeaderless() {
+		return nil
+	}
 	return filter(p.Replicas, func(node int32) bool { return !s.inSync(p, node) && !slices.Contains(s.IgnoreBrokers, node) })
 }
 

@@ -42,6 +42,9 @@ func (s *Stop) repairDisks(message string) *Reason {
 // failedDisksOf returns the replicas that cannot return before a repair. A stop of their own broker is a part of
 // that repair, so it does not wait for them.
 func (s *Stop) failedDisksOf(p *placement) []int32 {
+	if s.awaitsLeader(p) {
+		return p.OnFailedDisk
+	}
 	return filter(s.remaining(p.OnFailedDisk), func(node int32) bool { return !slices.Contains(s.IgnoreBrokers, node) })
 }
 
@@ -78,11 +81,15 @@ func brokerCutOff(s *Stop) *Reason {
 	if nodes == nil {
 		return nil
 	}
-	r := &Reason{
-		Message: english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " cut off from the controllers",
-		Advice:  partitions.CutOffAdvice(nodes), Brokers: nodes, WaitingHelps: true,
-		effects: []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but no longer gets", " are still running, but no longer get") + " metadata updates"},
-	}
+
+	r := &Reason{Brokers: nodes, WaitingHelps: true, outageFirst: s.outageCoversAll}
 	s.blameCutOff(r, nodes)
+	r.Advice = r.action
+	r.Message = r.cause
+
+	if !s.facts.Evidence.HearsAll(nodes) {
+		r.Message = english.Brokers(nodes) + english.Form(len(nodes), " responds, but is", " respond, but are") + " cut off from the controllers"
+		r.effects = []string{english.Brokers(nodes) + english.Form(len(nodes), " is still running, but no longer gets", " are still running, but no longer get") + " metadata updates"}
+	}
 	return r
 }

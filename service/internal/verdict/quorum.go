@@ -25,10 +25,12 @@ func (s *Stop) stopsVoter() bool {
 
 // skipsQuorum reports whether --ignore-quorum applies. The flag accepts a quorum that is too small or that coordsvc can't
 // read. But while the quorum is down, no broker can take over from another.
-func (s *Stop) skipsQuorum() bool {
+func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
+
+func (s *Stop) maySkipQuorum() bool {
 	works, known := s.facts.Quorum.Works()
 	isDown := known && !works
-	return s.IgnoreQuorum && (!isDown || !s.readsTopics())
+	return !isDown || !s.readsTopics()
 }
 
 // lostMajority is the objection to a quorum whose leader responds, but has lost its majority, in spite of --ignore-quorum.
@@ -36,7 +38,7 @@ func (s *Stop) lostMajority() *Reason {
 	if s.skipsQuorum() || s.facts.Quorum.Voters == nil {
 		return nil
 	}
-	r := &Reason{Message: "the controller quorum has lost its majority", Advice: s.outage, Brokers: s.LaggingVoters(), WaitingHelps: true}
+	r := &Reason{Message: "the controller quorum has lost its majority", outageFirst: true, Brokers: s.LaggingVoters(), WaitingHelps: true}
 	s.blameDown(r, s.down)
 	return r
 }
@@ -57,6 +59,12 @@ func noMajority(s *Stop) *Reason {
 	usable := filter(voters, func(node int32) bool {
 		return !slices.Contains(lagging, node) || !slices.Contains(s.IgnoreBrokers, node)
 	})
+
+	flag := ""
+	if s.maySkipQuorum() {
+		flag = "--ignore-quorum"
+	}
+
 	switch {
 	case len(s.remaining(usable)) >= majority:
 		return s.waitForVoters(message)
@@ -65,9 +73,9 @@ func noMajority(s *Stop) *Reason {
 	case len(usable) > majority:
 		return stopFewerVoters.reason(message)
 	case len(voters) == majority && len(left) < majority:
-		return choice{"the controller quorum can't lose any voter", "Run at least three controllers", "--ignore-quorum"}.reason(message)
+		return choice{"the controller quorum can't lose any voter", "Run at least three controllers", flag}.reason(message)
 	default:
-		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", "--ignore-quorum"}.reason(message)
+		return choice{"the controller quorum depends on an ignored voter", "Replace the ignored voters", flag}.reason(message)
 	}
 }
 
@@ -94,6 +102,9 @@ func (s *Stop) waitForVoters(message string) *Reason {
 		Message: message, Advice: "Wait until " + names + english.Form(len(nodes), " is up and has", " are up and have") + " caught up.", Brokers: nodes, WaitingHelps: true,
 		cause:  names + english.Form(len(nodes), " is", " are") + " down or lagging behind the quorum leader",
 		action: "Start " + names + english.Form(len(nodes), " if it is down, and wait until it has", " if they are down, and wait until they have") + " caught up.",
+	}
+	if s.outageCoversAll {
+		r.action = r.Advice
 	}
 	s.blameCutOff(r, s.in(partitions.BrokerCutOff).Where(partitions.NodesOf(nodes).Has))
 	s.blameDown(r, s.downWith(nodes))
@@ -154,7 +165,7 @@ func quorumSilent(s *Stop) *Reason {
 	}
 	r := &Reason{
 		Message:      "the controller quorum is not responding, so Kafka may be unable to elect leaders",
-		Advice:       s.outage,
+		outageFirst:  true,
 		WaitingHelps: true,
 		isFault:      true,
 		cause:        s.facts.Evidence.FrozenClause(),

@@ -1,7 +1,6 @@
 package verdict
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -159,9 +158,9 @@ func zooKeeperSilent(s *Stop) *Reason {
 	if !cause.Failed {
 		return nil
 	}
-	r := &Reason{Message: cause.Text, Advice: s.outage, WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
+	r := &Reason{Message: cause.Text, outageFirst: true, WaitingHelps: !cause.Final, isFault: true, cause: "ZooKeeper is probably down"}
 	if cause.Final {
-		r.Advice += " Then run this command again."
+		r.Advice = "Then run this command again."
 	}
 	return r
 }
@@ -234,7 +233,7 @@ func notConfirmed(s *Stop) *Reason {
 }
 
 func mixedClusters(s *Stop) *Reason {
-	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice, cause: "kafka.brokers has addresses of several clusters"}
+	return &Reason{Message: s.facts.Mixed.Message, Advice: s.facts.Mixed.Advice, cause: "the bootstrap addresses belong to several clusters"}
 }
 
 // problemOf returns the problem with the address of a broker, or nil.
@@ -271,13 +270,17 @@ func brokerSilent(s *Stop) *Reason {
 	if failing == nil {
 		r := notChecked(english.Brokers(nodes), s.broker(nodes[0]).Cause, s.broker(nodes[0]).Advice)
 		r.Brokers = nodes
+		r.explained = filter(nodes, func(node int32) bool { return s.broker(node).Cause == s.broker(nodes[0]).Cause })
 		r.suspects = filter(nodes, func(node int32) bool { return s.broker(node).Suspect })
 		return r
 	}
 	r := &Reason{
 		Message: "there is no response from " + english.Brokers(failing) + ", which Kafka still lists",
-		Advice:  cmp.Or(s.outage, "Wait until Kafka no longer lists "+english.Brokers(failing)+"."), Brokers: failing, WaitingHelps: true, isFault: true,
+		Brokers: failing, WaitingHelps: true, isFault: true, outageFirst: true,
 		cause: english.Brokers(failing) + english.Form(len(failing), " is", " are") + " not responding",
+	}
+	if s.outage == "" {
+		r.Advice = "Wait until Kafka no longer lists " + english.Brokers(failing) + "."
 	}
 	r.effects = append(s.damageClauses(), r.Message)
 	if hung := filter(failing, func(node int32) bool { return s.broker(node).Remedy == partitions.CheckHandlers }); hung != nil {

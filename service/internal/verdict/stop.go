@@ -44,6 +44,12 @@ type Stop struct {
 	down partitions.Nodes
 	// outage has the steps that come before any other advice, or is "" if the verdict depends on no node that fails.
 	outage string
+	// outageCoversAll reports that these steps include the lost controllers and the brokers that are cut off.
+	outageCoversAll bool
+	// indispensable are ignored brokers that a partition needs as its leader.
+	indispensable partitions.Nodes
+	// leftOffline has the partitions whose replicas are all on ignored brokers.
+	leftOffline tally
 }
 
 // LeadersOfChanged returns a function for the survey. It returns the brokers that lead partitions of
@@ -86,13 +92,15 @@ func (j *Judge) newStop(nodes []int32, whole bool) *Stop {
 	s.unusable = j.facts.Brokers.Where(func(node int32) bool { return !j.broker(node).Responds() && s.isInvolved(node) })
 	s.lagging = distinct(s.lagging)
 	s.failedDisks = distinct(s.failedDisks)
-	s.down = j.downWith(s.lagging, s.withoutLeader, s.unusable)
+	s.down = s.downWith(s.lagging, s.withoutLeader, s.unusable)
 	mayNeedRestart := slices.ContainsFunc(s.unusable, j.failingBrokers.Has)
 	if j.facts.Evidence.Frozen || mayNeedRestart { // any of them may be a voter, and must be up before a restart
-		s.down = j.in(partitions.BrokerDown)
+		s.down = s.in(partitions.BrokerDown)
 	}
 	if j.facts.Evidence.Frozen || mayNeedRestart || s.down != nil {
-		s.outage = j.outageWith(nil)
+		outage := s.outageWith(nil)
+		s.outage = outage.Advice()
+		s.outageCoversAll = outage.CoversAll()
 	}
 	return s
 }
@@ -135,9 +143,12 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 			s.involved = s.involved.With(node)
 		}
 	}
-	s.copying = s.copying || slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
+	s.copying = s.copying || inspect.InProgress(p.move) && slices.ContainsFunc(p.move.Adding, func(node int32) bool { return !s.inSync(p, node) })
 	isStalled := s.noteStalled(topic, p)
 	if effect == NoEffect {
+		if s.whole && p.reallyLeaderless() {
+			s.addTo(&s.leftOffline, topic)
+		}
 		return
 	}
 	s.failedDisks = union(s.failedDisks, s.failedDisksOf(p))
@@ -157,6 +168,7 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 	}
 	if p.reallyLeaderless() {
 		s.withoutLeader = union(s.withoutLeader, p.Replicas)
+		s.noteIndispensable(p)
 	}
 	s.stalledOn = union(s.stalledOn, filter(p.move.Adding, s.stallsMove))
 }
@@ -164,24 +176,24 @@ func (s *Stop) note(topic string, p *placement, effect Effect) {
 func (j *Judge) broker(node int32) partitions.Broker { return j.facts.Evidence.Broker(node) }
 
 // in returns the brokers in a state, except for the ignored ones.
-func (j *Judge) in(state partitions.BrokerState) partitions.Nodes {
-	return j.facts.Evidence.In(state).Without(j.IgnoreBrokers)
+func (s *Stop) in(state partitions.BrokerState) partitions.Nodes {
+	return s.facts.Evidence.In(state).Without(s.abandoned())
 }
 
 // downWith returns all brokers that are down if one of them is in the lists, so that every answer names the same ones.
-func (j *Judge) downWith(lists ...[]int32) partitions.Nodes {
-	down := j.in(partitions.BrokerDown)
+func (s *Stop) downWith(lists ...[]int32) partitions.Nodes {
+	down := s.in(partitions.BrokerDown)
 	if !slices.ContainsFunc(slices.Concat(lists...), down.Has) {
 		return nil
 	}
 	return down
 }
 
-// outageWith returns the steps of the outage. absent are further brokers to start, of which Kafka knows nothing.
-func (j *Judge) outageWith(absent partitions.Nodes) string {
-	o := j.facts.Evidence.Outage(j.IgnoreBrokers)
+// outageWith returns the nodes that fail. absent are further brokers to start, of which Kafka knows nothing.
+func (s *Stop) outageWith(absent partitions.Nodes) partitions.Outage {
+	o := s.facts.Evidence.Outage(s.abandoned())
 	o.Down = partitions.NodesOf(o.Down, absent)
-	return o.Advice()
+	return o
 }
 
 func (s *Stop) concerns(p *partitions.Partition) bool {

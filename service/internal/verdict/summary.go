@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -32,17 +31,22 @@ func (r *Report) Summary() Summary {
 	down := r.facts.Evidence.DownClause(r.down)
 	alsoDown := r.down != nil && lead.toStart == nil && lead.urgency() > urgencyOfStart
 	var s Summary
+	var said []string // the clauses that the effects need not repeat, besides the cause
 	switch crash := slices.IndexFunc(r.Reasons, func(reason Reason) bool { return reason.suspects != nil }); {
 	case alsoDown:
+		said = append(said, down)
 		s = r.headline(", because ", down+", and "+lead.cause)
 		if s.Cause == "" { // the line has no room for both
 			s = r.headline(", because ", down)
-			s.addEffects([]string{lead.cause}, "")
+			s.addEffects([]string{lead.cause})
 		}
+	case r.facts.Evidence.Frozen && lead.toStart != nil:
+		s = r.frozenHeadline(lead)
+		said = append(said, r.facts.Evidence.FrozenClause())
 	case crash >= 0 && lead.isFault && lead.urgency() == urgencyOfWait && r.outage == "": // the crash matters more than a lag
 		lead = r.Reasons[crash]
 		s = r.headline(", and ", english.Brokers(lead.suspects)+" may have just failed")
-		s.addEffects(lead.effects, "")
+		s.addEffects(lead.effects)
 	default:
 		s = r.headline(", because ", lead.cause)
 	}
@@ -50,23 +54,34 @@ func (r *Report) Summary() Summary {
 	isVoter := func(reason Reason) bool { return reason.Name == votersLaggingName }
 	others := filter(r.Reasons, func(reason Reason) bool { return !isVoter(reason) })
 	for _, reason := range slices.Concat(others, filter(r.Reasons, isVoter)) {
-		s.addEffects(reason.effects, lead.cause)
+		s.addEffects(reason.effects, append(said, lead.cause)...)
 	}
-	if alsoDown {
-		s.Effects = slices.DeleteFunc(s.Effects, func(effect string) bool { return effect == sentence(down) })
-	} else if r.down != nil && lead.toStart == nil {
-		s.addEffects([]string{down}, "")
+	if r.down != nil && lead.toStart == nil {
+		s.addEffects([]string{down}, said...)
 	}
 	s.addNotChecked(r.NotChecked)
 	s.Action = r.action(lead)
 	if lead.urgency() > urgencyOfStart {
-		s.Action = r.afterOutage(s.Action)
+		s.Action = joinSteps(r.outage, s.Action)
 	}
 	if stopped := r.facts.Evidence.Stopped(r.down); stopped != nil {
 		loss := partitions.Loss{Brokers: stopped, Leaderless: r.hasLeaderless()}
 		s.IfLost = loss.Condition()
 		s.Repair = loss.Repair(r.facts.Evidence)
 	}
+	return s
+}
+
+// frozenHeadline names the lost quorum or ZooKeeper before the brokers that are down, because they can't return without it.
+func (r *Report) frozenHeadline(lead Reason) Summary {
+	frozen := r.facts.Evidence.FrozenClause()
+	both := r.headline(", because ", frozen+", and "+lead.cause)
+	if both.Cause != "" && r.remaining(lead.toStart) != nil {
+		return both
+	}
+
+	s := r.headline(", because ", frozen)
+	s.addEffects([]string{lead.cause})
 	return s
 }
 
@@ -83,14 +98,14 @@ func (r *Report) goodSummary() Summary {
 	s = Summary{Headline: r.answer(r.clusterName()) + ", but " + limit + "."}
 	s.addNotChecked(r.NotChecked)
 	if ignored := r.ignoredClause(); ignored != "" {
-		s.addEffects([]string{ignored}, "")
+		s.addEffects([]string{ignored})
 	}
 	return s
 }
 
 func (s *Summary) addNotChecked(gaps []inspect.Gap) {
 	for gap := range slices.Chunk(gaps, 1) {
-		s.addEffects([]string{notCheckedClause(gap)}, "")
+		s.addEffects([]string{notCheckedClause(gap)})
 	}
 }
 
@@ -152,9 +167,9 @@ func (r *Report) answer(cluster string) string {
 }
 
 // addEffects adds the clauses that the summary does not have yet.
-func (s *Summary) addEffects(clauses []string, cause string) {
+func (s *Summary) addEffects(clauses []string, except ...string) {
 	for _, clause := range clauses {
-		if line := sentence(clause); clause != cause && !slices.Contains(s.Effects, line) {
+		if line := sentence(clause); clause != "" && !slices.Contains(except, clause) && !slices.Contains(s.Effects, line) {
 			s.Effects = append(s.Effects, line)
 		}
 	}
@@ -187,37 +202,28 @@ func (r Reason) urgency() int {
 // action returns the next step. It never advises only to wait if that cannot help.
 func (r *Report) action(lead Reason) string {
 	lasting := filter(r.Reasons, func(reason Reason) bool { return !reason.WaitingHelps })
-	switch stopped := r.facts.Evidence.Stopped(lead.toStart); {
-	case stopped != nil && r.Verdict == Wait && len(stopped) == len(lead.toStart):
-		return lead.action + " " + r.goOnWithout(english.Form(len(stopped), "it", "them"), stopped)
+	switch {
+	case r.ignorable != nil && slices.Equal(r.ignorable, lead.toStart):
+		return lead.action + " " + r.goOnWithout(english.Form(len(r.ignorable), "it", "them"))
 	case lead.toStart != nil, lead.stopsTooMany(), lasting == nil:
 		return lead.action
 	case lead.WaitingHelps:
 		lead = lasting[0]
 	}
 	if lead.choice.flags != "" {
-		lead.action = lead.adviceAmong(lasting)
+		lead.action = joinSteps(lead.stepsAmong(lasting)...)
 	}
 	return lead.action
 }
 
-// goOnWithout returns the advice for brokers that will not come back soon. who names them.
-func (r *Report) goOnWithout(who string, nodes []int32) string {
-	state := "under-replicated"
-	if r.hasLeaderless() {
-		state = "offline or under-replicated"
-	}
-	return fmt.Sprintf("To proceed without %s, add --ignore-broker %s. The affected partitions will then stay %s.", who, commas(nodes), state)
-}
-
 // hasLeaderless reports whether a partition of any topic has no leader now.
 func (r *Report) hasLeaderless() bool {
-	return r.damage.leaderless.partitions+r.damage.onlyReplica.partitions > 0 || r.failing.hasLeaderless()
+	return r.damage.hasLeaderless() || r.failing.hasLeaderless()
 }
 
 // sentence returns a clause as a sentence. Names keep their lower case.
 func sentence(clause string) string {
-	if strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") {
+	if strings.HasPrefix(clause, "min.") || strings.HasPrefix(clause, "kafka.") || strings.HasPrefix(clause, "clusters.") {
 		return clause + "."
 	}
 	return english.Capitalized(clause) + "."

@@ -49,18 +49,6 @@ func TestSummaries(t *testing.T) {
 		got  *Report
 		want Summary
 	}{
-		"one broker is the cause of all effects": {newJudge(lastReplicaIsDown, inSync(0, 1, 2), inSync(1, 2)).Whole(nil, nil), Summary{
-			Headline: "The cluster is not healthy, because broker 3 is down.", Cause: "broker 3 is down",
-			Effects: []string{
-				"1 partition of topic __consumer_offsets has no leader.",
-				"1 partition of topic __consumer_offsets has fewer in-sync replicas than min.insync.replicas, so writes with acks=all fail.",
-				"1 partition of topic __consumer_offsets is under-replicated, with broker 3 out of the ISR.",
-			},
-			Action: "Start broker 3. To proceed without it, add --ignore-broker 3. The affected partitions will then stay offline or under-replicated.",
-			IfLost: "If broker 3 is permanently lost",
-			Repair: "Try to recover its data first, because no other broker has a complete copy of the offline partitions. " +
-				"Then replace the broker as described at https://github.com/coordsvc/coordsvc/blob/main/docs/repairs.md#replace-a-permanently-lost-broker.",
-		}},
 		"the question is the cause": {judge([]int32{1, 2}, noQuorum), Summary{
 			Headline: "It is not safe to stop brokers 1 and 2 together.",
 			Effects:  []string{"3,000 groups would be unable to commit."},

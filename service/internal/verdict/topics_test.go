@@ -246,7 +246,7 @@ func TestNoFlagsWhileTooManyStop(t *testing.T) {
 func TestRuleForChangedPartitions(t *testing.T) {
 	const changed = "the number of partitions of __consumer_offsets has probably changed, so restarting a broker would make consumer groups lose their offsets."
 	const fact = "whether the number of partitions of __consumer_offsets has changed"
-	const advice = "First stop the consumers and save the offsets of all groups. Then delete the groups, " +
+	const advice = "To repair the topic, first stop the consumers and save the offsets of all groups. Then delete the groups, " +
 		"so that their stale offsets can't be reloaded. Finally, restart all brokers and restore the offsets. " +
 		partitions.ResizeManual + " " + partitions.ResizeDoubt + " In that case, or when you are ready to restart, add --ignore-partition-count."
 	resize := func(r inspect.Resize) change {

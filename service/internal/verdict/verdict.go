@@ -13,6 +13,7 @@
 //	resize.go      the rule for internal topics whose number of partitions has changed
 //	doubts.go      facts that coordsvc could not see, and which of them decide
 //	options.go     strictness and exceptions
+//	ignore.go      when an --ignore flag helps, and when it doesn't apply
 //	patterns.go    the patterns of ignored topics
 //	advice.go      what helps against failing partitions
 //	warnings.go    what the operator should know, whatever the verdict is
@@ -61,6 +62,11 @@ type Reason struct {
 	isFault bool
 	choice  choice // the parts of Advice, if it offers a choice
 
+	// outageFirst reports that the steps of the outage come before the rule's own advice, which may be empty.
+	outageFirst bool
+	steps       []string // the rule's own advice, in parts that other reasons may share
+	explained   []int32  // the brokers whose cause is among the effects
+
 	// These are for the Summary. cause is a short clause, and effects are clauses. action has one step.
 	// If a rule leaves one of them empty, Message or Advice takes its place.
 	cause, action string
@@ -70,7 +76,7 @@ type Reason struct {
 }
 
 // complete fills the fields that a rule has left empty.
-func (r *Reason) complete(from rule) {
+func (r *Reason) complete(from rule, s *Stop) {
 	r.Name, r.Verdict = from.name, from.verdict
 	r.isFault = r.isFault || r.Verdict != Unknown
 	r.action = cmp.Or(r.action, r.Advice)
@@ -79,6 +85,13 @@ func (r *Reason) complete(from rule) {
 	}
 	if r.effects == nil {
 		r.effects = []string{r.Message}
+	}
+
+	if r.steps == nil {
+		r.steps = []string{r.Advice}
+	}
+	if r.outageFirst {
+		r.Advice = joinSteps(s.outage, r.Advice)
 	}
 }
 
@@ -98,6 +111,8 @@ type Report struct {
 	// verdict, but did not make it Unknown.
 	Gaps, NotChecked []inspect.Gap
 	Warnings         []string
+
+	ignorable partitions.Nodes // the brokers for which the advice offers --ignore-broker
 }
 
 // Stop says whether the nodes may stop together.
@@ -128,7 +143,7 @@ func (s *Stop) report(rules []rule) *Report {
 	r := &Report{Stop: s, Verdict: Safe, NotChecked: s.notChecked()}
 	for _, rule := range rules {
 		if reason := rule.check(s); reason != nil {
-			reason.complete(rule)
+			reason.complete(rule, s)
 			r.Reasons = append(r.Reasons, *reason)
 		}
 	}
@@ -136,13 +151,14 @@ func (s *Stop) report(rules []rule) *Report {
 	slices.SortStableFunc(r.Reasons, func(a, b Reason) int { return cmp.Compare(b.Verdict, a.Verdict) })
 	switch {
 	case r.Reasons != nil:
+		r.ignorable = r.ignorableBrokers(rules)
 		r.decide()
 	case s.whole:
 		r.Cause = cmp.Or(r.limits(), r.wholeCause())
 	default:
 		r.Cause = r.safeCause()
 	}
-	r.Gaps = s.gaps(r.Summary().Effects)
+	r.Gaps = s.gaps(r.Reasons)
 	r.Warnings = s.warnings(r.Verdict)
 	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
 	return r
@@ -161,15 +177,21 @@ func (r *Report) decide() {
 	if r.WaitingHelps = lasting == nil; !r.WaitingHelps { // advice to wait would mislead
 		deciding = lasting
 	}
-	r.Advice = join(deciding, " ", func(reason Reason) string { return reason.adviceAmong(deciding) })
-	if !r.WaitingHelps || strings.Contains(r.Advice, r.outage) {
-		r.Advice = r.afterOutage(r.Advice)
+
+	var steps []string
+	if !r.WaitingHelps || slices.ContainsFunc(deciding, func(reason Reason) bool { return reason.outageFirst }) {
+		steps = append(steps, r.outage)
 	}
+	for _, reason := range deciding {
+		steps = append(steps, reason.stepsAmong(deciding)...)
+	}
+
 	if !r.WaitingHelps {
-		r.Advice += " Waiting will not help."
-	} else if stopped := r.facts.Evidence.Stopped(r.down); r.Verdict == Wait && stopped != nil {
-		r.Advice += " " + r.goOnWithout(english.Brokers(stopped), stopped)
+		steps = append(steps, "Waiting will not help.")
+	} else if r.down != nil {
+		steps = append(steps, r.goOnWithout(english.Brokers(r.ignorable)))
 	}
+	r.Advice = joinSteps(steps...)
 }
 
 // leading returns the reasons that may give the cause. Those that decide the verdict come first, but if they only name
@@ -234,6 +256,9 @@ func (r *Report) wholeCause() string {
 		up = "its only broker is up"
 	case 2:
 		up = "both brokers are up"
+	}
+	if r.withoutListener() != nil {
+		up = english.Count(len(r.facts.Brokers), "broker") + english.Form(len(r.facts.Brokers), " is", " are") + " up on this listener"
 	}
 	if r.copying {
 		return up + ", and only the new replicas of a reassignment are still catching up"

@@ -182,11 +182,11 @@ func TestRules(t *testing.T) {
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
 		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
 			"Do not stop broker 2 yet: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
-			"Start broker 3. Wait until replicas on brokers 1 and 2 are back in sync. To proceed without broker 3, add --ignore-broker 3. The affected partitions will then stay offline or under-replicated."},
+			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. To proceed without broker 3, add --ignore-broker 3. The affected partitions will then stay offline or under-replicated."},
 		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,
-			"It is not safe to stop broker 2: the clients of 1 coordinator partition would still have no coordinator.", "Wait until replicas on brokers 1 and 3 are back in sync."},
+			"It is not safe to stop broker 2: the clients of 1 coordinator partition would still have no coordinator.", "Wait until every partition has a leader, and reassignments have finished."},
 		"a broker does not wait for itself": {judge(two, inSync(0, 1, 3), func(c *cluster) { c.survey.Loading = two }), Safe, "", false,
 			"It is safe to stop broker 2: 1,000 groups will move to another coordinator.", ""},
 		"the next leader is missing the listener": {judge(two, func(c *cluster) { c.parts[1].OfflineReplicas = []int32{3} }), NotSafe, "NO_COORDINATOR", false,
@@ -228,6 +228,6 @@ func TestOutcomes(t *testing.T) {
 }
 
 func TestGaps(t *testing.T) {
-	require.Equal(t, "[whether broker 1 is healthy: connection refused groups in 1 partition of __consumer_offsets without a leader: no broker lists them]",
+	require.Equal(t, "[whether broker 1 is healthy: connection refused groups in __consumer_offsets-2: Kafka can't list them while this partition has no leader]",
 		fmt.Sprint(judge(two, lastReplicaIsDown, func(c *cluster) { c.Evidence.Set(1, silent) }).Gaps))
 }

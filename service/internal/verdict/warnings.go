@@ -12,12 +12,15 @@ import (
 
 func (s *Stop) warnings(verdict Verdict) (list []string) {
 	active, known := s.facts.ActiveController()
-	if known && s.stops(active) && verdict == Safe { // after another verdict, this advice would hide the action
+	needsRepair := slices.Contains(s.facts.Hosts.FailedDisks, active)
+	if known && s.stops(active) && !needsRepair && verdict == Safe { // after another verdict, this advice would hide the action
 		name := english.Nodes([]int32{active}, filter(s.Controllers, func(node int32) bool { return node == active }))
 		list = append(list, english.Capitalized(name)+" is the active controller. Restart it last, so that the controller fails over only once.")
 	}
-	if s.IgnoreQuorum && !s.skipsQuorum() {
-		list = append(list, "--ignore-quorum doesn't apply while the quorum is down, because no broker could take over.")
+	list = append(list, s.ignoreWarnings()...)
+	if nodes := s.withoutListener(); nodes != nil && s.whole {
+		list = append(list, english.Capitalized(english.Brokers(nodes))+english.Form(len(nodes), " has in-sync replicas, but doesn't", " have in-sync replicas, but don't")+
+			" advertise the listener that coordsvc uses. "+partitions.ListenerAdvice(nodes))
 	}
 	if others := s.remaining(s.facts.Controllers()); s.ByRack && others != nil {
 		list = append(list, "Kafka doesn't report racks for controllers. If controller "+english.Or(others)+" is in the rack that you want to stop, add that controller's id to the command and run it again.")
@@ -38,6 +41,11 @@ func (s *Stop) warnings(verdict Verdict) (list []string) {
 		list = slices.Concat(list, s.unusedPatterns(), s.oddBrokers)
 	}
 	return list
+}
+
+// withoutListener returns the brokers that work, although Metadata for coordsvc's listener omits them.
+func (s *Stop) withoutListener() partitions.Nodes {
+	return s.in(partitions.BrokerNotChecked).Without(s.facts.Brokers)
 }
 
 // assumedControllers warns about the named nodes that count as controllers only because they follow the quorum. A new
@@ -68,7 +76,7 @@ func (s *Stop) failuresElsewhere() (list []string) {
 				failing[health] = append(failing[health], p.Index)
 			}
 		}
-		for _, f := range failures {
+		for _, f := range failureWords {
 			if indexes := failing[f.health]; indexes != nil {
 				list = append(list, "The ids that hash to "+topic.Names(indexes)+" already "+f.predicate+". Stopping the broker doesn't change that.")
 			}
@@ -77,8 +85,8 @@ func (s *Stop) failuresElsewhere() (list []string) {
 	return list
 }
 
-// failures has the words for each health in which the keys of a partition do not work.
-var failures = []struct {
+// failureWords has the words for each health in which the keys of a partition do not work.
+var failureWords = []struct {
 	health    partitions.Health
 	predicate string
 }{

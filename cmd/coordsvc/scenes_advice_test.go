@@ -1,0 +1,124 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+var offeredFlag = regexp.MustCompile(`--ignore-(quorum|partition-count|(broker|topic) [\w,-]+)`)
+
+// outageScenes are the scenes in which a partition fails or the quorum is lost.
+var outageScenes = []string{
+	"damaged", "demo-outage", "failed-disk", "frozen", "loading-logs", "migration-frozen",
+	"no-controllers", "no-quorum", "old-single", "one-replica-down", "outage", "prod-eu",
+}
+
+func TestAdviceInEveryScene(t *testing.T) {
+	t.Parallel()
+
+	for name, rows := range scenes {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+
+			simulate(t, func(t *testing.T, n network) {
+				s := n.startStage(t, name)
+				whole, _ := s.verdict(t, "is-whole").(*coordsvcv1.IsWholeResponse)
+				require.Equal(t, slices.Contains(outageScenes, name), whole.GetOutage())
+
+				for _, command := range commandsOf(rows, "is-whole", "is-whole --strict", "ok-to-stop 1", "ok-to-stop 2", "ok-to-stop 3") {
+					if answer := s.verdict(t, command); answer != nil {
+						s.followFlags(t, command, answer)
+						requireNoRepeats(t, answer.GetAdvice())
+						requireNoRepeats(t, answer.GetSummary().GetAction())
+					}
+				}
+			})
+		})
+	}
+}
+
+// verdict returns nil if the command gives no verdict.
+func (s *stage) verdict(t *testing.T, command string) gateAnswer {
+	words := wordsOf(command + " -o json")
+	answer, ok := questions[words[0]].response().(gateAnswer)
+	if !ok {
+		return nil
+	}
+
+	got := s.run(t, words...)
+	if got.code > exitFailed {
+		return nil
+	}
+
+	unmarshal(t, got.out, answer)
+	return answer
+}
+
+// followFlags adds each flag that the answer offers. The reasons that name the flag or its brokers must go away.
+func (s *stage) followFlags(t *testing.T, command string, answer gateAnswer) {
+	for _, flag := range offeredFlag.FindAllString(answer.GetAdvice()+" "+answer.GetSummary().GetAction(), -1) {
+		var remaining []string
+		for _, reason := range s.verdict(t, command+" "+flag).GetReasons() {
+			remaining = append(remaining, reason.GetName())
+		}
+
+		require.Less(t, len(remaining), len(answer.GetReasons()), "%s %s", command, flag)
+		for _, reason := range answer.GetReasons() {
+			isForBrokers := strings.HasPrefix(flag, "--ignore-broker") && reason.GetBrokers() != nil
+			if isForBrokers || strings.Contains(reason.GetAdvice(), flag) {
+				require.NotContains(t, remaining, reason.GetName(), "%s %s", command, flag)
+			}
+		}
+	}
+}
+
+func requireNoRepeats(t *testing.T, advice string) {
+	sentences := strings.Split(strings.TrimSuffix(advice, "."), ". ")
+	require.Len(t, slices.Compact(slices.Sorted(slices.Values(sentences))), len(sentences), advice)
+}
+
+func TestOnlyAReassignmentIsCalledOne(t *testing.T) {
+	t.Parallel()
+
+	for says, topic := range map[string]democluster.Topic{
+		"all replicas are in sync":       {Name: "logs", Replicas: []int32{1, 2, 3}, Lagging: []int32{3}, MinInSync: 1},
+		"new replicas of a reassignment": {Name: "logs", Replicas: []int32{1, 2, 3}, Adding: []int32{3}, MinInSync: 1},
+	} {
+		simulate(t, func(t *testing.T, n network) {
+			s := n.startLayout(t, democluster.Layout{Brokers: 3, Topics: []democluster.Topic{topic}})
+
+			// The replica catches up between the two reads of its topic.
+			topic.Lagging = nil
+			time.AfterFunc(75*time.Millisecond, func() {
+				s.cluster.Report(func(l *democluster.Layout) { l.Topics = []democluster.Topic{topic} })
+			})
+
+			require.Contains(t, s.run(t, "is-whole").out, says)
+		})
+	}
+}
+
+func TestWaitOutlastsAnIgnoredLeader(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		require.NoError(t, s.cluster.Change(outageSteps[1].state))
+
+		began := time.Now()
+		time.AfterFunc(time.Minute, func() { assert.NoError(t, s.cluster.Change(democluster.State{})) })
+
+		got := s.run(t, "is-whole", "--ignore-broker=2", "--wait=10m")
+		require.Equal(t, exitOK, got.code, got)
+		require.GreaterOrEqual(t, time.Since(began), time.Minute+defaultStableFor-time.Second)
+	})
+}

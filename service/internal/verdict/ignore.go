@@ -1,0 +1,94 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// ignorableBrokers returns the brokers that are down, if --ignore-broker removes every reason that they cause. To find
+// that out, it applies the rules again with the flag.
+func (r *Report) ignorableBrokers(rules []rule) partitions.Nodes {
+	var stopped partitions.Nodes
+	var caused []string
+	for _, reason := range r.Reasons {
+		if reason.toStart != nil {
+			stopped = partitions.NodesOf(stopped, r.facts.Evidence.Stopped(reason.toStart))
+			caused = append(caused, reason.Name)
+		}
+	}
+	if stopped == nil || r.Reasons[0].Verdict != Wait {
+		return nil
+	}
+
+	judge := *r.Judge
+	judge.IgnoreBrokers = partitions.NodesOf(judge.IgnoreBrokers, stopped)
+	trial := judge.newStop(r.Nodes, r.whole)
+	trial.expected = r.expected
+
+	for _, rule := range rules {
+		if slices.Contains(caused, rule.name) && rule.check(trial) != nil {
+			return nil
+		}
+	}
+
+	return stopped
+}
+
+// goOnWithout returns the advice for the ignorable brokers, or "" if there are none. who names them.
+func (r *Report) goOnWithout(who string) string {
+	if r.ignorable == nil {
+		return ""
+	}
+
+	state := "stay under-replicated"
+	switch {
+	case r.hasLeaderless():
+		state = "stay offline or under-replicated"
+	case r.damage.fails():
+		state = "stay under-replicated, and some writes will keep failing"
+	}
+
+	return fmt.Sprintf("To proceed without %s, add --ignore-broker %s. The affected partitions will then %s.", who, commas(r.ignorable), state)
+}
+
+// awaitsLeader reports whether a partition without a leader keeps the cluster from being healthy in spite of
+// --ignore-broker. The flag gives up a partition only if it covers all replicas.
+func (s *Stop) awaitsLeader(p *placement) bool {
+	return s.whole && p.reallyLeaderless() && slices.ContainsFunc(p.Replicas, func(node int32) bool { return !s.gone(p, node) })
+}
+
+// noteIndispensable records the ignored brokers without which a partition can't get a leader.
+func (s *Stop) noteIndispensable(p *placement) {
+	if s.awaitsLeader(p) && partitions.NodesOf(p.ToStart()).Without(s.IgnoreBrokers) == nil {
+		s.indispensable = partitions.NodesOf(s.indispensable, p.ToStart())
+	}
+}
+
+// abandoned returns the ignored brokers that nobody should be told to bring back.
+func (s *Stop) abandoned() partitions.Nodes {
+	return partitions.NodesOf(s.IgnoreBrokers).Without(s.indispensable)
+}
+
+// ignoreWarnings says where a flag doesn't apply, and where it hides a failure that coordsvc knows of.
+func (s *Stop) ignoreWarnings() (list []string) {
+	voters := partitions.NodesOf(s.facts.Quorum.Voters)
+	left := len(voters.Without(s.Nodes).Without(s.LaggingVoters()))
+	switch {
+	case s.IgnoreQuorum && !s.skipsQuorum():
+		list = append(list, "--ignore-quorum doesn't apply while the quorum is down, because no broker could take over.")
+	case s.IgnoreQuorum && slices.ContainsFunc(voters, s.stops) && left <= len(voters)/2:
+		list = append(list, fmt.Sprintf("Only %d of %s would be left, so Kafka could not elect any leader during the stop.", left, english.Count(len(voters), "voter")))
+	}
+
+	if s.indispensable != nil {
+		list = append(list, "--ignore-broker doesn't cover a partition that has other replicas, but no leader without "+english.Brokers(s.indispensable)+".")
+	}
+	if count := s.leftOffline.partitions; count > 0 {
+		list = append(list, s.leftOffline.String()+english.Form(count, " is offline, because all its", " are offline, because all their")+" replicas are on ignored brokers.")
+	}
+
+	return list
+}
