@@ -32,7 +32,7 @@ func (m *DescribeGroupsResponse) fields(c *codec) {
 		c.string("GroupState", &g.State)
 		c.string("ProtocolType", &g.ProtocolType)
 		s.unreadable = g.ProtocolType != "consumer"
-		c.unusedString("ProtocolData", "")
+		c.string("ProtocolData", &g.Assignor)
 		s.members(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			if c.version >= 4 {

@@ -14,6 +14,9 @@ type DescribedGroup struct {
 	// Assignment is nil if the group has no members. For a classic group, it is also nil unless the members
 	// are consumers and the group is stable.
 	Assignment *GroupAssignment
+	// Assignor is the name of the assignor in use, such as "range". A classic group has it only while it is stable, and
+	// StreamsGroupDescribe only from v1 on.
+	Assignor string
 }
 
 // A GroupMember is one member of a [DescribedGroup].
@@ -70,7 +73,11 @@ func (g *DescribedGroup) check(c *checker) {
 	c.string("GroupId", g.ID)
 	c.string("GroupState", g.State)
 	c.string("ProtocolType", g.ProtocolType)
+	c.string("AssignorName", g.Assignor)
 	if a := g.Assignment; a != nil {
+		for _, name := range a.InternalTopics {
+			c.string("Name", name)
+		}
 		for _, topic := range a.Topics {
 			c.string("SubscribedTopicNames", topic.Name)
 		}

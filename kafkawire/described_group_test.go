@@ -29,6 +29,9 @@ func groupsResponse(key APIKey, v Version, m describedGroups) Request {
 		if !classic && len(g.Members) > 0 {
 			m.Groups[i].Assignment = &GroupAssignment{Members: make([]MemberAssignment, len(g.Members))}
 		}
+		if key == APIKeyStreamsGroupDescribe && v == 0 {
+			m.Groups[i].Assignor = ""
+		}
 		if !classic {
 			m.Groups[i].ProtocolType = ""
 		}
@@ -67,7 +70,7 @@ func sampleGroups(key APIKey, v Version) Request {
 func (g generator) groupsResponse(key APIKey, v Version) Request {
 	member := func() GroupMember { return GroupMember{g.string(), g.string(), g.string(), g.string()} }
 	return groupsResponse(key, v, describedGroups{g.int32(), few(g, func() DescribedGroup {
-		return DescribedGroup{ErrorCode(g.int16()), g.string(), g.string(), g.string(), few(g, member), nil}
+		return DescribedGroup{ErrorCode(g.int16()), g.string(), g.string(), g.string(), few(g, member), nil, g.string()}
 	})})
 }
 
@@ -87,8 +90,13 @@ func groupsResponseToKmsg(m Request, prepare func(reflect.Value)) kmsgMessage {
 	}
 	groups := resize(reflect.ValueOf(k).Elem().FieldByName("Groups"), len(ours.Groups))
 	for i, g := range ours.Groups {
+		var assignor any = g.Assignor
+		if m.APIKey() == APIKeyStreamsGroupDescribe {
+			assignor = nilIfEmpty(g.Assignor)
+		}
 		set(groups.Index(i), map[string]any{
 			"ErrorCode": int16(g.ErrorCode), "Group": g.ID, "GroupID": g.ID, "State": g.State, "GroupState": g.State, "ProtocolType": g.ProtocolType,
+			"Protocol": g.Assignor, "Assignor": assignor, "AssignorName": assignor,
 		})
 		members := resize(groups.Index(i).FieldByName("Members"), len(g.Members))
 		for j, m := range g.Members {

@@ -1,6 +1,9 @@
 package kafkawire
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A GroupAssignment sums up what the members of a [DescribedGroup] subscribe to, and what they have got. The lists
 // themselves grow with members times topics, so a decoder does not keep them. An encoder makes up lists with these sums.
@@ -21,6 +24,13 @@ type GroupAssignment struct {
 	// Stray is the first case of a member of a classic group that has partitions of a topic to which it doesn't
 	// subscribe, or nil. An encoder ignores it.
 	Stray *StrayAssignment
+	// Owned has an entry for each of the Topics to which a member of a classic group subscribes. The entry lists the
+	// partitions that such a member has, sorted and each once. An encoder ignores it, and hands out consecutive partitions.
+	Owned map[string][]int32
+	// InternalTopics has up to 100 repartition and changelog topics of a streams group. MoreInternalTopics reports that
+	// there are others.
+	InternalTopics     []string
+	MoreInternalTopics bool
 }
 
 // A StrayAssignment names a member by its index in the group, and a topic that it didn't ask for.
@@ -61,6 +71,7 @@ type summer struct {
 	subscribed  topicSet         // of the current member
 	first       topicSet         // the subscription of the first member
 	unreadable  bool             // a member of a classic group lacks a valid subscription or assignment
+	handedOut   int32            // the partitions that an encoder has given to the members of a classic group
 	positions   map[string]int   // in Topics
 	memberLists blocks[GroupMember]
 }
@@ -75,6 +86,7 @@ func (s *summer) start(a *GroupAssignment) {
 		s.GroupAssignment = *a
 	}
 	s.unreadable = false
+	s.handedOut = 0
 	clear(s.positions)
 }
 
@@ -96,6 +108,10 @@ func (s *summer) result() *GroupAssignment {
 	if len(s.Members) == 0 || s.unreadable {
 		return nil
 	}
+
+	for name, list := range s.Owned {
+		s.Owned[name] = sortedOnce(list)
+	}
 	return new(s.GroupAssignment)
 }
 
@@ -115,6 +131,17 @@ func (s *summer) topic(name []byte) int {
 	s.positions[topic.Name] = len(s.Topics)
 	s.Topics = append(s.Topics, topic)
 	return len(s.Topics) - 1
+}
+
+// internalTopic adds a name to InternalTopics if it is new.
+func (s *summer) internalTopic(name []byte) {
+	switch {
+	case slices.ContainsFunc(s.InternalTopics, func(known string) bool { return known == string(name) }):
+	case len(s.InternalTopics) == maxGroupTopics:
+		s.MoreInternalTopics = true
+	default:
+		s.InternalTopics = append(s.InternalTopics, string(name))
+	}
 }
 
 // firstTopic returns the topic to which an encoder gives all partitions.
@@ -169,7 +196,16 @@ func (s *summer) topicPartitions(c *codec, count *int32) int {
 	} else {
 		c.unusedString("TopicName", s.firstTopic())
 	}
-	end := countPartitions(c, count)
+
+	var end int32
+	if n >= 0 && s.Owned != nil && s.subscribed[n] {
+		owned := s.Owned[s.Topics[n].Name]
+		end = countPartitions(c, count, 0, &owned)
+		s.Owned[s.Topics[n].Name] = owned
+	} else {
+		end = countPartitions(c, count, s.handedOut, nil)
+	}
+
 	if n < 0 || end == 0 {
 		return -1
 	}
@@ -178,16 +214,34 @@ func (s *summer) topicPartitions(c *codec, count *int32) int {
 }
 
 // countPartitions handles an array of partitions, and returns one more than the highest of them. A decoder adds
-// their number to count, and an encoder writes the first count partitions.
-func countPartitions(c *codec, count *int32) (end int32) {
+// their number to count, and the partitions to kept unless it is nil. An encoder writes count partitions from first on.
+func countPartitions(c *codec, count *int32, first int32, kept *[]int32) (end int32) {
 	n := c.length("Partitions", 4, int(*count))
 	if c.decoding {
 		*count += int32(n)
 	}
 	for i := range n {
-		partition := int32(i)
+		partition := first + int32(i)
 		c.int32("Partitions", &partition)
 		end = max(end, min(partition, math.MaxInt32-1)+1)
+		if kept != nil {
+			*kept = appendCompactly(*kept, partition)
+		}
 	}
 	return end
+}
+
+// appendCompactly removes the duplicates before it lets a list grow, because thousands of members may share partitions.
+func appendCompactly(list []int32, partition int32) []int32 {
+	if len(list) == cap(list) {
+		list = sortedOnce(list)
+		list = slices.Grow(list, len(list))
+	}
+
+	return append(list, partition)
+}
+
+func sortedOnce(list []int32) []int32 {
+	slices.Sort(list)
+	return slices.Compact(list)
 }

@@ -14,6 +14,24 @@ func (s *summer) classicSubscription(c *codec, field string) {
 		s.first = s.subscribed
 	}
 	s.SubscriptionsDiffer = s.SubscriptionsDiffer || s.subscribed != s.first
+
+	if c.decoding && (s.index == 0 || s.subscribed != s.first) {
+		s.addSubscribed()
+	}
+}
+
+// addSubscribed gives each topic of the current member an entry in Owned.
+func (s *summer) addSubscribed() {
+	for n, topic := range s.Topics {
+		if _, known := s.Owned[topic.Name]; known || !s.subscribed[n] {
+			continue
+		}
+
+		if s.Owned == nil {
+			s.Owned = map[string][]int32{}
+		}
+		s.Owned[topic.Name] = nil
+	}
 }
 
 // classicAssignment handles a ConsumerProtocolAssignment. It is empty if the leader of the group has left the
@@ -29,6 +47,7 @@ func (s *summer) classicAssignment(c *codec, field string) {
 			}
 		})
 	})
+	s.handedOut += *count
 }
 
 // embedded returns a codec for the message in a field of bytes. A decoder reads the field here, whereas an encoder

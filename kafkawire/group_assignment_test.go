@@ -14,17 +14,20 @@ func TestAssignmentOfAClassicGroup(t *testing.T) {
 	assigned := func(partitions ...int32) []byte {
 		return (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: partitions}}}).AppendTo(nil)
 	}
-	sum := func(partitions, highest int32) *GroupAssignment {
-		return &GroupAssignment{Members: []MemberAssignment{{Partitions: partitions}}, Topics: []GroupTopic{{"orders", highest}, {"refunds", 0}}}
+	sum := func(partitions, highest int32, owned ...int32) *GroupAssignment {
+		return &GroupAssignment{
+			Members: []MemberAssignment{{Partitions: partitions}}, Topics: []GroupTopic{{"orders", highest}, {"refunds", 0}},
+			Owned: map[string][]int32{"orders": owned, "refunds": nil},
+		}
 	}
 	for name, c := range map[string]struct {
 		protocol                 string
 		subscription, assignment []byte
 		want                     *GroupAssignment
 	}{
-		"stable":            {"consumer", subscription, assigned(4, 1), sum(2, 5)},
+		"stable":            {"consumer", subscription, assigned(4, 1), sum(2, 5, 1, 4)},
 		"left out":          {"consumer", subscription, nil, sum(0, 0)},
-		"absurd partition":  {"consumer", subscription, assigned(math.MaxInt32), sum(1, math.MaxInt32)},
+		"absurd partition":  {"consumer", subscription, assigned(math.MaxInt32), sum(1, math.MaxInt32, math.MaxInt32)},
 		"rebalancing":       {"consumer", nil, nil, nil},
 		"cut subscription":  {"consumer", subscription[:9], assigned(1), nil},
 		"cut assignment":    {"consumer", subscription, assigned(1)[:17], nil},
@@ -39,7 +42,7 @@ func TestAssignmentOfAClassicGroup(t *testing.T) {
 			var got DescribeGroupsResponse
 			require.NoError(t, got.Decode(theirs.AppendTo(nil), Version(v)), name)
 			require.Equal(t, c.want, got.Groups[0].Assignment, name)
-			require.Equal(t, sum(1, 1), got.Groups[1].Assignment, "the group after %q", name)
+			require.Equal(t, sum(1, 1, 0), got.Groups[1].Assignment, "the group after %q", name)
 		}
 	}
 }
@@ -100,10 +103,10 @@ func TestAssignmentOfAConsumerGroup(t *testing.T) {
 func TestEncodersMakeUpAnAssignment(t *testing.T) {
 	topics := []GroupTopic{{"orders", 3}, {"refunds", 0}}
 	for key, want := range map[APIKey]*GroupAssignment{
-		APIKeyDescribeGroups:        {Members: []MemberAssignment{{Partitions: 3}, {}}, Topics: topics},
+		APIKeyDescribeGroups:        {Members: []MemberAssignment{{Partitions: 3}, {}}, Topics: topics, Owned: map[string][]int32{"orders": {0, 1, 2}, "refunds": nil}},
 		APIKeyConsumerGroupDescribe: {Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {7, 0, 2}}, Topics: topics, Pattern: "ord.*"},
 		APIKeyShareGroupDescribe:    {Epoch: 7, Members: []MemberAssignment{{6, 3, 0}, {7, 0, 0}}, Topics: topics},
-		APIKeyStreamsGroupDescribe:  {Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {7, 0, 2}}, Topics: []GroupTopic{{Name: "orders"}}},
+		APIKeyStreamsGroupDescribe:  {Epoch: 7, Members: []MemberAssignment{{6, 3, 1}, {7, 0, 2}}, Topics: []GroupTopic{{Name: "orders"}}, InternalTopics: []string{"a", "b"}},
 	} {
 		v := Supported(key).Max
 		groups := []DescribedGroup{{ProtocolType: "consumer", Members: make([]GroupMember, 2)}}
@@ -115,4 +118,23 @@ func TestEncodersMakeUpAnAssignment(t *testing.T) {
 		require.NoError(t, got.Decode(body, v))
 		require.Equal(t, m, got, key)
 	}
+}
+
+func TestSharedPartitionsAreKeptOnce(t *testing.T) {
+	shared := []int32{0, 2, 4, math.MaxInt32}
+	member := kmsg.DescribeGroupsResponseGroupMember{
+		ProtocolMetadata: (&kmsg.ConsumerMemberMetadata{Topics: []string{"a"}}).AppendTo(nil),
+		MemberAssignment: (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "a", Partitions: shared}}}).AppendTo(nil),
+	}
+	theirs := kmsg.DescribeGroupsResponse{Groups: []kmsg.DescribeGroupsResponseGroup{{ProtocolType: "consumer"}}}
+	for range 5000 {
+		theirs.Groups[0].Members = append(theirs.Groups[0].Members, member)
+	}
+
+	var got DescribeGroupsResponse
+	require.NoError(t, got.Decode(theirs.AppendTo(nil), 0))
+
+	owned := got.Groups[0].Assignment.Owned["a"]
+	require.Equal(t, shared, owned)
+	require.LessOrEqual(t, cap(owned), 4*len(shared))
 }

@@ -28,7 +28,7 @@ func (m *ShareGroupDescribeResponse) fields(c *codec) {
 		c.string("GroupState", &g.State)
 		c.unusedInt32("GroupEpoch", 0)
 		c.int32("AssignmentEpoch", &s.Epoch)
-		c.unusedString("AssignorName", "")
+		c.string("AssignorName", &g.Assignor)
 		s.members(c, g, func(member *GroupMember) {
 			c.string("MemberId", &member.MemberID)
 			c.unusedNullableString("RackId")

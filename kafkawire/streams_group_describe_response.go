@@ -34,7 +34,7 @@ func (m *StreamsGroupDescribeResponse) fields(c *codec) {
 		if c.version >= 1 {
 			c.nullableStruct("TopologyDescription", false, func() { streamsDescription(c) })
 			c.unusedInt8("TopologyDescriptionStatus", 0)
-			c.unusedNullableString("AssignorName")
+			c.nullableString("AssignorName", &g.Assignor)
 		}
 	})
 }
@@ -54,7 +54,7 @@ func (m *StreamsGroupDescribeResponse) Decode(src []byte, v Version) error {
 	return decoded(m, d, c.end())
 }
 
-// streamsTopology keeps only the source topics. An encoder puts them all into one subtopology.
+// streamsTopology keeps only the names of the topics. An encoder puts them all into one subtopology.
 func streamsTopology(c *codec, s *summer) {
 	c.unusedInt32("Epoch", 0)
 	if c.skipNull("Subtopologies", 1) {
@@ -64,8 +64,8 @@ func streamsTopology(c *codec, s *summer) {
 		c.unusedString("SubtopologyId", "0")
 		s.topicNames(c, "SourceTopics")
 		c.unusedStrings("RepartitionSinkTopics")
-		streamsTopics(c, "StateChangelogTopics")
-		streamsTopics(c, "RepartitionSourceTopics")
+		streamsTopics(c, s, "StateChangelogTopics", nil)
+		streamsTopics(c, s, "RepartitionSourceTopics", s.InternalTopics)
 	})
 }
 
@@ -94,16 +94,23 @@ func streamsMember(c *codec, s *summer, member *GroupMember) {
 func streamsAssignment(c *codec, s *summer, count *int32) {
 	c.summedStructs("ActiveTasks", minTopic, oneIf(*count > 0), func() {
 		c.unusedString("SubtopologyId", s.firstTopic())
-		countPartitions(c, count)
+		countPartitions(c, count, 0, nil)
 	})
 	streamsTasks(c, "StandbyTasks")
 	streamsTasks(c, "WarmupTasks")
 	c.tags()
 }
 
-func streamsTopics(c *codec, field string) {
-	c.unusedStructs(field, func() {
-		c.unusedString("Name", "")
+// streamsTopics handles an array of internal topics. An encoder writes the given names.
+func streamsTopics(c *codec, s *summer, field string, names []string) {
+	c.summedStructs(field, 1, len(names), func() {
+		if c.decoding {
+			s.internalTopic(c.r.stringView("Name"))
+		} else {
+			c.unusedString("Name", names[0])
+			names = names[1:]
+		}
+
 		c.unusedInt32("Partitions", 0)
 		c.unusedInt16("ReplicationFactor")
 		streamsKeyValues(c, "TopicConfigs")

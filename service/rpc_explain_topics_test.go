@@ -44,6 +44,7 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 	const (
 		classic    = "classic/consumer"
 		leaderless = `gets no records from 2 partitions of topic "sales", which have no working leader`
+		unowned    = " that are not assigned to any subscribed member at the moment"
 	)
 	busy, idle := has{Epoch: 5, Partitions: 2, Target: 2}, has{Epoch: 5}
 	mixed := func(members ...has) kafkawire.GroupAssignment {
@@ -54,6 +55,9 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 	topic := func(name string, replica int32) democluster.Topic {
 		return democluster.Topic{Name: name, Partitions: 2, Replicas: []int32{replica}}
 	}
+	grown := democluster.Topic{Name: "sales", Partitions: 5, Replicas: []int32{1}}
+	stateful := assigned(busy)
+	stateful.InternalTopics = []string{"sales-changelog"}
 	type topics = []democluster.Topic
 	healthy, offline := topics{topic("sales", 1), topic("refunds", 1)}, topics{topic("sales", 4)} // broker 4 is down
 	for name, c := range map[string]struct {
@@ -63,18 +67,21 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 		alter       func(int32, kafkawire.Response)
 		problem     string
 	}{
-		"no leader, classic":  {classic, "Stable", assigned(busy), offline, nil, leaderless},
-		"no leader, consumer": {"consumer", "Stable", assigned(busy), offline, nil, leaderless},
-		"no leader, share":    {"share", "Stable", assigned(busy), offline, nil, leaderless},
-		"no leader, streams":  {"streams", "Stable", assigned(busy), offline, nil, leaderless},
-		"nobody reads a topic": {classic, "Stable", mixed(busy, busy), healthy, nil, `has members that subscribe to different topics, so that no member is reading topic "refunds", ` +
-			`and member "app-1" on 10.0.0.1 (instance "pod-1") holds partitions of topic "sales" without subscribing to it`},
-		"its subscriber is idle": {classic, "Stable", mixed(busy, idle), healthy, nil, `has members that subscribe to different topics, so that no member is reading topic "refunds"`},
+		"no leader, classic":          {classic, "Stable", assigned(busy), offline, nil, leaderless},
+		"no leader, consumer":         {"consumer", "Stable", assigned(busy), offline, nil, leaderless},
+		"no leader, share":            {"share", "Stable", assigned(busy), offline, nil, leaderless},
+		"no leader, streams":          {"streams", "Stable", assigned(busy), offline, nil, strings.Replace(leaderless, "gets no records from", "can't use", 1)},
+		"no leader, and not assigned": {"consumer", "Stable", assigned(busy), topics{healthy[0], topic("refunds", 4)}, nil, strings.Replace(leaderless, "sales", "refunds", 1)},
+		"no leader for a changelog":   {"streams", "Stable", stateful, topics{healthy[0], topic("sales-changelog", 4)}, nil, `can't use 2 partitions of topic "sales-changelog", which have no working leader`},
+		"two services":                {classic, "Stable", mixed(busy, busy), topics{grown, healthy[1]}, nil, `has 5 partitions of topics "refunds" and "sales"` + unowned},
+		"a new topic":                 {classic, "Stable", assigned(busy, idle), healthy, nil, `has 2 partitions of topic "refunds"` + unowned},
+		"new partitions":              {classic, "Stable", assigned(busy), topics{grown}, nil, `has 3 partitions of topic "sales"` + unowned},
+		"joined before its topic":     {classic, "Stable", assigned(idle), healthy[:1], nil, `has 2 partitions of topic "sales"` + unowned},
 
-		"an idle member":                   {classic, "Stable", assigned(busy, idle), healthy, nil, ""},
+		"Kafka does the assigning":         {"consumer", "Stable", assigned(busy), topics{grown}, nil, ""},
+		"an idle member":                   {classic, "Stable", assigned(busy, idle), healthy[:1], nil, ""},
 		"the topic doesn't exist":          {classic, "Stable", mixed(busy, idle), healthy[:1], nil, ""},
 		"coordsvc may not describe it":     {classic, "Stable", mixed(busy, idle), topics{healthy[0], {Name: "refunds", Replicas: []int32{4}, Hidden: true}}, nil, ""},
-		"no leader, but not assigned":      {"consumer", "Stable", assigned(busy), topics{healthy[0], topic("refunds", 4)}, nil, ""},
 		"the leader lacks the listener":    {classic, "Stable", assigned(busy), offline, hideLeaders, ""},
 		"the broker might create a topic":  {classic, "Stable", assigned(busy), offline, offerMetadata(3), ""},
 		"Kafka 0.11 can be told not to":    {classic, "Stable", assigned(busy), offline, offerMetadata(4), leaderless},

@@ -1078,8 +1078,11 @@ type KeyDescription struct {
 	// or the reverse. coordsvc checks this only if the key does not exist, the request has at most 20
 	// keys, and no policy is set.
 	ExistsAsOtherType bool `protobuf:"varint,13,opt,name=exists_as_other_type,json=existsAsOtherType,proto3" json:"exists_as_other_type,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The assignor that a group uses. Empty if Kafka doesn't report it, as while a classic group is
+	// empty or rebalancing. Example: `cooperative-sticky`.
+	Assignor      string `protobuf:"bytes,14,opt,name=assignor,proto3" json:"assignor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyDescription) Reset() {
@@ -1201,6 +1204,13 @@ func (x *KeyDescription) GetExistsAsOtherType() bool {
 		return x.ExistsAsOtherType
 	}
 	return false
+}
+
+func (x *KeyDescription) GetAssignor() string {
+	if x != nil {
+		return x.Assignor
+	}
+	return ""
 }
 
 // Member is a client in a group.
@@ -4356,7 +4366,8 @@ type Gap struct {
 	//   - `QUORUM`: the KRaft controller quorum, or some of its voters.
 	//   - `CLUSTER`: which cluster to check, because the addresses in `kafka.brokers` belong to
 	//     different clusters.
-	//   - `DESCRIPTION`: whether a key exists, its state, or whether a transaction blocks it.
+	//   - `DESCRIPTION`: whether a key exists, its state, whether a transaction blocks it, or whether
+	//     a group reads all of its topics.
 	//   - `POLICY`: the names of keys that coordsvc's policy hides from this caller.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// A short description of what coordsvc could not check. Example: `groups of broker 2`.
@@ -4822,7 +4833,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\vlast_resort\x18\t \x01(\v2\x17.coordsvc.v1.LastResortR\n" +
 	"lastResort\x12>\n" +
 	"\rbroker_health\x18\n" +
-	" \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\xba\x03\n" +
+	" \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\xd6\x03\n" +
 	"\x0eKeyDescription\x12\x16\n" +
 	"\x06exists\x18\x01 \x01(\bR\x06exists\x12\x1f\n" +
 	"\vsimilar_key\x18\x02 \x01(\tR\n" +
@@ -4840,7 +4851,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x06topics\x18\v \x03(\tR\x06topics\x12\x1f\n" +
 	"\vmore_topics\x18\f \x01(\bR\n" +
 	"moreTopics\x12/\n" +
-	"\x14exists_as_other_type\x18\r \x01(\bR\x11existsAsOtherType\"\xc1\x01\n" +
+	"\x14exists_as_other_type\x18\r \x01(\bR\x11existsAsOtherType\x12\x1a\n" +
+	"\bassignor\x18\x0e \x01(\tR\bassignor\"\xc1\x01\n" +
 	"\x06Member\x12\x1b\n" +
 	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x1b\n" +

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -58,12 +59,21 @@ func (c *explainCmd) Run(inv *invocation) error {
 	if err := inv.printList(c.Output, resp, nil, func(w io.Writer) error { return printExplanations(w, resp.GetResults()) }); err != nil {
 		return err
 	}
+	if c.Output != "json" && slices.ContainsFunc(resp.GetResults(), lacksDetails) {
+		fmt.Fprintln(inv.err, "could not check whether the groups read all of their topics: explain at most 20 groups in one call")
+	}
 	for _, result := range resp.GetResults() {
 		if !c.passes(result.GetExplanation()) {
 			return &failure{code: exitFailed} // the output says what is wrong
 		}
 	}
 	return nil
+}
+
+// lacksDetails reports whether the call had too many keys for the members and the topics of a group.
+func lacksDetails(result *coordsvcv1.CoordinatorResult) bool {
+	d := result.GetExplanation().GetDescription()
+	return d.GetMemberCount() > 0 && len(d.GetMembers()) == 0
 }
 
 // passes reports whether a key allows the exit code 0. A warning never counts.
@@ -124,6 +134,12 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 		return nil
 	}
 	printf(w, "\nState: %s\n", cmp.Or(d.GetSummary(), d.GetState(), "not known"))
+	if d.GetAssignor() != "" {
+		printf(w, "Assignor: %s\n", displayKey(d.GetAssignor()))
+	}
+	if isGroup := d.GetType() != ""; isGroup && len(d.GetTopics()) > 0 { // the summary has the topics of a transaction
+		printf(w, "Topics: %s\n", topicsText(d))
+	}
 	if len(d.GetMembers()) == 0 {
 		return nil
 	}
@@ -140,6 +156,18 @@ func printDescription(w io.Writer, d *coordsvcv1.KeyDescription) error {
 		printf(table, "and %s more\n", english.Number(more))
 	}
 	return table.Flush()
+}
+
+func topicsText(d *coordsvcv1.KeyDescription) string {
+	var names []string
+	for _, topic := range d.GetTopics() {
+		names = append(names, displayKey(topic))
+	}
+
+	if d.GetMoreTopics() {
+		return strings.Join(names, ", ") + " and others"
+	}
+	return strings.Join(names, ", ")
 }
 
 // workText returns the number of partitions of a member, and its state.

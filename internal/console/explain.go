@@ -199,7 +199,7 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 		return
 	}
 	facts := []fact{{english.Capitalized(s.Kind.Noun), link{Text: cmp.Or(d.GetSummary(), d.GetState(), "Exists")}}}
-	a.Explained.Facts = append(facts, a.Explained.Facts...)
+	a.Explained.Facts = slices.Concat(facts, groupFacts(d), a.Explained.Facts)
 	work := "partition"
 	if d.GetType() == "streams" {
 		work = "task"
@@ -208,6 +208,27 @@ func (s *explainScreen) describe(p *page, a *answer, d *coordsvcv1.KeyDescriptio
 		a.Explained.Members = append(a.Explained.Members, newMember(m, work))
 	}
 	a.Explained.MoreMembers = max(0, int(d.GetMemberCount())-len(d.GetMembers()))
+}
+
+// groupFacts returns the assignor and the topics of a group. Clients have chosen these texts.
+func groupFacts(d *coordsvcv1.KeyDescription) (facts []fact) {
+	if d.GetAssignor() != "" {
+		facts = append(facts, fact{"Assignor", link{Text: shortName(d.GetAssignor()).String()}})
+	}
+
+	if d.GetType() == "" || len(d.GetTopics()) == 0 { // the summary has the topics of a transaction
+		return facts
+	}
+
+	var topics []string
+	for _, topic := range d.GetTopics() {
+		topics = append(topics, shortName(topic).String())
+	}
+	if d.GetMoreTopics() {
+		topics = append(topics, "others")
+	}
+
+	return append(facts, fact{"Topics", link{Text: english.And(topics)}})
 }
 
 func (s *explainScreen) otherKind() *keyKind {

@@ -64,6 +64,9 @@ func (c *Cluster) describeGroups(node int32, ids []string, groupType string) []k
 			group := c.groups[node][at]
 			rows[n].State, rows[n].ProtocolType, rows[n].Members = group.State, group.ProtocolType, members(group)
 			rows[n].Assignment = assignment(group, len(rows[n].Members))
+			if group.State == "Stable" {
+				rows[n].Assignor = "range"
+			}
 		}
 	}
 	return rows

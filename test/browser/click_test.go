@@ -40,7 +40,7 @@ func TestClickThroughEveryScreen(t *testing.T) {
 			b.do(click(".clusters summary"))
 			b.follow(`.clusters [href*=outage]`, "billing-daily has no coordinator")
 			b.do(click(".box summary"))
-			require.Contains(t, b.text(".box details"), "This can lose committed offsets")
+			require.Contains(t, b.text(".box details"), "before you start a replacement")
 			b.follow(`nav [href*=lookup]`, "Cluster coordsvc-demo is not healthy, because broker 2 is down")
 			b.do(fill("#keys", "orders\n\nbilling-daily\norders\n"))
 			b.follow(`#question button`, "1 of 2 groups has no known coordinator")

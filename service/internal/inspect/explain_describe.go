@@ -17,6 +17,7 @@ type Description struct {
 	Exists                bool
 	Similar               string
 	State, Type, Protocol string
+	Assignor              string
 	MemberCount           int
 	Members               []Member
 	OpenSince             time.Time
@@ -29,13 +30,9 @@ type Description struct {
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
-	// Leaderless are the topics of the LeaderlessPartitions, which are assigned, but have no working leader.
-	Leaderless           SomeTopics
-	LeaderlessPartitions int
-	// If the members subscribe to different topics, Unread are those that are assigned to nobody, and StrayMember has
-	// partitions of StrayTopic without subscribing to it.
-	Unread, StrayTopic SomeTopics
-	StrayMember        SomeMembers
+	// Leaderless are the partitions of the group's topics that have no working leader.
+	Leaderless SomePartitions
+	Unowned    Unowned
 	// HasPattern reports that a member subscribes to a pattern. Pattern is "" if the caller may not see it.
 	HasPattern bool
 	Pattern    string
@@ -48,9 +45,9 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// These are only in a full description, and the last two only for a stable group.
-	consumed, subscribed []kafkawire.GroupTopic
-	subscriptionsDiffer  bool
+	// These are only in a full description, and the subscription only for a stable group.
+	consumed     []kafkawire.GroupTopic
+	subscription *subscription
 }
 
 const (
@@ -223,12 +220,13 @@ func groupDescription(g *kafkawire.DescribedGroup, groupType string, how detail)
 	if groupType == groupAPIs[0].groupType {
 		d.Protocol = clientText(g.ProtocolType)
 	}
+	d.Assignor = clientText(g.Assignor)
 	d.addMembers(g, how)
 	if g.Assignment != nil {
 		d.addSubscription(g.Assignment, how)
 	}
 	if g.Assignment != nil && how.full && d.State == "Stable" {
-		d.keepSubscription(g, how)
+		d.subscription = subscriptionOf(g)
 	}
 	return d
 }

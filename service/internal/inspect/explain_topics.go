@@ -1,68 +1,140 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file finds the topics that a stable group isn't reading.
+// In a stable group, every existing partition of a subscribed topic must have a leader and an owner. This file reads the
+// topics and checks the leaders, and explain_owners.go checks the owners.
 
-// SomeTopics has a number of topics, and the first names among them that the caller may see.
-type SomeTopics struct {
-	Count int
-	Names []string
+// SomePartitions counts partitions and their topics, and has the first topic names that the caller may see.
+type SomePartitions struct {
+	Count, Topics int
+	Names         []string
 }
 
-func (s *SomeTopics) add(name string, how detail) {
-	s.Count++
-	if how.maySee(name) && len(s.Names) < maxNamedTopics {
-		s.Names = append(s.Names, name)
+func (s *SomePartitions) add(topic string, count int, how detail) {
+	if count == 0 {
+		return
+	}
+
+	s.Count += count
+	s.Topics++
+	if how.maySee(topic) && len(s.Names) < maxNamedTopics {
+		s.Names = append(s.Names, topic)
 	}
 }
 
-// keepSubscription keeps what checkTopics needs of a stable group.
-func (d *Description) keepSubscription(g *kafkawire.DescribedGroup, how detail) {
+// A subscription has what checkTopics needs of a stable group.
+type subscription struct {
+	topics []string // sorted
+	isCut  bool     // the group has more topics
+	// owned is nil unless a client does the assigning. See [kafkawire.GroupAssignment].
+	owned map[string][]int32
+
+	differs, hasStray, hasStatic bool
+}
+
+func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 	const maxTopicName = 249
+
 	a := g.Assignment
-	d.subscribed = slices.DeleteFunc(slices.Clone(a.Topics), func(t kafkawire.GroupTopic) bool { return len(t.Name) > maxTopicName })
-	d.subscriptionsDiffer = a.SubscriptionsDiffer
-	if stray := a.Stray; stray != nil && a.SubscriptionsDiffer {
-		d.StrayMember = SomeMembers{Count: 1, First: []Member{Member{GroupMember: g.Members[stray.Member]}.copied()}}
-		d.StrayTopic.add(clientText(stray.Topic), how)
+	s := &subscription{isCut: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasStray: a.Stray != nil}
+	s.hasStatic = slices.ContainsFunc(g.Members, func(m kafkawire.GroupMember) bool { return m.InstanceID != "" })
+
+	s.topics = slices.Clone(a.InternalTopics)
+	for _, topic := range a.Topics {
+		if _, isSubscribed := a.Owned[topic.Name]; isSubscribed || a.Owned == nil {
+			s.topics = append(s.topics, topic.Name)
+		}
 	}
+
+	slices.Sort(s.topics)
+	s.topics = slices.DeleteFunc(slices.Compact(s.topics), func(name string) bool { return len(name) > maxTopicName })
+	return s
 }
 
-// checkTopics reads the topics of all groups with one request.
+// topicSizes counts the partitions of some topics. A topic that doesn't exist, or that coordsvc may not describe, has none.
+type topicSizes map[string]struct{ all, leaderless int }
+
+func readingGap(why Cause) *Gap {
+	return &Gap{Kind: GapDescription, Fact: "whether the group reads all of its topics", Cause: why}
+}
+
+var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
+
+// checkTopics reads the topics of all groups with one request. If that lacks time or memory, the groups get a gap.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string
 	for n := range all {
-		if d := all[n].Description; d != nil && len(d.subscribed) > 0 {
+		if d := all[n].Description; d != nil && d.subscription != nil {
 			groups = append(groups, &all[n])
-			for _, topic := range d.subscribed {
-				names = append(names, topic.Name)
-			}
+			names = append(names, d.subscription.topics...)
 		}
 	}
-	if groups == nil {
+	if names == nil {
 		return
 	}
+
+	ctx = reads.Optional(ctx)
+	sizes, err := i.readSizes(ctx, view, names)
+	if err != nil {
+		for _, e := range groups {
+			e.ReadingNotSeen = readingGap(failed(err))
+		}
+		return
+	}
+
+	i.checkOwners(ctx, groups, sizes, how)
+
+	for _, e := range groups {
+		d := e.Description
+		if d.subscription == nil { // the group has begun to rebalance
+			continue
+		}
+
+		for _, topic := range d.subscription.topics {
+			d.Leaderless.add(topic, sizes[topic].leaderless, how)
+		}
+		if d.subscription.isCut {
+			e.ReadingNotSeen = cmp.Or(e.ReadingNotSeen, tooManyTopics)
+		}
+	}
+}
+
+func (i *Inspector) readSizes(ctx context.Context, view *View, names []string) (topicSizes, error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
+
 	m, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (*metadata, error) {
 		return readWithoutCreating(ctx, lease, names)
 	})
-	for _, e := range groups {
-		if err == nil {
-			e.Description.judgeTopics(m, view.Evidence, how)
-		} else if e.DescriptionNotSeen == nil {
-			e.DescriptionNotSeen = &Gap{Kind: GapDescription, Fact: "whether the group can read its topics", Cause: failed(err)}
-		}
+	if err != nil {
+		return nil, err
 	}
+
+	sizes := topicSizes{}
+	reader := partitions.Reader{Release: m.release, Running: m.running}
+	for _, topic := range m.Topics {
+		size := sizes[topic.Name]
+		size.all = len(topic.Partitions)
+		for n := range topic.Partitions {
+			if p := reader.Read(&topic.Partitions[n]); p.LacksLeader(view.Evidence) {
+				size.leaderless++
+			}
+		}
+		sizes[topic.Name] = size
+	}
+
+	return sizes, nil
 }
 
 // readWithoutCreating returns Metadata for those of the topics that the broker promises not to create. It may send nothing.
@@ -76,25 +148,4 @@ func readWithoutCreating(ctx context.Context, lease *pool.Lease, names []string)
 		return new(metadata), nil
 	}
 	return readMetadata(ctx, lease, &kafkawire.MetadataRequest{Topics: names})
-}
-
-// judgeTopics passes over a topic that doesn't exist or that coordsvc may not describe, because it has no partitions in m.
-func (d *Description) judgeTopics(m *metadata, e *partitions.Evidence, how detail) {
-	for _, topic := range d.subscribed {
-		list, _ := partitions.Read(&m.MetadataResponse, m.release, topic.Name)
-		if list != nil && topic.Partitions == 0 && d.subscriptionsDiffer {
-			d.Unread.add(topic.Name, how)
-		}
-		before := d.LeaderlessPartitions
-		for n := range list {
-			p := &list[n]
-			isAssigned := p.Index < topic.Partitions || d.Type == "streams" // a streams group has tasks for all partitions
-			if isAssigned && p.LacksLeader(e) {
-				d.LeaderlessPartitions++
-			}
-		}
-		if d.LeaderlessPartitions > before {
-			d.Leaderless.add(topic.Name, how)
-		}
-	}
 }

@@ -76,19 +76,19 @@ func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation
 	if deadline, ok := ctx.Deadline(); ok {
 		window = max(minLast, min(window, time.Until(deadline)/2))
 	}
-	var waited time.Duration
-	for next := firstPause; ; next = min(2*next, window-waited) {
+	began := time.Now()
+	for next := firstPause; ; next *= 2 {
+		isLast := time.Since(began) >= window // on a slow link, the looks take more of the window than the pauses
 		_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (_ any, err error) {
 			open, err = look(ctx, lease, open)
 			return nil, err
 		})
-		if err != nil || len(open) == 0 || waited >= window {
+		if err != nil || len(open) == 0 || isLast {
 			return open, err
 		}
-		if err := pause(ctx, next); err != nil {
+		if err := pause(ctx, min(next, window-time.Since(began))); err != nil {
 			return open, err
 		}
-		waited += next
 	}
 }
 

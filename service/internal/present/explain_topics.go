@@ -1,0 +1,75 @@
+package present
+
+import (
+	"fmt"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+	"github.com/coordsvc/coordsvc/service/internal/inspect"
+)
+
+// This file has the words for the partitions that a stable group isn't reading.
+
+func leaderlessProblem(d *inspect.Description) keyProblem {
+	effect := "gets no records from"
+	if d.Type == "streams" { // it also writes to its repartition and changelog topics
+		effect = "can't use"
+	}
+
+	return keyProblem{
+		text:    fmt.Sprintf("%s %s, which %s no working leader", effect, partitionsText(d.Leaderless), english.Form(d.Leaderless.Count, "has", "have")),
+		advice:  "Find out which brokers are failing, and bring them back. The consumers then go on by themselves, so restarting them will not help.",
+		command: "coordsvc is-whole",
+	}
+}
+
+// unownedProblem must also be true of a healthy group in which a member is slow to give up its partitions.
+func unownedProblem(u inspect.Unowned) keyProblem {
+	const (
+		ownGroups = "give each service a group id of its own, because some assignors can't handle different subscriptions in one group."
+		addMember = "start one more member without a group.instance.id for a moment, because restarting a static member doesn't rebalance the group."
+		restart   = "restart a member, which rebalances the group. If that isn't enough, restart the other members too."
+	)
+
+	cause := "The partitions may be newer than the last rebalance, which most clients notice within a few minutes."
+	action := restart
+	if u.StaticMembers {
+		action = addMember
+	}
+
+	looksLikeTwoServices := u.Misassigned || u.WholeTopic && !u.StaticMembers
+	switch {
+	case u.SubscriptionsDiffer && looksLikeTwoServices:
+		cause = "The members subscribe to different topics."
+		action = ownGroups + " If they are meant to share the group, " + action
+	case u.WholeTopic && u.StaticMembers:
+		cause = "A static member may have come back with a new topic, and kept its old assignment."
+		if u.SubscriptionsDiffer {
+			action += " If two services share the group, " + ownGroups
+		}
+	case u.WholeTopic:
+		cause = "The topic may be newer than the last rebalance, which most clients notice within a few minutes."
+		action += " Also check that they are authorized to describe the topic."
+	}
+
+	return keyProblem{
+		text: fmt.Sprintf("has %s that %s not assigned to any subscribed member at the moment", partitionsText(u.SomePartitions), english.Form(u.Count, "is", "are")),
+		advice: cause + " If this persists, " + action +
+			" Nothing is wrong if a cooperative rebalance is still moving the partitions, or if a custom assignor leaves them out on purpose.",
+	}
+}
+
+// partitionsText returns words such as `5 partitions of topics "orders" and "refunds"`. It only counts the topics that
+// the policy hides.
+func partitionsText(some inspect.SomePartitions) string {
+	prefix := english.Count(some.Count, "partition") + " of "
+	if some.Names == nil {
+		return prefix + english.Count(some.Topics, "topic")
+	}
+
+	var names []string
+	for _, topic := range some.Names {
+		names = append(names, fmt.Sprintf("%q", topic))
+	}
+
+	return prefix + english.Form(some.Topics, "topic ", "topics ") + english.Some(names, len(names), some.Topics)
+}
