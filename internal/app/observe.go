@@ -22,6 +22,8 @@ type observation struct {
 // observe creates the metrics and traces. The caller must use the returned logger afterwards. If
 // byCluster is true, the metrics name the Kafka cluster.
 func observe(settings *config.Settings, build Build, byCluster bool, logger *slog.Logger) (*observation, *slog.Logger, error) {
+	telemetry.LogIgnoredVariables(logger)
+
 	o := &observation{metrics: telemetry.NewMetrics(build, byCluster)}
 	if settings.Tracing.Endpoint == "" {
 		return o, logger, nil
@@ -95,6 +97,6 @@ func (o *observation) close(logger *slog.Logger) {
 	ctx, cancel := context.WithTimeout(context.Background(), flushTimeout)
 	defer cancel()
 	if err := o.tracing.Close(ctx); err != nil {
-		logger.Warn("stopping: the last traces were not delivered", "error", err)
+		logger.Warn("stopping: the last traces were not delivered; the collector must accept OTLP over HTTP, usually on port 4318", "error", err)
 	}
 }

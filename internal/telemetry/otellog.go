@@ -96,7 +96,7 @@ func (e *deliveryErrors) Handle(err error) {
 	const pause = 60
 	now, last := time.Now().Unix(), e.last.Load()
 	if now-last >= pause && e.last.CompareAndSwap(last, now) {
-		e.logger.Warn("traces are not delivered; check tracing.endpoint and the collector", "error", deliveryError(err))
+		e.logger.Warn("traces are not delivered; check tracing.endpoint and the collector, which must accept OTLP over HTTP, usually on port 4318", "error", deliveryError(err))
 	}
 }
 

@@ -1,0 +1,46 @@
+package telemetry
+
+import (
+	"log/slog"
+	"os"
+)
+
+const (
+	onlyHTTP     = "set tracing.endpoint to a collector for OTLP over HTTP"
+	onOrOff      = "set tracing.endpoint to turn tracing on, or leave it empty"
+	fixedTimeout = "there is no setting for the timeout"
+)
+
+// ignoredVariables has the standard variables of OpenTelemetry that have no effect, and what to do instead. Platforms
+// inject them into every container, so obeying them would change running installations.
+var ignoredVariables = []struct{ name, instead string }{
+	{"OTEL_SDK_DISABLED", onOrOff},
+	{"OTEL_TRACES_EXPORTER", onOrOff},
+	{"OTEL_EXPORTER_OTLP_ENDPOINT", "use tracing.endpoint"},
+	{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "use tracing.endpoint"},
+	{"OTEL_EXPORTER_OTLP_PROTOCOL", onlyHTTP},
+	{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", onlyHTTP},
+	{"OTEL_EXPORTER_OTLP_INSECURE", "use http:// or https:// in tracing.endpoint"},
+	{"OTEL_EXPORTER_OTLP_TRACES_INSECURE", "use http:// or https:// in tracing.endpoint"},
+	{"OTEL_EXPORTER_OTLP_TIMEOUT", fixedTimeout},
+	{"OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", fixedTimeout},
+	{"OTEL_TRACES_SAMPLER", "use tracing.sample-ratio"},
+	{"OTEL_TRACES_SAMPLER_ARG", "use tracing.sample-ratio"},
+	{"OTEL_PROPAGATORS", "send the W3C header traceparent"},
+	{"OTEL_METRICS_EXPORTER", "scrape /metrics at admin.address"},
+	{"OTEL_LOGS_EXPORTER", "collect standard error, and see log.format"},
+}
+
+// LogIgnoredVariables names the ignored variables that are set, in one line. It omits their values, which may be secret.
+func LogIgnoredVariables(logger *slog.Logger) {
+	var found []any
+	for _, variable := range ignoredVariables {
+		if os.Getenv(variable.name) != "" {
+			found = append(found, slog.String(variable.name, variable.instead))
+		}
+	}
+
+	if found != nil {
+		logger.Warn("coordsvc ignores these OpenTelemetry variables", found...)
+	}
+}
