@@ -97,9 +97,10 @@ simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
 	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(or $(SEEDS),2000)) -count=1 -timeout $(BESIDE_TIMEOUT)
 
 .PHONY: test-alerts
-test-alerts: ## Check and test the Prometheus alerts (promtool, of Debian's package prometheus)
+test-alerts: ## Test the Prometheus alerts and the dashboard (promtool, of Debian's package prometheus)
 	$(PROMTOOL) check rules deploy/prometheus/coordsvc.rules.yaml
 	$(PROMTOOL) test rules deploy/prometheus/coordsvc.rules.test.yaml
+	COORDSVC_TEST_PROMTOOL=$(PROMTOOL) go test -count=1 -run '^TestMonitoring$$' ./cmd/coordsvc
 
 CHART := deploy/helm/coordsvc
 .PHONY: chart-test

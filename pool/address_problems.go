@@ -2,8 +2,10 @@ package pool
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -208,7 +210,17 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 		which = fmt.Sprintf("the addresses that brokers %s advertise", someNodes(p.Nodes))
 	}
 	p.Message = fmt.Sprintf("%s, but coordsvc cannot reach %s, %s: %s", works, which, english.Some(addrs, maxNamed, len(addrs)), failing[0].lastError.Cause)
+	if !allFail && failing[0].mayBeHung() {
+		p.Message += "; either the address doesn't work from here, or the broker is hung"
+		p.Advice = "If the broker's other clients have begun to time out too, it is probably hung, so restart it once every other node is up. " + p.Advice
+	}
 	return []AddressProblem{p}
+}
+
+// mayBeHung reports whether the last dial timed out. A hung broker stops accepting connections once its queues are full.
+func (b *broker) mayBeHung() bool {
+	timeout, ok := errors.AsType[net.Error](b.lastError.err)
+	return b.lastError.Kind == Timeout || ok && timeout.Timeout()
 }
 
 // neverReached reports whether Metadata lists the broker, and no dial has found it at its address.

@@ -289,3 +289,24 @@ func TestAddressMapKeepsTheNameForTLS(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "alias:9092", addr)
 }
+
+func TestOnlyATimeoutSuggestsAHungBroker(t *testing.T) {
+	for _, timesOut := range []bool{true, false} {
+		simulated(t, func(t *testing.T, network *kafkatest.Network) {
+			stubs := kafkatest.NewStubs(t, 3, telling(network))
+			stubs[2].Down()
+			network.SetSilent(stubs[2].Addr(), timesOut)
+
+			c := newCluster(t, network, kafkatest.Addrs(stubs[0]))
+			c.Start()
+			time.Sleep(2 * listedWhileDown)
+
+			problem := onlyProblem(t, c, AdvertisedUnreachable, 3)
+			if timesOut {
+				require.Contains(t, problem.Message, "is hung")
+			} else {
+				require.NotContains(t, problem.Error(), "hung")
+			}
+		})
+	}
+}

@@ -22,6 +22,7 @@ type stage struct {
 	cluster *democluster.Cluster
 	brokers string // the flag
 	url     string // of the REST port, after serve
+	admin   string // the URL of the admin port, after serve
 }
 
 func (n network) startStage(t *testing.T, scene string) *stage {
@@ -48,6 +49,7 @@ func (s *stage) serve(t *testing.T, flags ...string) {
 	b := s.network.start(t, append(args, flags...)...)
 	t.Cleanup(func() { require.Equal(t, exitOK, b.end(t), b.err.String()) })
 	s.url = "http://" + b.waitFor(t, `protocol=REST address=(\S+)`)[1]
+	s.admin = "http://" + b.waitFor(t, `protocol=admin address=(\S+)`)[1]
 }
 
 // wordsOf splits a command at its blanks. "" is the empty word.

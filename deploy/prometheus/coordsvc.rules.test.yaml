@@ -395,3 +395,28 @@ tests:
               description: >-
                 New TLS connections fail once the certificate has expired. Replace the certificate and its private key. coordsvc
                 reloads them without a restart.
+
+  - name: instances disagree about a leader
+    interval: 1m
+    input_series:
+      - {series: 'coordsvc_key_partitions{job="hung",instance="a",key_type="GROUP",state="not_served"}', values: '2x20'}
+      - {series: 'coordsvc_key_partitions{job="hung",instance="a",key_type="GROUP",state="not_checked"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="hung",instance="b",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="hung",instance="b",key_type="GROUP",state="not_checked"}', values: '2x20'}
+      - {series: 'coordsvc_key_partitions{job="firewall",instance="a",key_type="GROUP",state="not_served"}', values: '2x20'}
+      - {series: 'coordsvc_key_partitions{job="firewall",instance="a",key_type="GROUP",state="not_checked"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="firewall",instance="b",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="firewall",instance="b",key_type="GROUP",state="not_checked"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="new-firewall",instance="a",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="new-firewall",instance="a",key_type="GROUP",state="not_checked"}', values: '2x20'}
+      - {series: 'coordsvc_key_partitions{job="new-firewall",instance="b",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="blind",instance="a",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="blind",instance="a",key_type="GROUP",state="not_checked"}', values: '2x20'}
+      - {series: 'coordsvc_key_partitions{job="blind",instance="b",key_type="GROUP",state="not_served"}', values: '0x20'}
+      - {series: 'coordsvc_key_partitions{job="blind",instance="b",key_type="GROUP",state="not_checked"}', values: '2x20'}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertname=~"CoordsvcPartitions.*",alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="CoordsvcPartitionsNotServed",job="hung"}', value: 1}
+          - {labels: '{alertname="CoordsvcPartitionsNotChecked",job="blind"}', value: 1}

@@ -53,7 +53,7 @@ var (
 		"and \"other\" for brokers beyond the first "+strconv.Itoa(brokersShown)+".", "node", "state")
 	brokerReachable = desc("broker_reachable", "1 if coordsvc has a working connection to the broker, and 0 otherwise. A broker that is down keeps its series as long as it has replicas. "+
 		"For the nodes \"unknown\" and \"other\", the value is the number of reachable brokers.", "node")
-	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them.", "reachable")
+	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them. A bootstrap address that no broker advertises counts only while coordsvc depends on it.", "reachable")
 
 	waitingKeys    = desc("waiting_keys", "Keys in the lookup queue, which callers are waiting for.")
 	maxWaitingKeys = desc("waiting_keys_limit", "Capacity of the lookup queue in keys (limits.max-waiting-keys). When the queue is full, lookups fail with OVERLOADED.")
@@ -131,7 +131,7 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 	type sum struct{ inUse, idle, reachable int }
 	slices.SortFunc(all, func(a, b pool.BrokerStatus) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	sums := make(map[string]sum)
-	reachable, shown, last := 0, 0, int32(-1)
+	shown, last := 0, int32(-1)
 	for i := range all {
 		b := &all[i]
 		node := strconv.Itoa(int(b.NodeID))
@@ -149,7 +149,6 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 		s.idle += b.Idle
 		if b.Reachable {
 			s.reachable++
-			reachable++
 		}
 		sums[node] = s
 	}
@@ -161,6 +160,31 @@ func (ch scrape) brokers(all []pool.BrokerStatus) {
 		}
 		ch.gauge(brokerReachable, s.reachable, node)
 	}
+
+	reachable, unreachable := countBrokers(all)
 	ch.gauge(brokers, reachable, "true")
-	ch.gauge(brokers, len(all)-reachable, "false")
+	ch.gauge(brokers, unreachable, "false")
+}
+
+// countBrokers counts each node id once. A bootstrap address without an id, such as a load balancer, stands in for the
+// brokers only while the pool depends on it.
+func countBrokers(all []pool.BrokerStatus) (reachable, unreachable int) {
+	isReachable := map[int32]bool{}
+	workingAddresses := 0
+	for i := range all {
+		if b := &all[i]; b.NodeID >= 0 {
+			isReachable[b.NodeID] = isReachable[b.NodeID] || b.Reachable
+		} else {
+			workingAddresses += oneIf(b.Reachable)
+		}
+	}
+	if len(isReachable) == 0 {
+		return workingAddresses, len(all) - workingAddresses
+	}
+
+	for _, ok := range isReachable {
+		reachable += oneIf(ok)
+	}
+
+	return cmp.Or(reachable, workingAddresses), len(isReachable) - reachable
 }

@@ -33,6 +33,7 @@ func metricsByRow(t *testing.T) [][]string {
 			Type    string
 			GridPos struct{ Y int }
 			Targets []struct{ Expr string }
+			Panels  []struct{ Targets []struct{ Expr string } } // of a folded row
 		}
 	}
 	require.NoError(t, json.Unmarshal(content, &dashboard))
@@ -46,6 +47,9 @@ func metricsByRow(t *testing.T) [][]string {
 		}
 		require.NotEmpty(t, rows, "the dashboard must start with a row")
 		last := len(rows) - 1
+		for _, folded := range panel.Panels {
+			panel.Targets = append(panel.Targets, folded.Targets...)
+		}
 		for _, target := range panel.Targets {
 			rows[last] = append(rows[last], metricsIn(target.Expr)...)
 		}

@@ -23,6 +23,8 @@ func (ch scrape) partitions(k *service.KeyPartitions) {
 	ch.gauge(keyPartitions, k.NotServed, keyType, "not_served")
 	if k.CommitsKnown {
 		ch.gauge(keyPartitions, k.Healthy, keyType, "healthy")
+	}
+	if k.CommitsKnown || k.NotChecked > 0 {
 		ch.gauge(keyPartitions, k.NotChecked, keyType, "not_checked")
 	}
 	if k.CommitsKnown || k.CommitsFail > 0 {

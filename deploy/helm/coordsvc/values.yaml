@@ -339,6 +339,8 @@ metrics:
     interval: ""
     # -- Timeout of a scrape. If empty, your Prometheus's default.
     scrapeTimeout: ""
+    # -- Keep coordsvc's own `cluster` label. Turn this on if you have `config.clusters`, and your Prometheus gives its targets a `cluster` label.
+    honorLabels: false
   # -- PodMonitor. It works without the headless Service.
   podMonitor:
     # -- Create the PodMonitor.
@@ -349,6 +351,8 @@ metrics:
     interval: ""
     # -- Timeout of a scrape. If empty, your Prometheus's default.
     scrapeTimeout: ""
+    # -- Keep coordsvc's own `cluster` label. Turn this on if you have `config.clusters`, and your Prometheus gives its targets a `cluster` label.
+    honorLabels: false
   # -- PrometheusRule with coordsvc's alerts. The runbooks are at
   # https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md
   prometheusRule:

@@ -299,6 +299,16 @@ config:
 		require.NotContains(t, alerts, "CoordsvcAbsent")
 		require.Contains(t, groups[0].Rules[0].Annotations["summary"], "{{ $labels.job }}", "for Prometheus, not for Helm")
 	}},
+	{name: "the alert for a dead installation names its job", base: "plain",
+		values: `metrics: {prometheusRule: {enabled: true}, podMonitor: {enabled: true, honorLabels: true}}`, check: func(t *testing.T, objects []object) {
+			rules := one[*monitoringv1.PrometheusRule](t, objects)
+			want := `absent(coordsvc_build_info{job="` + rules.Labels["app.kubernetes.io/instance"] + `",namespace="` + rules.Namespace + `"})`
+			require.Equal(t, want, rules.Spec.Groups[0].Rules[1].Expr.StrVal)
+			require.True(t, one[*monitoringv1.PodMonitor](t, objects).Spec.PodMetricsEndpoints[0].HonorLabels)
+		}},
+	{name: "without a monitor, the job is not known", base: "plain", values: `metrics: {prometheusRule: {enabled: true}}`, check: func(t *testing.T, objects []object) {
+		require.Contains(t, one[*monitoringv1.PrometheusRule](t, objects).Spec.Groups[0].Rules[1].Expr.StrVal, "max by (job) (up)")
+	}},
 	{name: "the dashboard is the one of deploy/grafana", base: "everything-on", check: func(t *testing.T, objects []object) {
 		grafana, err := os.ReadFile("../../grafana/coordsvc.json")
 		require.NoError(t, err)

@@ -18,12 +18,16 @@ groups:
             brokers --server URL` to see the last error for each broker.
 
       - alert: CoordsvcAbsent
-        expr: absent(coordsvc_build_info)
+        # This fires for a job that has had coordsvc's metrics, and whose targets are all down. A job that was removed has no
+        # targets, so it pages nobody. The last line covers a Prometheus that has these rules, but no coordsvc at all.
+        expr: |
+          (max by (job) (up) == 0 and on (job) last_over_time(coordsvc_build_info[7d]))
+          or on () absent(coordsvc_build_info)
         for: 5m
         labels: {severity: critical}
         annotations:
           runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcabsent
-          summary: "Prometheus isn't scraping any coordsvc instance"
+          summary: "Prometheus isn't scraping any coordsvc instance{{ with $labels.job }} of {{ . }}{{ end }}"
           description: >-
             Either coordsvc isn't running, or Prometheus can't scrape its admin port (8081 by default). No other coordsvc alert can
             fire until this is fixed. Check the targets in Prometheus.
@@ -114,7 +118,11 @@ groups:
             `coordsvc partitions --problems` to see which replicas are missing.
 
       - alert: CoordsvcPartitionsNotServed
-        expr: min by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
+        # An instance that sees all partitions served ends the alert, because the others may be behind a firewall. An instance
+        # that could not check them doesn't, because a hung broker accepts no connection from a new instance.
+        expr: |
+          max by (job, cluster, key_type) (coordsvc_key_partitions{state="not_served"}) > 0
+          and min by (job, cluster, key_type) (sum without (state) (coordsvc_key_partitions{state=~"not_served|not_checked"})) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -123,6 +131,21 @@ groups:
           description: >-
             These partitions have a leader, but it is still loading them, rejects requests for them, or doesn't respond to coordsvc.
             Run `coordsvc partitions --problems` to see the cause before you restart a broker.
+
+      - alert: CoordsvcPartitionsNotChecked
+        # An instance that may not read topic configs omits not_checked while it is 0, so not_served stands in for it.
+        expr: |
+          min by (job, cluster, key_type) (
+            coordsvc_key_partitions{state="not_checked"} or ignoring (state) 0 * coordsvc_key_partitions{state="not_served"}
+          ) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcpartitionsnotchecked
+          summary: "No instance of {{ $labels.job }} can check {{ $value }} {{ $labels.key_type | toLower }} coordinator partition{{ if gt $value 1.0 }}s{{ end }}{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            These partitions may be failing without an alert. Their leader may be hung, or coordsvc may be unable to reach it. Run
+            `coordsvc is-whole --server URL` to see the cause.
 
       - alert: CoordsvcNoQuorum
         expr: max by (job, cluster) (coordsvc_quorum_up) == 0

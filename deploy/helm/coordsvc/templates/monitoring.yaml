@@ -20,6 +20,9 @@ spec:
   {{ ternary "podMetricsEndpoints" "endpoints" (eq $kind "PodMonitor") }}:
     - port: admin
       path: /metrics
+      {{- if $monitor.honorLabels }}
+      honorLabels: true
+      {{- end }}
       {{- with $monitor.interval }}
       interval: {{ . | quote }}
       {{- end }}
@@ -41,6 +44,10 @@ spec:
     - name: {{ .name | quote }}
       rules:
         {{- range .rules }}
+        {{- /* Pods that are gone leave no targets behind, so name the job. Only the chart's own monitors make it known. */}}
+        {{- if and (eq .alert "CoordsvcAbsent") (or $.Values.metrics.serviceMonitor.enabled $.Values.metrics.podMonitor.enabled) }}
+        {{- $_ := set . "expr" (printf "absent(coordsvc_build_info{job=%q,namespace=%q})" $.Release.Name $.Release.Namespace) }}
+        {{- end }}
         {{- if not (has .alert $.Values.metrics.prometheusRule.disabledAlerts) }}
         {{- toYaml (list .) | nindent 8 }}
         {{- end }}

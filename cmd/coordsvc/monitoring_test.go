@@ -1,0 +1,234 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A tile has the result of a query on the dashboard's first screen, and the text and color that it gets.
+type tile struct {
+	value float64
+	shows string
+}
+
+const noSeries = -999
+
+type tiles = map[string]tile
+
+var (
+	unknownTile = tile{-1, "Unknown"}
+	emptyTile   = tile{noSeries, "Unknown"}
+
+	calmTiles = tiles{
+		"Reachable brokers":              {3, "3 green"},
+		"Unreachable brokers":            {0, "0 green"},
+		"Controller quorum":              {1, "Up green"},
+		"Brokers with a failed disk":     {0, "0 green"},
+		"Failing coordinator partitions": {0, "0 green"},
+		"Ready instances":                {1, "1 green"},
+		"Instances not ready":            {0, "0 green"},
+		"Failed calls":                   {0, "0 green"},
+		"Versions":                       {2, "2"},
+	}
+)
+
+// A monitoredScene is watched by the job "prod". Its Prometheus also has a healthy coordsvc, and two other programs.
+type monitoredScene struct {
+	layout democluster.Layout
+	alias  bool   // no broker advertises the bootstrap address
+	lastUp string // if set, the instance ends after 10 minutes, and the series up goes on like this
+	tiles  tiles  // those that differ from calmTiles
+	alerts string
+}
+
+func monitoredScenes() map[string]monitoredScene {
+	healthy := democluster.Scene("staging")
+	unreachable := healthy
+	unreachable.Alter = advertiseWrongPorts
+
+	ended := func(ready, notReady tile) tiles {
+		return tiles{
+			"Reachable brokers": emptyTile, "Unreachable brokers": emptyTile, "Controller quorum": emptyTile,
+			"Brokers with a failed disk": emptyTile, "Failing coordinator partitions": emptyTile,
+			"Ready instances": ready, "Instances not ready": notReady, "Failed calls": {noSeries, "No calls"}, "Versions": {1, "1"},
+		}
+	}
+
+	return map[string]monitoredScene{
+		"healthy":         {layout: healthy},
+		"behind an alias": {layout: healthy, alias: true},
+		"a broker is down": {
+			layout: democluster.Scene("one-down"), alerts: "BrokerUnreachable",
+			tiles: tiles{"Reachable brokers": {2, "2 green"}, "Unreachable brokers": {1, "1 red"}},
+		},
+		"an outage": {
+			layout: democluster.Scene("outage"), alerts: "BrokerUnreachable PartitionsWithoutCoordinator CommitsFail",
+			tiles: tiles{"Reachable brokers": {2, "2 green"}, "Unreachable brokers": {1, "1 red"}, "Failing coordinator partitions": {3, "3 red"}},
+		},
+		"no quorum": {
+			layout: democluster.Scene("no-quorum"), alerts: "NoQuorum PartitionsNotChecked",
+			tiles: tiles{"Controller quorum": {0, "Lost red"}, "Failing coordinator partitions": unknownTile},
+		},
+		"nothing is checked": {
+			layout: unreachable, alias: true, alerts: "BrokerUnreachable PartitionsNotChecked",
+			tiles: tiles{"Reachable brokers": {1, "1 green"}, "Unreachable brokers": {3, "3 red"}, "Failing coordinator partitions": unknownTile},
+		},
+		"Kafka is gone": {
+			layout: democluster.Scene("gone"), alerts: "Down NotReady",
+			tiles: tiles{
+				"Reachable brokers": {0, "0 red"}, "Unreachable brokers": {3, "3 red"}, "Controller quorum": unknownTile,
+				"Brokers with a failed disk": unknownTile, "Failing coordinator partitions": unknownTile,
+				"Ready instances": {0, "0 red"}, "Instances not ready": {1, "1 orange"}, "Failed calls": {1, "1 red"},
+			},
+		},
+		"coordsvc is dead":        {layout: healthy, lastUp: "0x30", alerts: "Absent", tiles: ended(tile{0, "0 red"}, tile{1, "1 orange"})},
+		"coordsvc is uninstalled": {layout: healthy, lastUp: "stale", tiles: ended(emptyTile, emptyTile)},
+	}
+}
+
+func advertiseWrongPorts(_ int32, resp kafkawire.Response) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+		m.Brokers = slices.Clone(m.Brokers)
+		for n := range m.Brokers {
+			m.Brokers[n].Port = m.Brokers[n].NodeID
+		}
+	}
+}
+
+// A promObject is a part of a test file for promtool.
+type promObject = map[string]any
+
+// TestMonitoring runs the shipped alerts and the dashboard's queries on what the program reports in each scene.
+func TestMonitoring(t *testing.T) {
+	promtool := os.Getenv("COORDSVC_TEST_PROMTOOL")
+	if promtool == "" {
+		t.Skip("make test-alerts runs this test")
+	}
+
+	rules, err := filepath.Abs("../../deploy/prometheus/coordsvc.rules.yaml")
+	require.NoError(t, err)
+
+	neighbors := append(monitoredScenes()["healthy"].scrape(t, "staging"),
+		promObject{"series": `up{job="prometheus",instance="a"}`, "values": "1x40"},
+		promObject{"series": `go_goroutines{job="prometheus",instance="a"}`, "values": "30x40"},
+		promObject{"series": `up{job="node",instance="a"}`, "values": "0x40"})
+
+	for name, scene := range monitoredScenes() {
+		t.Run(name, func(t *testing.T) {
+			test := promObject{"interval": "1m", "input_series": slices.Concat(neighbors, scene.scrape(t, "prod")), "promql_expr_test": scene.checks(t)}
+			content, err := json.Marshal(promObject{"rule_files": []string{rules}, "tests": []promObject{test}})
+			require.NoError(t, err)
+
+			file := filepath.Join(t.TempDir(), "test.yaml")
+			require.NoError(t, os.WriteFile(file, content, 0o600))
+
+			output, err := exec.Command(promtool, "test", "rules", file).CombinedOutput()
+			require.NoError(t, err, "%s", output)
+		})
+	}
+}
+
+// scrape makes a lookup and reads the metrics once per simulated minute.
+func (scene monitoredScene) scrape(t *testing.T, job string) (series []promObject) {
+	minutes, end := 20, ""
+	if scene.lastUp != "" {
+		minutes, end = 10, " stale"
+	}
+
+	samples := map[string][]string{}
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startLayout(t, scene.layout)
+		if scene.alias {
+			s.useAlias()
+		}
+		s.serve(t)
+
+		for minute := range minutes + 1 {
+			time.Sleep(time.Minute)
+			n.get(t, s.url+"/v1/coordinator?key=orders")
+
+			_, metrics := n.get(t, s.admin+"/metrics")
+			for line := range strings.Lines(metrics) {
+				if blank := strings.LastIndexByte(line, ' '); line[0] != '#' {
+					id := line[:blank]
+					missed := slices.Repeat([]string{"_"}, minute-len(samples[id]))
+					samples[id] = append(append(samples[id], missed...), strings.TrimSpace(line[blank:]))
+				}
+			}
+		}
+	})
+
+	target := fmt.Sprintf(`{job=%q,instance="a",`, job)
+	for id, values := range samples {
+		name, labels, _ := strings.Cut(id, "{")
+		series = append(series, promObject{"series": name + target + cmp.Or(labels, "}"), "values": strings.Join(values, " ") + end})
+	}
+
+	return append(series, promObject{"series": "up" + target + "}", "values": fmt.Sprintf("1x%d %s", minutes, scene.lastUp)})
+}
+
+// useAlias gives coordsvc a bootstrap address that leads to the first broker, as a load balancer does.
+func (s *stage) useAlias() {
+	const alias = "127.0.0.9:9092"
+
+	dial := s.network.Dial
+	s.brokers = "--kafka-brokers=" + alias
+	s.network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address == alias {
+			address = s.cluster.Addrs()[0]
+		}
+		return dial(ctx, network, address)
+	}
+}
+
+// checks returns the queries for promtool, with their right results.
+func (scene monitoredScene) checks(t *testing.T) (checks []promObject) {
+	expect := func(query string, samples ...promObject) {
+		checks = append(checks, promObject{"expr": query, "eval_time": "20m", "exp_samples": samples})
+	}
+
+	var alerts []promObject
+	for name := range strings.FieldsSeq(scene.alerts) {
+		alerts = append(alerts, promObject{"labels": `{job="prod",alertname="Coordsvc` + name + `"}`, "value": 1})
+	}
+	expect(`group by (job, alertname) (ALERTS{alertstate="firing"})`, alerts...)
+
+	shown := 0
+	for _, p := range readDashboard(t, "prod|staging") {
+		for _, each := range append(p.Panels, p) {
+			for _, target := range each.Targets { // every query is valid, and shows no other program
+				expect("(" + target.Expr + `) and on (job) up{job=~"prometheus|node"}`)
+			}
+		}
+		if p.Type != "stat" {
+			continue
+		}
+
+		shown++
+		want := cmp.Or(scene.tiles[p.Title], calmTiles[p.Title])
+		assert.Equal(t, want.shows, p.shows(want.value), p.Title)
+		assert.True(t, p.Targets[0].Instant, "%s would keep its last value", p.Title)
+
+		query := "sum((" + p.Targets[0].Expr + `) unless on (job) up{job="staging"})`
+		expect(fmt.Sprintf("%s or vector(%d)", query, noSeries), promObject{"labels": "{}", "value": want.value})
+	}
+	assert.Len(t, calmTiles, shown)
+
+	return checks
+}
