@@ -29,7 +29,7 @@ const (
 
 var remedyPatterns = map[remedy]*regexp.Regexp{
 	startBrokers:     regexp.MustCompile(`^Start ` + brokerList),
-	awaitStart:       regexp.MustCompile(`^Wait until ` + brokerList + ` (?:has|have) started`),
+	awaitStart:       regexp.MustCompile(`^Wait until ` + brokerList + ` (?:has|have) finished starting`),
 	restartBrokers:   regexp.MustCompile(`^(?:Check ` + brokerList + `:.*restart|Restart )`),
 	startControllers: regexp.MustCompile(`^Start controllers? `),
 	checkControllers: regexp.MustCompile(`^Check that a majority of the controllers`),
@@ -169,7 +169,7 @@ func TestFirstStepOf(t *testing.T) {
 	}{
 		{"Start broker 3. Once every other node is up, check broker 2: restart it if it is hung.", startBrokers, []int32{3}},
 		{"Start controller 9 if it is down.", startControllers, nil},
-		{"Wait until brokers 1 and 3 have started.", awaitStart, []int32{1, 3}},
+		{"Wait until brokers 1 and 3 have finished starting or shutting down.", awaitStart, []int32{1, 3}},
 		{"Check that a majority of the controllers are running. Then start brokers 1 and 3.", checkControllers, nil},
 		{"Check ZooKeeper, and don't stop any broker until it is back. Then start broker 3.", checkZooKeeper, nil},
 		{"Check broker 2: start it if it has stopped, or restart it if it is hung.", restartBrokers, []int32{2}},
