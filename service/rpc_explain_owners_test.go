@@ -75,11 +75,11 @@ func TestAdviceForPartitionsWithoutAnOwner(t *testing.T) {
 		instance, advice string
 		twoServices      bool
 	}{
-		"new partitions":         {grown, "", "^The partitions may be newer.* If this persists, restart a member", false},
-		"new partitions, static": {grown, "pod-0", "^The partitions may be newer.* If this persists, start one more member", false},
-		"a new topic":            {newTopic, "", "^The topic may be newer.* If this persists, restart a member", false},
-		"a new topic, static":    {newTopic, "pod-0", "^A static member .* If this persists, start one more member", false},
-		"two services":           {newTopic, "", "^The members subscribe to different topics. If this persists, give each service", true},
+		"new partitions":         {grown, "", "The partitions may also be newer.* If this persists, restart a member", false},
+		"new partitions, static": {grown, "pod-0", "The partitions may also be newer.* If this persists, start one more member", false},
+		"a new topic":            {newTopic, "", "The topic may also be newer.* If this persists, restart a member", false},
+		"a new topic, static":    {newTopic, "pod-0", "A static member .* If this persists, start one more member", false},
+		"two services":           {newTopic, "", "the members subscribe to different topics. If this persists, give each service", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

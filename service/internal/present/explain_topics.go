@@ -30,7 +30,7 @@ func unownedProblem(u inspect.Unowned) keyProblem {
 		restart   = "restart a member, which rebalances the group. If that isn't enough, restart the other members too."
 	)
 
-	cause := "The partitions may be newer than the last rebalance, which most clients notice within a few minutes."
+	cause := "The partitions may also be newer than the last rebalance, which most clients notice within a few minutes."
 	action := restart
 	if u.StaticMembers {
 		action = addMember
@@ -39,22 +39,23 @@ func unownedProblem(u inspect.Unowned) keyProblem {
 	looksLikeTwoServices := u.Misassigned || u.WholeTopic && !u.StaticMembers
 	switch {
 	case u.SubscriptionsDiffer && looksLikeTwoServices:
-		cause = "The members subscribe to different topics."
+		cause = "But the members subscribe to different topics."
 		action = ownGroups + " If they are meant to share the group, " + action
 	case u.WholeTopic && u.StaticMembers:
-		cause = "A static member may have come back with a new topic, and kept its old assignment."
+		cause = "A static member may also have come back with a new topic, and kept its old assignment."
 		if u.SubscriptionsDiffer {
 			action += " If two services share the group, " + ownGroups
 		}
 	case u.WholeTopic:
-		cause = "The topic may be newer than the last rebalance, which most clients notice within a few minutes."
+		cause = "The topic may also be newer than the last rebalance, which most clients notice within a few minutes."
 		action += " Also check that they are authorized to describe the topic."
 	}
 
 	return keyProblem{
 		text: fmt.Sprintf("has %s that %s not assigned to any subscribed member at the moment", partitionsText(u.SomePartitions), english.Form(u.Count, "is", "are")),
-		advice: cause + " If this persists, " + action +
-			" Nothing is wrong if a cooperative rebalance is still moving the partitions, or if a custom assignor leaves them out on purpose.",
+		advice: "Nothing is wrong if a cooperative rebalance is still moving the partitions, or if a custom assignor leaves them out on purpose. " +
+			cause + " If this persists, " + action +
+			" First check auto.offset.reset: with latest, a consumer without a committed offset skips the records that are waiting.",
 	}
 }
 
