@@ -66,7 +66,7 @@ func monitoredScenes() map[string]monitoredScene {
 		return tiles{
 			"Reachable brokers": emptyTile, "Unreachable brokers": emptyTile, "Controller quorum": emptyTile,
 			"Brokers with a failed disk": emptyTile, "Failing coordinator partitions": emptyTile,
-			"Ready instances": ready, "Instances not ready": notReady, "Failed calls": {noSeries, "No calls"}, "Versions": {1, "1"},
+			"Ready instances": ready, "Instances not ready": notReady, "Failed calls": emptyTile, "Versions": {1, "1"},
 		}
 	}
 
