@@ -24,8 +24,9 @@ type step struct {
 
 var (
 	stepNumber = regexp.MustCompile(`(?m)^\d+\. `)
+	toolError  = regexp.MustCompile(`Error\b|Exception`)
 	// sharedSteps matches a step that consists of a link to the steps under another heading.
-	sharedSteps = regexp.MustCompile(`^(?:With KRaft, )?\[[^\]]+\]\(#([a-z-]+)\)`)
+	sharedSteps = regexp.MustCompile(`^\[[^\]]+\]\(#([a-z-]+)\)`)
 )
 
 // sectionUnder returns the text between a heading and the next one.
@@ -38,11 +39,23 @@ func sectionUnder(t *testing.T, document, anchor string) string {
 	return heading.Split(string(content), -1)[index+1]
 }
 
-// stepsUnder returns the numbered steps of a section.
-func stepsUnder(t *testing.T, document, anchor string) []step {
+// chapterFrom is like sectionUnder, but goes on until the next heading of the second level.
+func chapterFrom(t *testing.T, document, anchor string) string {
+	t.Helper()
+
+	content, err := os.ReadFile(document)
+	require.NoError(t, err)
+
+	start := strings.Index(string(content), sectionUnder(t, document, anchor))
+	chapter, _, _ := strings.Cut(string(content[start:]), "\n## ")
+	return chapter
+}
+
+// stepsIn returns the numbered steps in a part of the manual.
+func stepsIn(t *testing.T, text string) []step {
 	t.Helper()
 	var steps []step
-	for _, item := range stepNumber.Split(sectionUnder(t, document, anchor), -1)[1:] {
+	for _, item := range stepNumber.Split(text, -1)[1:] {
 		var s step
 		s.text, _, _ = strings.Cut(item, "\n")
 		if block := shellBlocks.FindStringSubmatch(item); block != nil {
@@ -50,7 +63,7 @@ func stepsUnder(t *testing.T, document, anchor string) []step {
 		}
 		steps = append(steps, s)
 	}
-	require.NotEmpty(t, steps, "#%s has no numbered steps", anchor)
+	require.NotEmpty(t, steps, "there are no numbered steps in: %s", text)
 	return steps
 }
 
@@ -66,6 +79,7 @@ func newTerminal(o operator) *terminal {
 	tools, err := o.cluster.Tools(o.t.Context())
 	require.NoError(o.t, err)
 	tools["coordsvc"] = []string{program}
+	tools["ssh"] = []string{"sh", "-c", `cd "$0" && eval "$1"`} // the host of a broker is its directory
 	bin := o.t.TempDir()
 	for name, words := range tools {
 		script := "#!/bin/sh\nexec " + shell.Line(words...) + ` "$@"`
@@ -84,7 +98,7 @@ func (term *terminal) set(variable, value string) { term.env = append(term.env, 
 func (term *terminal) try(commands string) (string, error) {
 	term.t.Helper()
 	shorter := strings.ReplaceAll(commands, "--wait 10m", "--wait 3m --stable-for 0s")
-	cmd := exec.CommandContext(term.t.Context(), "sh", "-ec", shorter)
+	cmd := exec.CommandContext(term.t.Context(), "sh", "-ec", blockWith(term.t, repairsPage, "elect()")+shorter)
 	cmd.Dir = term.dir
 	cmd.Env = term.env
 	out, err := cmd.CombinedOutput()
@@ -97,7 +111,7 @@ func (term *terminal) run(commands string) string {
 	term.t.Helper()
 	out, err := term.try(commands)
 	require.NoError(term.t, err, out)
-	require.NotRegexp(term.t, `Error|Exception`, out)
+	require.NotRegexp(term.t, toolError, out)
 	return out
 }
 

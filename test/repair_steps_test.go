@@ -1,11 +1,10 @@
 package test
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/stretchr/testify/require"
@@ -14,17 +13,30 @@ import (
 )
 
 // follow does the steps under a heading of the repairs page, in the order in which the page has them.
-func (in *incident) follow(anchor string) {
+func (in *incident) follow(anchor string) { in.followSteps(sectionUnder(in.t, repairsPage, anchor)) }
+
+// followToEnd is like follow, but reads on through the next sections of the same repair.
+func (in *incident) followToEnd(anchor string) {
+	in.followSteps(chapterFrom(in.t, repairsPage, anchor))
+}
+
+func (in *incident) followSteps(text string) {
 	in.t.Helper()
-	for _, s := range stepsUnder(in.t, repairsPage, anchor) {
-		if strings.HasPrefix(s.text, "With KRaft") && !in.kraft {
+	for _, s := range stepsIn(in.t, text) {
+		if strings.HasPrefix(s.text, "With KRaft") && !in.kraft || strings.HasPrefix(s.text, "With share groups") && in.stopped == nil {
 			continue
 		}
+
 		in.t.Log("STEP:", s.text)
 		if link := sharedSteps.FindStringSubmatch(s.text); link != nil {
-			in.follow(link[1])
+			if strings.Contains(s.text, "to its end") {
+				in.followToEnd(link[1])
+			} else {
+				in.follow(link[1])
+			}
 			continue
 		}
+
 		in.do(s)
 		in.letProducersOvertake()
 	}
@@ -40,17 +52,17 @@ func (in *incident) do(s step) {
 		"Stop all consumers":                           in.stopConsumersAndExport,
 		"on the broker's host":                         in.format,
 		"Stop the broker, and replace only the failed": in.replaceDisk,
-		"Start the new broker":                         in.startLostBroker,
+		"Save the leader epochs":                       in.saveEpochs,
 		"Start the broker":                             in.startLostBroker,
-		"with `offline.json` in place of `elect.json`": in.electAgain,
+		"at which each log was cut":                    in.findCut,
 		"Find the groups whose committed offset":       in.findGroupsAhead,
-		"repeat steps 2 and 3 until `ahead.csv`":       in.moveGroupsBack,
-		"For each group that you wrote down":           in.restoreLostOffsets,
+		"until `ahead.csv` is empty":                   in.moveGroupsBack,
+		"they may have lost their offsets":             in.repeatWhileItFails,
 		"stores its offsets outside Kafka":             in.lowerStoredOffsets,
 		"Repeat this command until it prints":          in.repeatUntilPrinted,
 		"Restart all brokers":                          in.restartAllBrokers,
-		"Start the producers and the consumers":        in.startProducersAndConsumers,
-		"Start the consumers":                          in.startConsumers,
+		"Only then start the producers":                in.startConsumersAndProducers,
+		"Start the consumers and the applications":     in.startConsumers,
 	}
 	for phrase, action := range actions {
 		if strings.Contains(s.text, phrase) {
@@ -66,7 +78,7 @@ func (in *incident) stopClientsOfListedTopics(step) {
 	listed := in.term.read("offline.txt")
 	isListed := func(topic string) bool { return strings.Contains(listed, "Topic: "+topic+"\t") }
 	for topic, p := range in.producers {
-		if isListed(topic) {
+		if isListed(topic) && !in.forgetsProducers {
 			p.stop()
 		}
 	}
@@ -81,14 +93,13 @@ func (in *incident) stopGroupsWithoutCoordinator(s step) {
 	members := slices.DeleteFunc(slices.Clone(in.consumers), func(c *consumer) bool { return c.store == outsideKafka })
 	var groups string
 	for _, c := range members {
-		groups += c.group + "\n"
+		groups += c.topic + " " + c.group + "\n"
 	}
 	in.term.write("my-groups.txt", groups)
-	out, _ := in.term.try(s.commands) // the exit code is 1 if a group has no coordinator
+	stalled := strings.Split(in.term.run(s.commands), "\n")
 	for _, c := range members {
-		if regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(c.group) + ` .*COORDINATOR_NOT_AVAILABLE`).MatchString(out) {
+		if slices.Contains(stalled, c.group) {
 			c.stop()
-			in.writtenDown = append(in.writtenDown, c)
 		}
 	}
 }
@@ -97,7 +108,7 @@ func (in *incident) stopConsumersAndExport(s step) {
 	for _, c := range in.consumers {
 		c.stop()
 	}
-	in.term.runUntil(in.operator, s.commands, func(string) bool { return !strings.Contains(in.term.read("offsets.csv"), "Error") })
+	in.repeatWhileItFails(s)
 }
 
 func (in *incident) format(s step) {
@@ -113,16 +124,33 @@ func (in *incident) replaceDisk(step) {
 	require.NoError(in.t, os.Mkdir(in.lostPath(secondDisk), 0o700))
 }
 
-func (in *incident) startLostBroker(step) {
+func (in *incident) startLostBroker(s step) {
 	if in.kraft { // otherwise the test kit would format the disk itself
 		require.FileExists(in.t, filepath.Join(in.lostPath(firstDisk), "meta.properties"))
 	}
 	require.NoError(in.t, in.cluster.Broker(lostBroker).Restart(in.t.Context()))
+	in.term.run(s.commands)
 }
 
-func (in *incident) electAgain(step) {
-	commands := strings.Split(strings.TrimSpace(blockWith(in.t, repairsPage, "--election-type unclean")), "\n")
-	in.term.run(strings.Replace(commands[len(commands)-1], "elect.json", "offline.json", 1))
+func (in *incident) saveEpochs(s step) {
+	var hosts string
+	for _, b := range in.cluster.Brokers() {
+		if b.ID != lostBroker {
+			hosts += filepath.Dir(b.Log()) + "\n"
+		}
+	}
+
+	in.term.write("hosts.txt", hosts)
+	in.term.set("LOG_DIRS", firstDisk+"*")
+	in.term.run(s.commands)
+}
+
+func (in *incident) findCut(s step) {
+	if in.forgetsProducers {
+		in.changeLeaderAgain()
+	}
+
+	in.term.run(s.commands)
 }
 
 func (in *incident) findGroupsAhead(s step) {
@@ -134,26 +162,18 @@ func (in *incident) moveGroupsBack(s step) {
 	in.term.runUntil(in.operator, s.commands+in.findStep.commands, func(string) bool { return in.term.read("ahead.csv") == "" })
 }
 
-func (in *incident) restoreLostOffsets(s step) {
-	for _, c := range in.writtenDown {
-		in.term.set("GROUP", c.group)
-		in.term.set("TOPIC", c.topic)
-		in.term.runUntil(in.operator, s.commands, func(out string) bool { return !strings.Contains(out, "Error") })
-	}
+func (in *incident) repeatWhileItFails(s step) {
+	in.term.runUntil(in.operator, s.commands, func(out string) bool { return !toolError.MatchString(out) })
 }
 
-func (in *incident) lowerStoredOffsets(s step) {
+func (in *incident) lowerStoredOffsets(step) {
+	var cut map[string]int64
+	require.NoError(in.t, json.Unmarshal([]byte(in.term.read("cut.json")), &cut))
+
 	for _, c := range in.consumers {
-		if c.store != outsideKafka {
-			continue
+		if offset, listed := cut[c.topic+"-0"]; listed && c.store == outsideKafka {
+			c.position.Store(min(c.position.Load(), offset))
 		}
-		in.term.set("TOPIC", c.topic)
-		out := in.term.run(s.commands)
-		line := regexp.MustCompile(`(?m)^` + c.topic + `,0,(\d+)$`).FindStringSubmatch(out)
-		require.NotNil(in.t, line, out)
-		end, err := strconv.ParseInt(line[1], 10, 64)
-		require.NoError(in.t, err)
-		c.position.Store(min(c.position.Load(), end))
 	}
 }
 
@@ -164,14 +184,13 @@ func (in *incident) repeatUntilPrinted(s step) {
 
 func (in *incident) restartAllBrokers(step) { in.restartWithNewPartitionCount() }
 
-func (in *incident) startProducersAndConsumers(s step) {
+func (in *incident) startConsumersAndProducers(s step) {
+	in.startConsumers(s)
 	for _, p := range in.producers {
 		if !p.running() {
 			p.start()
 		}
 	}
-	in.letProducersOvertake()
-	in.startConsumers(s)
 }
 
 // startConsumers first waits for new records, which a consumer without an offset would skip.

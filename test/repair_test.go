@@ -60,10 +60,12 @@ func TestKafkaRepairs(t *testing.T) {
 	}
 }
 
+// replaceBroker makes a mistake, whereas the other repairs follow the same steps exactly.
 func replaceBroker(t *testing.T, version string) *incident {
 	in := newIncident(t, kafkatest.Options{Version: version})
 	in.takePartitionsOffline(in.loseBroker)
-	in.follow("replace-a-permanently-lost-broker")
+	in.forgetsProducers = true
+	in.followToEnd("replace-a-permanently-lost-broker")
 	require.True(t, in.replicasInSync())
 	return in
 }
@@ -132,9 +134,13 @@ type incident struct {
 	// survivors are the records of "orders" that the stale replica has.
 	survivors []string
 
-	// The operator keeps these from one step to the next.
-	writtenDown []*consumer
-	findStep    step
+	// stopped is nil if the Kafka version has no streams groups.
+	stopped *stoppedGroups
+	// forgetsProducers makes the operator leave all producers running.
+	forgetsProducers bool
+
+	// The operator repeats this step later.
+	findStep step
 }
 
 func newIncident(t *testing.T, options kafkatest.Options) *incident {
@@ -162,6 +168,7 @@ func newIncident(t *testing.T, options kafkatest.Options) *incident {
 	in.consume("payments", elsewhere[3], withoutEpoch)
 	in.consume("orders", elsewhere[4], withoutEpoch).stop() // a reset must not move this group forward
 	in.lateGroup = onFirst[1]
+	in.addStoppedGroups()
 	return in
 }
 
@@ -171,11 +178,11 @@ func fileExists(path string) bool {
 }
 
 // groupsByPartition returns group ids that hash to the first partition of __consumer_offsets, and ids that don't. They
-// have blanks and a comma, because the commands parse tables and CSV.
+// look like an error and have blanks, quotes and a comma, because the commands parse tables and CSV.
 func (in *incident) groupsByPartition() (onFirst, elsewhere []string) {
 	var ids []string
 	for n := range 20 {
-		ids = append(ids, "team "+strconv.Itoa(n)+", eu")
+		ids = append(ids, `ErrorHandler\team `+strconv.Itoa(n)+`, "eu"`)
 	}
 	for _, r := range in.explainAll(ids...) {
 		require.NotNil(in.t, r.GetExplanation().GetPartition(), r)
@@ -250,6 +257,7 @@ func (in *incident) takePartitionsOffline(damage func()) {
 			in.eventually("commits beyond the stale replica", func() bool { return c.position.Load() > cut+100 })
 		}
 	}
+	in.advanceStoppedGroups(cut)
 	damage()
 	require.NoError(in.t, in.cluster.Broker(staleBroker).Restart(in.t.Context()))
 	for _, topic := range []string{"orders", "scratch", offsetsTopic} {
@@ -289,6 +297,15 @@ func (in *incident) moveToSecondDisk(topics ...string) {
 	}
 }
 
+// changeLeaderAgain moves the leader of "orders" to the new broker, which adds an epoch that begins far beyond the cut.
+func (in *incident) changeLeaderAgain() {
+	in.eventually("the new replicas", in.replicasInSync)
+	in.term.run(`kafka-leader-election.sh --bootstrap-server "$BROKER" --election-type preferred --topic orders --partition 0`)
+
+	in.eventually("the new leader", func() bool { return in.partition("orders").Leader == lostBroker })
+	in.awaitRecords(10)
+}
+
 // letProducersOvertake plays an operator who takes time between two steps. Meanwhile, a producer that is still running
 // fills a shortened log beyond the offsets that were committed before the damage.
 func (in *incident) letProducersOvertake() {
@@ -301,6 +318,7 @@ func (in *incident) letProducersOvertake() {
 
 func (in *incident) requireNothingSkipped() {
 	in.t.Helper()
+	in.checkStoppedGroups()
 	for _, c := range in.consumers {
 		if !c.running() { // the one that was stopped all along
 			c.start()

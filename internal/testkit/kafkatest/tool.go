@@ -21,6 +21,7 @@ var scripts = map[string]script{
 	"kafka-consumer-groups.sh":     {"kafka.admin.ConsumerGroupCommand", []int{3, 8}, "consumer.group.ConsumerGroupCommand"},
 	"kafka-leader-election.sh":     {"kafka.admin.LeaderElectionCommand", []int{3, 7}, "LeaderElectionCommand"},
 	"kafka-reassign-partitions.sh": {"kafka.admin.ReassignPartitionsCommand", []int{3, 7}, "reassign.ReassignPartitionsCommand"},
+	"kafka-share-groups.sh":        {oldClass: "org.apache.kafka.tools.consumer.group.ShareGroupCommand"},
 	"kafka-storage.sh":             {oldClass: "kafka.tools.StorageTool"},
 	"kafka-topics.sh":              {"kafka.admin.TopicCommand", []int{3, 7}, "TopicCommand"},
 }

@@ -1,0 +1,128 @@
+package test
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// stoppedGroups are the groups that kafka-consumer-groups.sh doesn't list. The streams group reads "payments", and has
+// "orders" as its repartition topic. The share group reads "orders", and exists only if that log is cut.
+type stoppedGroups struct {
+	streams, share string
+	// After the repair, their offsets in "orders" must be within these bounds.
+	lowest, highest int64
+}
+
+// firstCommit is the offset that the streams group has in both topics before any damage.
+const firstCommit = 1
+
+// addStoppedGroups does nothing if the brokers have no streams groups.
+func (in *incident) addStoppedGroups() {
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(in.t.Context(), in.kafka)
+	require.NoError(in.t, err)
+
+	for _, api := range versions.ApiKeys {
+		if api.ApiKey == kmsg.StreamsGroupHeartbeat.Int16() {
+			in.stopped = &stoppedGroups{streams: in.survivingGroup("wordcount"), lowest: firstCommit, highest: firstCommit}
+			in.startAndStopStreams()
+			in.commitForStreams("payments", firstCommit)
+			in.commitForStreams("orders", firstCommit)
+		}
+	}
+}
+
+// survivingGroup returns an id that doesn't hash to the first partition of __consumer_offsets.
+func (in *incident) survivingGroup(prefix string) string {
+	for n := 0; ; n++ {
+		id := prefix + strconv.Itoa(n)
+		if in.explainAll(id)[0].GetExplanation().GetPartition().GetPartition() != 0 {
+			return id
+		}
+	}
+}
+
+// startAndStopStreams lets a member join the streams group and leave it.
+func (in *incident) startAndStopStreams() {
+	leave := kmsg.NewStreamsGroupHeartbeatRequest()
+	leave.Group = in.stopped.streams
+	leave.MemberID = "member-1"
+	leave.MemberEpoch = -1
+
+	join := leave
+	join.MemberEpoch = 0
+	join.RebalanceTimeoutMillis = 60_000
+	join.ProcessID = new("process-1")
+	join.ActiveTasks = []kmsg.TaskIDs{}
+	join.StandbyTasks = []kmsg.TaskIDs{}
+	join.WarmupTasks = []kmsg.TaskIDs{}
+	join.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{
+		{SubtopologyID: "0", SourceTopics: []string{"payments"}, RepartitionSinkTopics: []string{"orders"}},
+		{SubtopologyID: "1", RepartitionSourceTopics: []kmsg.TopicInfo{{Topic: "orders"}}},
+	}}
+
+	client, err := kgo.NewClient(kgo.SeedBrokers(in.cluster.Bootstrap()...), kgo.MaxVersions(nil)) // its usual versions lack this API
+	require.NoError(in.t, err)
+	defer client.Close()
+
+	coordinator := in.explainAll(in.stopped.streams)[0].GetCoordinator().GetNodeId()
+	for _, request := range []*kmsg.StreamsGroupHeartbeatRequest{&join, &leave} {
+		resp, err := client.Broker(int(coordinator)).RetriableRequest(in.t.Context(), request)
+		require.NoError(in.t, err)
+		require.NoError(in.t, kerr.ErrorForCode(resp.(*kmsg.StreamsGroupHeartbeatResponse).ErrorCode))
+	}
+}
+
+func (in *incident) commitForStreams(topic string, offset int64) {
+	in.eventually("a commit", func() bool { return in.commitTo(in.t.Context(), topic, in.stopped.streams, offset) == nil })
+}
+
+// advanceStoppedGroups moves both groups beyond the stale replica, whose log ends at the given offset at the latest.
+func (in *incident) advanceStoppedGroups(cut int64) {
+	if in.stopped == nil {
+		return
+	}
+
+	in.stopped.lowest = int64(len(in.survivors))
+	in.stopped.highest = cut
+	in.stopped.share = in.survivingGroup("queue")
+
+	in.commitForStreams("orders", cut+50)
+	in.repeatWhileItFails(step{commands: in.shareCommand(fmt.Sprint("--topic orders --reset-offsets --execute --to-offset ", cut+50))})
+}
+
+func (in *incident) shareCommand(arguments string) string {
+	return `kafka-share-groups.sh --bootstrap-server "$BROKER" --group ` + in.stopped.share + " " + arguments
+}
+
+// checkStoppedGroups checks where the groups would go on.
+func (in *incident) checkStoppedGroups() {
+	if in.stopped == nil {
+		return
+	}
+
+	check := func(output, pattern string, lowest, highest int64) {
+		match := regexp.MustCompile(pattern).FindStringSubmatch(output)
+		require.NotNil(in.t, match, "the offset is lost: %s", pattern)
+
+		offset, err := strconv.ParseInt(match[1], 10, 64)
+		require.NoError(in.t, err)
+		assert.GreaterOrEqual(in.t, offset, lowest, output)
+		assert.LessOrEqual(in.t, offset, highest, output)
+	}
+
+	in.startAndStopStreams()
+	offsets := in.term.run(`kafka-consumer-groups.sh --bootstrap-server "$BROKER" --all-topics --reset-offsets --to-current --dry-run --export --group ` + in.stopped.streams)
+	check(offsets, `payments,0,(\d+)`, firstCommit, firstCommit)
+	check(offsets, `orders,0,(\d+)`, in.stopped.lowest, in.stopped.highest)
+
+	if in.stopped.share != "" {
+		check(in.term.run(in.shareCommand("--describe --offsets")), `orders +0 +(\d+)`, in.stopped.lowest, in.stopped.highest)
+	}
+}
