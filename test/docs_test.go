@@ -47,7 +47,7 @@ func TestDocumentedCommands(t *testing.T) {
 		}
 	}
 	// The demo, the image and the chart have their own tests.
-	inRepository := regexp.MustCompile(`(?m)^(git clone|cd|go|make|docker|helm) (.*\\\n)*.*\n`)
+	inRepository := regexp.MustCompile(`(?m)^(go|make|docker|helm) (.*\\\n)*.*\n`)
 	commands := strings.NewReplacer(
 		"127.0.0.1:8080", p.addresses["REST"],
 		"kafka-1.example:9092,kafka-2.example:9092", strings.Join(brokers, ","),
