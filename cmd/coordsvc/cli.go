@@ -56,13 +56,14 @@ type cli struct {
 	Man         manCmd         `cmd:"" help:"Print the manual page."`
 }
 
-const description = `coordsvc finds the Kafka broker that coordinates a consumer group, a transactional id or a share partition.`
+const description = `coordsvc tells you which Kafka broker coordinates a consumer group (lookup), why a group has no coordinator (explain), and whether it is safe to stop a broker (ok-to-stop).`
 
 const generalHelp = `Examples:
 
     coordsvc demo
     coordsvc lookup --kafka-brokers kafka-1.example:9092 orders payments
-    coordsvc lookup --server https://coordsvc.example orders payments
+    coordsvc explain --server https://coordsvc.example orders
+    coordsvc ok-to-stop --server https://coordsvc.example 2
     coordsvc serve --kafka-brokers kafka-1.example:9092,kafka-2.example:9092
     coordsvc help settings
 

@@ -14,11 +14,11 @@ import (
 
 const helpWidth = 80
 
-const waysToConnect = `Connect in one of four ways (more in "coordsvc help settings"):
+const waysToConnect = `Connect in one of three ways (more in "coordsvc help settings"):
   --server=URL             Query a coordsvc service, using COORDSVC_TOKEN.
   --kafka-brokers=LIST     Connect to Kafka at host:port,host:port.
   --command-config=FILE    Connect to Kafka with a client properties file.
-  --cluster=NAME           Use a named cluster from your settings or the service.
+If the service or your settings have several clusters, add --cluster=NAME.
 `
 
 const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`
