@@ -141,7 +141,7 @@ var (
 	code       = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`")
 	linkTarget = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading    = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	oldAnchor  = regexp.MustCompile(`<a id="([^"]+)"></a>\n\n#`)
+	oldAnchor  = regexp.MustCompile(`<a id="([^"]+)"></a>`)
 	notAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
@@ -178,7 +178,7 @@ func TestDocumentLinks(t *testing.T) {
 }
 
 // anchorsOf returns the anchors that GitHub gives the headings of a document, followed by the former anchors of renamed
-// headings.
+// or removed headings.
 func anchorsOf(t *testing.T, document string) []string {
 	t.Helper()
 	text, err := os.ReadFile(document)
