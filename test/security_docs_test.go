@@ -56,3 +56,21 @@ func TestSecurityDocs(t *testing.T) {
 	require.NotContains(t, got, "level=WARN msg=\"listening on a non-loopback")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
 }
+
+func TestSecurityDocsStopWaitingIfServeFails(t *testing.T) {
+	t.Parallel()
+	start := regexp.MustCompile(`(?s)start\(\) \{.*?\n\}\n`).FindString(blockWith(t, "../docs/security.md", "start()"))
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+
+	cmd := exec.CommandContext(ctx, "bash", "-c", start+"start missing.yaml")
+	cmd.Env = []string{
+		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"),
+		"COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
+	}
+
+	out, err := cmd.CombinedOutput()
+	require.EqualError(t, err, "exit status 1", "%s", out)
+	require.Contains(t, string(out), "missing.yaml")
+}
