@@ -26,11 +26,33 @@ const readerToken = "0123456789abcdef0123456789abcdef"
 // documented returns the only code block of docs/grpc.md in a language.
 func documented(t *testing.T, language string) string {
 	t.Helper()
+	blocks := documentedBlocks(t, language)
+	require.Len(t, blocks, 1, "blocks of %s in docs/grpc.md", language)
+	return blocks[0]
+}
+
+// documentedBlocks returns all code blocks of docs/grpc.md in a language.
+func documentedBlocks(t *testing.T, language string) []string {
+	t.Helper()
 	page, err := os.ReadFile("../docs/grpc.md")
 	require.NoError(t, err)
-	blocks := regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	require.Len(t, blocks, 1, "blocks of %s in docs/grpc.md", language)
-	return blocks[0][1]
+
+	var blocks []string
+	for _, match := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		blocks = append(blocks, match[1])
+	}
+	return blocks
+}
+
+// buildProgram compiles a Go file, and returns the path of the program.
+func buildProgram(t *testing.T, source string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "lookup")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, writeFile(t, "main.go", []byte(source)))
+
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return program
 }
 
 func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
@@ -44,14 +66,28 @@ func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
 // TestDocumentedProgram builds the Go program from the text of docs/grpc.md, so that the page
 // cannot differ from the code that is tested.
 func TestDocumentedProgram(t *testing.T) {
-	source := documented(t, "go")
+	source := documentedBlocks(t, "go")[0]
 	formatted, err := format.Source([]byte(source))
 	require.NoError(t, err)
 	require.Equal(t, string(formatted), source)
-	program := filepath.Join(t.TempDir(), "lookup")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, writeFile(t, "main.go", []byte(source)))
-	out, err := build.CombinedOutput()
+
+	out, err := exec.CommandContext(t.Context(), buildProgram(t, source), serve(t), "orders").CombinedOutput()
 	require.NoError(t, err, "%s", out)
+
+	_, want, _ := strings.Cut(documented(t, "console"), "$ go run . 127.0.0.1:9090 orders\n")
+	require.Equal(t, want, string(out))
+}
+
+// TestDocumentedProgramWithTLS makes the changes that docs/grpc.md describes for TLS and a token.
+func TestDocumentedProgramWithTLS(t *testing.T) {
+	blocks := documentedBlocks(t, "go")
+	require.Len(t, blocks, 2)
+
+	changes := strings.NewReplacer(
+		`"google.golang.org/grpc/credentials/insecure"`, `"google.golang.org/grpc/credentials"; "google.golang.org/grpc/metadata"`,
+		"transport := insecure.NewCredentials()", blocks[1],
+	)
+	program := buildProgram(t, changes.Replace(blocks[0]))
 
 	ca := kafkatest.NewAuthority(t, "platform")
 	address := serveSecurely(t, ca)
@@ -64,19 +100,16 @@ func TestDocumentedProgram(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	// The page shows two commands, each followed by its output.
-	outputs := regexp.MustCompile(`(?m)^\$ .*\n`).Split(documented(t, "console"), -1)[1:]
-	require.Len(t, outputs, 2)
 
 	t.Run("a key fails", func(t *testing.T) {
 		out, err := run(t, ca, readerToken, address, "orders", "audit")
 		require.NoError(t, err, out)
-		require.Equal(t, outputs[0], out)
+		require.Equal(t, "orders: broker 2\naudit failed: GROUP_AUTHORIZATION_FAILED (retriable: false)\n", out)
 	})
 	t.Run("the call fails", func(t *testing.T) {
 		out, err := run(t, ca, "wrong", address, "orders")
 		require.Error(t, err, out)
-		require.Contains(t, out, strings.TrimSuffix(outputs[1], "...\n"))
+		require.Contains(t, out, "the call failed: UNAUTHENTICATED (retriable: false): ")
 	})
 	t.Run("the certificate is from another CA", func(t *testing.T) {
 		out, err := run(t, kafkatest.NewAuthority(t, "other"), readerToken, address, "orders")
