@@ -49,6 +49,10 @@ func (s *Setting) writeMarkdown(b *strings.Builder) {
 }
 
 func (s *Setting) typeAndLimit() string {
+	if s.Limit.OneOf != nil {
+		return "`" + strings.Join(s.Limit.OneOf, "`, `") + "`"
+	}
+
 	if limit := s.Limit.String(); limit != "" {
 		return s.Type() + ", " + limit
 	}
