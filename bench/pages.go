@@ -76,14 +76,14 @@ func withMeasured(file, found string) (string, error) {
 
 func (r *results) median(measurement, contender string, f figure) (string, error) {
 	s, err := r.series(measurement, contender, f)
-	return number(s.median()), err
+	return rounded(s.median()), err
 }
 
 // ratio divides the median of one contender by the median of another.
 func (r *results) ratio(measurement, ours, theirs string, f figure) (string, error) {
 	x, err := r.series(measurement, ours, f)
 	y, err2 := r.series(measurement, theirs, f)
-	return number(x.median() / y.median()), errors.Join(err, err2)
+	return rounded(x.median() / y.median()), errors.Join(err, err2)
 }
 
 // versus returns two cells of a table: the figures of coordsvc and of the baseline.

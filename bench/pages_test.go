@@ -38,3 +38,9 @@ func TestRatioDividesTheMedians(t *testing.T) {
 	_, err = b.results.versus("load", p99)
 	require.ErrorContains(t, err, `no "p99" of "coordsvc" in "load"`)
 }
+
+func TestFiguresHaveTwoSignificantDigits(t *testing.T) {
+	for x, want := range map[float64]string{0: "0", 0.453: "0.45", 9.97: "10", 109: "110", 16387: "16,000"} {
+		require.Equal(t, want, rounded(x))
+	}
+}

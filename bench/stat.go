@@ -50,10 +50,20 @@ func (s series) String() string {
 	if len(s) == 0 {
 		return "–"
 	}
-	if least, most := number(slices.Min(s)), number(slices.Max(s)); least != most {
-		return fmt.Sprintf("%s (%s–%s)", number(s.median()), least, most)
+	if least, most := rounded(slices.Min(s)), rounded(slices.Max(s)); least != most {
+		return fmt.Sprintf("%s (%s–%s)", rounded(s.median()), least, most)
 	}
-	return number(s.median())
+	return rounded(s.median())
+}
+
+// rounded formats a measured value with two significant digits, because the rounds differ too much for more.
+func rounded(x float64) string {
+	if x == 0 {
+		return number(x)
+	}
+
+	unit := math.Pow(10, math.Floor(math.Log10(math.Abs(x)))-1)
+	return number(math.Round(x/unit) * unit)
 }
 
 // number has three digits that count, and commas.
