@@ -28,7 +28,7 @@ func Markdown() string {
 
 func (s *Setting) writeMarkdown(b *strings.Builder) {
 	meaning := s.Doc
-	if s.Example != "" {
+	if s.Example != "" && !strings.HasSuffix(s.Path, "-file") { // a made-up path tells the reader nothing
 		meaning += fmt.Sprintf(" Example: `%s`.", s.Example)
 	}
 	if old := s.old(); old != nil {
