@@ -306,7 +306,7 @@ config:
 			require.Equal(t, want, rules.Spec.Groups[0].Rules[1].Expr.StrVal)
 			require.True(t, one[*monitoringv1.PodMonitor](t, objects).Spec.PodMetricsEndpoints[0].HonorLabels)
 		}},
-	{name: "without a monitor, the job is not known", base: "plain", values: `metrics: {prometheusRule: {enabled: true}}`, check: func(t *testing.T, objects []object) {
+	{name: "the job is not known without a monitor", base: "plain", values: `metrics: {prometheusRule: {enabled: true}}`, check: func(t *testing.T, objects []object) {
 		require.Contains(t, one[*monitoringv1.PrometheusRule](t, objects).Spec.Groups[0].Rules[1].Expr.StrVal, "max by (job) (up)")
 	}},
 	{name: "the dashboard is the one of deploy/grafana", base: "everything-on", check: func(t *testing.T, objects []object) {
