@@ -5,9 +5,6 @@
 
 {{- define "coordsvc.check.brokers" -}}
 {{- $brokers := include "coordsvc.brokers" . | fromJson }}
-{{- if not (or $brokers.addresses (.Values.config | default dict).clusters (include "coordsvc.reference" (list . "kafkaBrokers")) (include "coordsvc.kafkaProperties" .)) }}
-config.kafka.brokers: is empty; set it to Kafka's bootstrap servers, for example with --set 'config.kafka.brokers={kafka-0:9092,kafka-1:9092}'
-{{- end }}
 {{- range $brokers.addresses }}
 {{- if not (regexMatch (printf "^(\\[[0-9a-fA-F:.]+(%%[^\\]]+)?\\]|%s+):[0-9]{1,5}$" (include "coordsvc.hostCharacter" $)) .) }}
 config.kafka.brokers: {{ quote . }} is not host:port; use a value such as kafka-0:9092 or [2001:db8::1]:9092
@@ -17,13 +14,20 @@ config.kafka.brokers: the port of {{ quote . }} is not between 1 and 65535
 {{- end }}
 {{- with $brokers.protocols }}
 {{- $protocol := first . }}
-{{- $tls := eq (include "coordsvc.kafkaTLS" $) "true" }}
-{{- $mechanism := include "coordsvc.kafkaMechanism" $ }}
 {{- if gt (len .) 1 }}
 config.kafka.brokers: the addresses have several protocols, {{ join " and " . }}; use the addresses of one listener
 {{- else if has $protocol (list "HTTP" "HTTPS") }}
 config.kafka.brokers: {{ lower $protocol }}:// is not a Kafka security protocol; use a value such as kafka-0:9092
-{{- else if has $protocol (list "PLAINTEXT" "SSL" "SASL_PLAINTEXT" "SASL_SSL") }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "coordsvc.check.protocolConflicts" -}}
+{{- with (include "coordsvc.brokers" . | fromJson).protocols }}
+{{- $protocol := first . }}
+{{- $tls := eq (include "coordsvc.kafkaTLS" $) "true" }}
+{{- $mechanism := include "coordsvc.kafkaMechanism" $ }}
+{{- if and (eq (len .) 1) (has $protocol (list "PLAINTEXT" "SSL" "SASL_PLAINTEXT" "SASL_SSL")) }}
 {{- if ne $tls (hasSuffix "SSL" $protocol) }}
 config.kafka.brokers: the protocol {{ $protocol }} contradicts config.kafka.tls.enabled, which is {{ $tls }}
 {{- end }}
@@ -36,18 +40,44 @@ config.kafka.brokers: the protocol {{ $protocol }} contradicts config.kafka.sasl
 {{- end }}
 {{- end }}
 
-{{/*
-The checks of connections to brokers, for `config.kafka` and for each named cluster. Clusters share settings that do not fit all of them, so
-only errors about missing and invalid values count for them.
-*/}}
-{{- define "coordsvc.check.clusters" -}}
-{{- $clusters := include "coordsvc.clusters" . | fromJsonArray }}
-{{- if or (not $clusters) (include "coordsvc.brokers" . | fromJson).addresses (include "coordsvc.reference" (list . "kafkaBrokers")) }}
-{{- include "coordsvc.check.kafkaTLS" . }}
-{{- include "coordsvc.check.kafkaSASL" . }}
+{{/* "true" if `config.kafka` only holds the settings that named clusters share, so its TLS and SASL settings may be incomplete. */}}
+{{- define "coordsvc.onlySharedSettings" -}}
+{{- $hasBrokers := or (include "coordsvc.brokers" . | fromJson).addresses (include "coordsvc.reference" (list . "kafkaBrokers")) -}}
+{{- if and (.Values.config | default dict).clusters (not $hasBrokers) }}true{{ end -}}
 {{- end }}
+
+{{/* This group finds missing or invalid Kafka settings. It applies to `config.kafka` and to each named cluster. */}}
+{{- define "coordsvc.check.missingOrInvalid" -}}
+{{- include "coordsvc.check.brokers" . }}
+{{- include "coordsvc.check.inlineSecrets" . }}
+{{- include "coordsvc.check.tunnels" . }}
+{{- include "coordsvc.check.loginTexts" . }}
+{{- if not (include "coordsvc.onlySharedSettings" .) }}
+{{- include "coordsvc.check.kafkaKeyPair" . }}
+{{- include "coordsvc.check.kafkaCredentials" . }}
+{{- end }}
+{{- end }}
+
+{{/*
+This group finds Kafka settings that contradict each other or have no effect. It applies only to `config.kafka`, because a named cluster
+ignores the shared settings that don't fit it.
+*/}}
+{{- define "coordsvc.check.conflictingOrUnused" -}}
+{{- include "coordsvc.check.protocolConflicts" . }}
+{{- if not (include "coordsvc.onlySharedSettings" .) }}
+{{- include "coordsvc.check.kafkaTLSConflicts" . }}
+{{- include "coordsvc.check.kafkaSASLConflicts" . }}
+{{- end }}
+{{- end }}
+
+{{- define "coordsvc.check.clusters" -}}
+{{- if not (or (include "coordsvc.brokers" . | fromJson).addresses (.Values.config | default dict).clusters (include "coordsvc.reference" (list . "kafkaBrokers")) (include "coordsvc.kafkaProperties" .)) }}
+config.kafka.brokers: is empty; set it to Kafka's bootstrap servers, for example with --set 'config.kafka.brokers={kafka-0:9092,kafka-1:9092}'
+{{- end }}
+{{- include "coordsvc.check.missingOrInvalid" . }}
+{{- include "coordsvc.check.conflictingOrUnused" . }}
 {{- $names := list }}
-{{- range $cluster := $clusters }}
+{{- range include "coordsvc.clusters" . | fromJsonArray }}
 {{- $own := index $.Values.config.clusters .name | default dict }}
 {{- $secrets := dig .name dict ($.Values.clusterSecrets | default dict) }}
 {{- if has (lower .name) $names }}
@@ -57,13 +87,7 @@ config.clusters.{{ .name }}: another cluster has the same name; cluster names ar
 {{- if not (or $own.brokers (index $own "properties-file") $secrets.kafkaProperties) }}
 config.clusters.{{ .name }}.brokers: is empty; set it to Kafka's bootstrap servers
 {{- end }}
-{{- range list "brokers" "inlineSecrets" "kafkaTLS" "kafkaSASL" "tunnels" "loginTexts" }}
-{{- range include (printf "coordsvc.check.%s" .) $cluster | splitList "\n" }}
-{{- if regexMatch ": (needs|the port of|everybody)|is not (socks5://)?host:port|has two targets|a control character|is not a Kafka security protocol|several protocols|[A-Z0-9_-]+ needs a" . }}
-{{ . | replace "config.kafka." (printf "config.clusters.%s." $cluster.name) | replace "secrets.kafka" (printf "clusterSecrets.%s.kafka" $cluster.name) }}
-{{- end }}
-{{- end }}
-{{- end }}
+{{- include "coordsvc.check.missingOrInvalid" . | replace "config.kafka." (printf "config.clusters.%s." .name) | replace "secrets.kafka" (printf "clusterSecrets.%s.kafka" .name) }}
 {{- end }}
 {{- range $name, $secrets := .Values.clusterSecrets }}
 {{- if not (hasKey (($.Values.config | default dict).clusters | default dict) $name) }}
@@ -206,9 +230,8 @@ policy: has no rules, so nobody could look up any key; add a list of rules
 {{/* "true" if the settings file of a Kafka client may contain the rest of `config.kafka`. Only the service can read it. */}}
 {{- define "coordsvc.kafkaProperties" }}{{ include "coordsvc.hasFile" (list . "kafka.properties-file" "kafkaProperties") }}{{ end }}
 
-{{- define "coordsvc.check.kafkaTLS" -}}
-{{- if include "coordsvc.kafkaProperties" . }}
-{{- else if ne (include "coordsvc.kafkaTLS" .) "true" }}
+{{- define "coordsvc.check.kafkaTLSConflicts" -}}
+{{- if and (not (include "coordsvc.kafkaProperties" .)) (ne (include "coordsvc.kafkaTLS" .) "true") }}
 {{- $why := "has no effect while config.kafka.tls.enabled is false; set that to true" }}
 {{- range (include "coordsvc.brokers" . | fromJson).protocols }}
 {{- if hasSuffix "PLAINTEXT" . }}{{ $why = printf "has no effect with the protocol %s in config.kafka.brokers; use the TLS port of the brokers, and its protocol" . }}{{ end }}
@@ -233,7 +256,11 @@ config.{{ $path }}: {{ $why }}
 config.{{ . }}: {{ $why }}
 {{- end }}
 {{- end }}
-{{- else if not .Values.secrets.kafkaClientTLS.name }}
+{{- end }}
+{{- end }}
+
+{{- define "coordsvc.check.kafkaKeyPair" -}}
+{{- if and (not (include "coordsvc.kafkaProperties" .)) (eq (include "coordsvc.kafkaTLS" .) "true") (not .Values.secrets.kafkaClientTLS.name) }}
 {{- $cert := include "coordsvc.setting" (list . "kafka.tls.cert-file" "") }}
 {{- $key := include "coordsvc.setting" (list . "kafka.tls.key-file" "") }}
 {{- if and $cert (not $key) }}
@@ -252,7 +279,36 @@ config.{{ index . 1 }}: has no effect without config.{{ index . 2 }}
 {{- end }}
 {{- end }}
 
-{{- define "coordsvc.check.kafkaSASL" -}}
+{{- define "coordsvc.check.kafkaCredentials" -}}
+{{- if not (include "coordsvc.kafkaProperties" .) }}
+{{- $mechanism := include "coordsvc.kafkaMechanism" . }}
+{{- if eq $mechanism "OAUTHBEARER" }}
+{{- $endpoint := include "coordsvc.setting" (list . "kafka.sasl.oauth.token-endpoint-url" "") }}
+{{- if not (or (include "coordsvc.hasFile" (list . "kafka.sasl.token-file" "kafkaToken")) $endpoint) }}
+config.kafka.sasl.mechanism: OAUTHBEARER needs a token; set secrets.kafkaToken.name or config.kafka.sasl.oauth.token-endpoint-url
+{{- end }}
+{{- if and $endpoint (not (include "coordsvc.hasSetting" (list . "kafka.sasl.oauth.client-id" "kafkaOAuthClientID"))) }}
+config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client-id
+{{- end }}
+{{- $otherLogin := "" }}
+{{- range list "kafka.sasl.oauth.client-assertion-file" "kafka.sasl.oauth.username" "kafka.sasl.oauth.refresh-token-file" }}
+{{- $otherLogin = or $otherLogin (include "coordsvc.setting" (list $ . "")) }}
+{{- end }}
+{{- if and $endpoint (not (include "coordsvc.hasFile" (list . "kafka.sasl.oauth.client-secret-file" "kafkaOAuthClientSecret"))) (not $otherLogin) }}
+config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
+{{- end }}
+{{- else if not (has $mechanism (list "" "AWS_MSK_IAM" "GSSAPI")) }}
+{{- if not (include "coordsvc.hasSetting" (list . "kafka.sasl.username" "kafkaUsername")) }}
+config.kafka.sasl.mechanism: {{ $mechanism }} needs a user name; set config.kafka.sasl.username
+{{- end }}
+{{- if not (include "coordsvc.hasFile" (list . "kafka.sasl.password-file" "kafkaPassword")) }}
+config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafkaPassword.name
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "coordsvc.check.kafkaSASLConflicts" -}}
 {{- if not (include "coordsvc.kafkaProperties" .) }}
 {{- $mechanism := include "coordsvc.kafkaMechanism" . }}
 {{- $username := include "coordsvc.hasSetting" (list . "kafka.sasl.username" "kafkaUsername") }}
@@ -266,23 +322,10 @@ config.{{ index . 1 }}: has no effect without config.{{ index . 2 }}
 {{- $passwordAt := include "coordsvc.whereFile" (list . "kafka.sasl.password-file" "kafkaPassword") }}
 {{- $tokenAt := include "coordsvc.whereFile" (list . "kafka.sasl.token-file" "kafkaToken") }}
 {{- $clientSecretAt := include "coordsvc.whereFile" (list . "kafka.sasl.oauth.client-secret-file" "kafkaOAuthClientSecret") }}
-{{- if eq $mechanism "OAUTHBEARER" }}
-{{- if and $token $endpoint }}
+{{- if and (eq $mechanism "OAUTHBEARER") $endpoint }}
+{{- if $token }}
 {{ $tokenAt }}: config.kafka.sasl.oauth.token-endpoint-url is set too; remove one of them
-{{- else if not (or $token $endpoint) }}
-config.kafka.sasl.mechanism: OAUTHBEARER needs a token; set secrets.kafkaToken.name or config.kafka.sasl.oauth.token-endpoint-url
 {{- end }}
-{{- if and $endpoint (not $clientID) }}
-config.kafka.sasl.oauth.token-endpoint-url: needs config.kafka.sasl.oauth.client-id
-{{- end }}
-{{- $otherLogin := "" }}
-{{- range list "kafka.sasl.oauth.client-assertion-file" "kafka.sasl.oauth.username" "kafka.sasl.oauth.refresh-token-file" }}
-{{- $otherLogin = or $otherLogin (include "coordsvc.setting" (list $ . "")) }}
-{{- end }}
-{{- if and $endpoint (not $clientSecret) (not $otherLogin) }}
-config.kafka.sasl.oauth.token-endpoint-url: needs a client secret; set secrets.kafkaOAuthClientSecret.name
-{{- end }}
-{{- if $endpoint }}
 {{- include "coordsvc.check.pair" (list . "kafka.sasl.oauth.username" "kafka.sasl.oauth.password-file") }}
 {{- include "coordsvc.check.pair" (list . "kafka.sasl.oauth.password-file" "kafka.sasl.oauth.username") }}
 {{- if and (include "coordsvc.plain" (list . "kafka.sasl.oauth.username")) (include "coordsvc.plain" (list . "kafka.sasl.oauth.refresh-token-file")) }}
@@ -290,14 +333,6 @@ config.kafka.sasl.oauth.refresh-token-file: config.kafka.sasl.oauth.username is 
 {{- end }}
 {{- if and $clientSecret (include "coordsvc.plain" (list . "kafka.sasl.oauth.client-assertion-file")) }}
 config.kafka.sasl.oauth.client-assertion-file: {{ $clientSecretAt }} is set too; remove one of them
-{{- end }}
-{{- end }}
-{{- else if not (has $mechanism (list "" "AWS_MSK_IAM" "GSSAPI")) }}
-{{- if not $username }}
-config.kafka.sasl.mechanism: {{ $mechanism }} needs a user name; set config.kafka.sasl.username
-{{- end }}
-{{- if not $password }}
-config.kafka.sasl.mechanism: {{ $mechanism }} needs a password; set secrets.kafkaPassword.name
 {{- end }}
 {{- end }}
 {{- if has $mechanism (list "" "OAUTHBEARER" "AWS_MSK_IAM" "GSSAPI") }}

@@ -1,9 +1,9 @@
 {{- /*
 Refuse values that the schema cannot check because they depend on each other. The message lists all errors, each with the path of
-the value and the reason. The chart also refuses everything that the service would refuse when it starts, except some contradictions in `config.clusters`.
+the value and the reason. These checks catch common mistakes, so the service may still refuse a setting when it starts.
 */ -}}
 {{- $m := list -}}
-{{- range tuple "brokers" "listeners" "inlineSecrets" "secretFiles" "serverTLS" "auth" "clusters" "kerberos" "tunnels" "loginTexts" "texts" "limits" "image" "resources" "availability" "exposure" "metrics" "extras" -}}
+{{- range tuple "clusters" "listeners" "secretFiles" "serverTLS" "auth" "kerberos" "texts" "limits" "image" "resources" "availability" "exposure" "metrics" "extras" -}}
 {{- range include (printf "coordsvc.check.%s" .) $ | splitList "\n" -}}
 {{- $m = append $m (trim .) -}}
 {{- end -}}
