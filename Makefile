@@ -5,7 +5,10 @@ TOOLS := .tools
 TOOL_CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/coordsvc/tools
 BUF := $(TOOLS)/buf
 LINT := $(TOOLS)/golangci-lint
+MODULES := . bench deploy/helm/test deploy/helm/servertest test/browser tools/release
 TOOL_MODULES := protoc buf lint grpcurl vuln actionlint
+# make generate writes only below these top-level directories.
+GENERATED_DIRS := api docs deploy
 OPENAPI := api/openapi/generated/coordsvc.swagger.json
 FUZZTIME ?= 20s
 PROMTOOL ?= promtool
@@ -25,6 +28,11 @@ help: ## Show this list
 .PHONY: build
 build: ## Build bin/coordsvc
 	CGO_ENABLED=0 go build -trimpath -o bin/coordsvc ./cmd/coordsvc
+
+# The steps run one after another even with -j, because check-generated rewrites files that the other steps read.
+.PHONY: check
+check: ## Check a change before you commit it: generated files, module files, linter and tests (jq)
+	$(MAKE) -j1 check-generated check-modules lint test
 
 .PHONY: test
 test: ## Run the tests that need nothing but Go
@@ -166,14 +174,24 @@ generate: $(TOOLS)/.built ## Make api/gen and api/openapi from api/proto, the ge
 	go test -run 'Docs|Markdown|Documentation' ./api/openapi ./internal/config ./service ./internal/telemetry -update
 	cd deploy/helm/test && go test ./generate -update
 
+# This compares with a copy instead of the last commit, so that correct edits pass before they are committed.
 .PHONY: check-generated
-check-generated: generate ## Fail if anything generated is not as committed
-	@git diff --exit-code -- api docs deploy || { echo "generated files differ from what is committed: run make generate"; exit 1; }
-	@test -z "$$(git status --porcelain -- api docs deploy)" || { git status --short -- api docs deploy; echo "generated files are not committed"; exit 1; }
+check-generated: ## Run make generate, and fail if that changes, adds or removes a file
+	@set -e; before=$$(mktemp -d); trap 'rm -rf "$$before"' EXIT; \
+	cp -R $(GENERATED_DIRS) "$$before"; \
+	$(MAKE) generate; \
+	stale=; for dir in $(GENERATED_DIRS); do diff -ru "$$before/$$dir" $$dir || stale=yes; done; \
+	[ -z "$$stale" ] || { echo "the generated files above were out of date: make generate has updated them, so review and commit them"; exit 1; }
+
+.PHONY: check-modules
+check-modules: ## Fail if go mod tidy would change a go.mod or go.sum
+	@for module in $(MODULES) tools/actionlint; do \
+	  go -C $$module mod tidy -diff || { echo "to tidy this module, run: go -C $$module mod tidy"; exit 1; }; done
+	go -C deploy/helm/test mod tidy -diff -modfile=oldest.mod
 
 .PHONY: lint
 lint: $(TOOLS)/.built ## Lint Go, the workflows and the .proto, and refuse a contract that breaks callers
-	for module in . bench deploy/helm/test deploy/helm/servertest test/browser tools/release; do \
+	for module in $(MODULES); do \
 		(cd $$module && $(CURDIR)/$(LINT) run ./...) || exit 1; done
 	$(TOOLS)/actionlint -shellcheck= -pyflakes= # these two are not pinned
 	$(BUF) lint

@@ -14,6 +14,30 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # This job gives a contributor an early answer. The job ci repeats its checks, and decides whether a change can be merged.
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    container:
+      image: golang:1.26-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # Go takes the version from the tags
+          persist-credentials: false
+      # A cache can't be overwritten, so with a shared key, this job would keep the job ci from saving its larger cache.
+      - uses: actions/cache@v5
+        with:
+          path: |
+            /root/.cache/go-build
+            /go/pkg/mod
+          key: check-${{ hashFiles('**/go.sum') }}
+          restore-keys: check-
+      - run: chown -R root:root . # git refuses a repository of another user
+      - run: apt-get update -q && apt-get install -qy --no-install-recommends jq
+      - run: HOME=/root GOFLAGS="-trimpath -count=1" make check
+
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 180 # a run without caches builds Kubernetes twice
