@@ -48,7 +48,7 @@ func (l *clientLoop) stop() {
 	}
 }
 
-// A producer writes up to 100 numbered records per second to a topic with one partition.
+// A producer writes up to 25 numbered records per second to a topic with one partition.
 type producer struct {
 	clientLoop
 
@@ -57,7 +57,7 @@ type producer struct {
 }
 
 func (p *producer) start() {
-	pace := time.Tick(10 * time.Millisecond)
+	pace := time.Tick(40 * time.Millisecond)
 	p.loop(func(ctx context.Context, client *kgo.Client) {
 		<-pace
 		value := fmt.Sprint(p.written.Add(1))
