@@ -25,6 +25,7 @@ package pool
 //	want.go         which broker a caller accepts
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	yield.go        the share of callers that yield to lookups
+//	pacing.go       how their requests and extra connections are spread out
 //	connections.go  makes connections, takes them back and closes them; conn.go and session.go limit their lives
 //
 // These files send requests:

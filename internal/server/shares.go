@@ -17,6 +17,15 @@ import (
 // shares divides the limits, so that nobody starves lookups. The lookups of one cluster leave memory for other
 // clusters. Inspections (lists, verdicts, explanations, and any new RPC) get a part of the places and of
 // the memory, and wait for their turn (turns.go).
+//
+//	calls                                of MaxCallsInFlight    of MaxMemory
+//	all inspections, running or waiting  a quarter
+//	running verdicts and explanations                           a quarter
+//	lists                                half of that quarter   an eighth, while they run
+//	waiting inspections                                         an eighth
+//	lists that are kept for later pages                         a quarter
+//
+// With several clusters, each cluster gets half of the shares in the first two rows.
 type shares struct {
 	limits         *limiter
 	several        bool // clusters
