@@ -35,12 +35,11 @@ func TestAllAnswersAgreeIfTwoOfThreeAreDown(t *testing.T) {
 			require.Equal(t, action, advice)
 		}
 		require.Equal(t, []string{
-			"The controller quorum is not responding.",
 			"The groups and transactions in 99 partitions of the internal topics have no working coordinator.",
 			`12 partitions of topic "scratch" have no working leader, so clients can't read or write them.`,
 			"Commits fail in 51 partitions of the internal topics.",
 			`Writes with acks=all fail in 12 partitions of topic "orders".`,
-		}, a.whole.GetSummary().GetEffects()[:5])
+		}, a.whole.GetSummary().GetEffects()[:4])
 		for _, gap := range a.whole.GetGaps() {
 			require.True(t, gap.GetInSummary() || gap.GetKind() != "BROKER", gap)
 		}

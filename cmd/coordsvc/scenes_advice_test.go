@@ -112,7 +112,10 @@ func TestWaitOutlastsAnIgnoredLeader(t *testing.T) {
 
 	simulate(t, func(t *testing.T, n network) {
 		s := n.startStage(t, "staging")
-		require.NoError(t, s.cluster.Change(outageSteps[1].state))
+		s.cluster.Report(func(l *democluster.Layout) {
+			l.Down = []int32{2}
+			l.Lagging = lastInSync
+		})
 
 		began := time.Now()
 		time.AfterFunc(time.Minute, func() { assert.NoError(t, s.cluster.Change(democluster.State{})) })

@@ -56,7 +56,7 @@ func (c *Cluster) Change(state State) error {
 			p.close()
 			p.close = nil
 		case !stopped && p.close == nil:
-			listener, err := c.listenAgain(p.broker)
+			listener, err := net.Listen("tcp", net.JoinHostPort(p.broker.Host, strconv.Itoa(int(p.broker.Port))))
 			if err != nil {
 				return err
 			}
@@ -64,14 +64,6 @@ func (c *Cluster) Change(state State) error {
 		}
 	}
 	return nil
-}
-
-func (c *Cluster) listenAgain(broker kafkawire.MetadataBroker) (net.Listener, error) {
-	if c.layout.Listen != nil {
-		return c.layout.Listen(broker.NodeID)
-	}
-
-	return net.Listen("tcp", net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
 }
 
 func (c *Cluster) open(p *port, listener net.Listener) {

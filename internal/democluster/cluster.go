@@ -38,9 +38,8 @@ type Cluster struct {
 
 // Start starts the brokers that are not down. The caller must call Close.
 func Start(layout Layout) (*Cluster, error) {
-	listen := layout.Listen
-	if listen == nil {
-		listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
+	if layout.Listen == nil {
+		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Cluster{layout: layout, topics: layout.topics(), ctx: ctx, stop: stop}
@@ -54,7 +53,7 @@ func Start(layout Layout) (*Cluster, error) {
 		if slices.Contains(layout.Down, node) {
 			continue
 		}
-		listener, err := listen(node)
+		listener, err := layout.Listen(node)
 		if err != nil {
 			stop()
 			return nil, err

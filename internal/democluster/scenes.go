@@ -133,11 +133,19 @@ func denySettings(_ int32, resp kafkawire.Response) {
 	}
 }
 
-// denyQuorum takes DESCRIBE on CLUSTER away.
+// denyQuorum takes all permissions on the cluster away, including the one for share partitions.
 func denyQuorum(node int32, resp kafkawire.Response) {
 	if m, ok := resp.(*kafkawire.MetadataResponse); ok {
 		m.ClusterOperations = 0
 	}
+
+	rows := coordinators(resp)
+	for i := range rows {
+		if isSharePartition := strings.Count(rows[i].Key, ":") >= 2; isSharePartition {
+			fail(&rows[i], kafkawire.ErrClusterAuthorizationFailed)
+		}
+	}
+
 	refuseQuorum(node, resp)
 }
 
