@@ -162,7 +162,7 @@ func brokerLoadsManyGroups(t *testing.T, cluster *kafkatest.Cluster) {
 			counted += p.GetKeys()
 		}
 		if counted != groups {
-			require.Regexp(t, "groups (of broker 2: |in [0-9]+ partitions? .* without a leader)", strings.Join(report.GetNotSeen(), "\n"), "an answer without all groups must say so")
+			require.Regexp(t, "groups (of broker 2: |in __consumer_offsets.* no leader)", strings.Join(report.GetNotSeen(), "\n"), "an answer without all groups must say so")
 		}
 		return counted == groups
 	})
