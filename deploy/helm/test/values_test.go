@@ -45,6 +45,11 @@ func TestZeroAndFalse(t *testing.T) {
 				if path == "metrics.podMonitor.enabled" {
 					args = append(args, podMonitor...)
 				}
+				if path == "metrics.podMonitor.honorLabels" { // no base has a PodMonitor
+					monitored := file(t, `metrics: {serviceMonitor: {enabled: false}, podMonitor: {enabled: true}}`)
+					args = append(args, monitored...)
+					rendered = render(t, program, "release", append([]string{"--values", bases[base]}, monitored...)...)
+				}
 				out, errs, err := helm(program, append(args, "--set", path+"="+zero)...)
 				if err == nil && out != rendered {
 					return

@@ -121,7 +121,7 @@ func schemaFile(t *testing.T, values *value) []byte {
 var newer = []string{
 	"configFrom", "secrets.kafkaOAuthCA", "secrets.kafkaProperties", "clusterSecrets",
 	"secrets.kafkaKeytab", "kerberos", "kerberos.config", "kerberos.configMap", "networkPolicy.egress.kdcPort",
-	"gateway.httpRoute.path",
+	"gateway.httpRoute.path", "metrics.serviceMonitor.honorLabels", "metrics.podMonitor.honorLabels",
 }
 
 type schema struct {
