@@ -395,6 +395,21 @@ func TestWaitersOfDifferentVersions(t *testing.T) {
 	})
 }
 
+// lookupsAt makes some lookups, and returns how many of them reach the stub. Simulated time passes between them. Otherwise
+// they could all fall into the millisecond in which the pool checks a broker's idle connection, and so avoids that broker.
+func lookupsAt(t *testing.T, c *Cluster, stub *kafkatest.Stub, lookups int) int {
+	t.Helper()
+	stub.Forget()
+
+	for range lookups {
+		_, err := use(t.Context(), c, "group")
+		require.NoError(t, err)
+		time.Sleep(10 * time.Millisecond)
+	}
+
+	return stub.Count(findCoordinator)
+}
+
 // One of three brokers is paused. Few callers lose time, and none twice.
 func TestPausedBrokerIsAvoided(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
@@ -434,12 +449,7 @@ func TestPausedBrokerIsAvoided(t *testing.T) {
 			stubs[0].On(key, nil)
 		}
 		time.Sleep(15 * time.Second)
-		stubs[0].Forget()
-		for range 30 {
-			_, err := use(t.Context(), c, "group")
-			require.NoError(t, err)
-		}
-		require.InDelta(t, 10, stubs[0].Count(findCoordinator), 2, "it serves again")
+		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 30), 2, "it serves again")
 	})
 }
 
@@ -481,12 +491,7 @@ func TestBrokerThatFailsEachLookup(t *testing.T) {
 
 		stubs[0].On(findCoordinator, nil)
 		time.Sleep(lookupBackoff.max * 6 / 5)
-		stubs[0].Forget()
-		for range 20 {
-			_, err := use(t.Context(), c, "group")
-			require.NoError(t, err)
-		}
-		require.InDelta(t, 10, stubs[0].Count(findCoordinator), 6, "half of them; a ping or a refresh may have a connection meanwhile")
+		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 20), 2, "half of them")
 	})
 }
 
@@ -517,12 +522,7 @@ func TestLookupsLostTogetherCountOnce(t *testing.T) {
 		stubs[0].On(findCoordinator, nil)
 		callers.Wait()
 		time.Sleep(500 * time.Millisecond)
-		stubs[0].Forget()
-		for range 20 {
-			_, err := use(t.Context(), c, "group")
-			require.NoError(t, err)
-		}
-		require.InDelta(t, 10, stubs[0].Count(findCoordinator), 2)
+		require.InDelta(t, 10, lookupsAt(t, c, stubs[0], 20), 2)
 	})
 }
 
