@@ -139,6 +139,9 @@ func (t *UserTopic) All() iter.Seq[partitions.Partition] {
 	}
 }
 
+// Len returns the number of partitions.
+func (t *UserTopic) Len() int { return len(t.described.Partitions) }
+
 // At returns the partition at a position in the order of All.
 func (t *UserTopic) At(position int) partitions.Partition {
 	return t.reader.Read(&t.described.Partitions[position])

@@ -113,17 +113,27 @@ func (s *Stop) addSoundTopics() {
 	}
 }
 
-// concernedTopics returns the topics that have a replica on a stopping broker. The partitions of each topic include all
-// that the stop concerns.
-func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, iter.Seq[partitions.Partition]] {
+// concernedTopics returns the topics that have a replica on a stopping broker. The positions of each topic include all
+// partitions that the stop concerns, and are valid until the next topic.
+func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, []position] {
 	topics := s.facts.UserTopics
 	if s.usesIndex() {
 		return topicsAt(topics, s.byBroker[s.Brokers[0]])
 	}
-	return func(yield func(*inspect.UserTopic, iter.Seq[partitions.Partition]) bool) {
+
+	return func(yield func(*inspect.UserTopic, []position) bool) {
+		var all []position
 		for t := range topics {
 			topic := &topics[t]
-			if (s.whole || topic.IsOn(s.Brokers)) && !yield(topic, topic.All()) {
+			if !s.whole && !topic.IsOn(s.Brokers) {
+				continue
+			}
+
+			all = all[:0]
+			for p := range topic.Len() {
+				all = append(all, position{int32(t), int32(p)})
+			}
+			if !yield(topic, all) {
 				return
 			}
 		}
@@ -131,27 +141,18 @@ func (s *Stop) concernedTopics() iter.Seq2[*inspect.UserTopic, iter.Seq[partitio
 }
 
 // topicsAt groups sorted positions by topic.
-func topicsAt(topics []inspect.UserTopic, positions []position) iter.Seq2[*inspect.UserTopic, iter.Seq[partitions.Partition]] {
-	return func(yield func(*inspect.UserTopic, iter.Seq[partitions.Partition]) bool) {
-		var topic *inspect.UserTopic
-		var group []position
-		ofTopic := func(yield func(partitions.Partition) bool) {
-			for _, at := range group {
-				if !yield(topic.At(int(at.partition))) {
-					return
-				}
-			}
-		}
-		for rest := positions; len(rest) > 0; rest = rest[len(group):] {
+func topicsAt(topics []inspect.UserTopic, positions []position) iter.Seq2[*inspect.UserTopic, []position] {
+	return func(yield func(*inspect.UserTopic, []position) bool) {
+		for rest := positions; len(rest) > 0; {
 			size := 1
 			for size < len(rest) && rest[size].topic == rest[0].topic {
 				size++
 			}
-			topic = &topics[rest[0].topic]
-			group = rest[:size]
-			if !yield(topic, ofTopic) {
+
+			if !yield(&topics[rest[0].topic], rest[:size]) {
 				return
 			}
+			rest = rest[size:]
 		}
 	}
 }

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -146,12 +145,13 @@ func (t *UserTopics) rank(a AffectedTopic) {
 	t.Worst = t.Worst[:min(len(t.Worst), maxListed)]
 }
 
-func (s *Stop) addUserTopic(topic *inspect.UserTopic, list iter.Seq[partitions.Partition]) {
+func (s *Stop) addUserTopic(topic *inspect.UserTopic, list []position) {
 	s.Topics.Checked++
 	s.noteSettings(topic)
 	worst := AffectedTopic{Name: topic.Name, WaitingHelps: true}
 	moves := s.facts.Moves.ByTopic[topic.Name]
-	for partition := range list {
+	for _, at := range list {
+		partition := topic.At(int(at.partition))
 		if !s.concerns(&partition) {
 			continue
 		}
