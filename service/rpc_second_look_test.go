@@ -168,6 +168,39 @@ func TestSecondLookKeepsNoCopyOfALargeChange(t *testing.T) {
 	})
 }
 
+// The Metadata of this cluster has 4.2 MB. The first look needs 19 MB for it, and a second response of that size would
+// bring the call to 23 MB.
+func TestSecondLookFitsIntoTheMemoryOfTheFirst(t *testing.T) {
+	const topics = 100
+	lags := func(position int) func(*link) {
+		return reports(func(l *democluster.Layout) { l.Topics[len(l.Topics)-topics+position].Lagging = []int32{2} })
+	}
+
+	for name, tc := range map[string]struct {
+		change func(*link)
+		want   string
+	}{
+		"nothing changes":         {func(*link) {}, "SAFE"},
+		"a topic is deleted":      {harmlessChanges["a topic is deleted"], "SAFE"},
+		"a topic is created":      {harmlessChanges["a topic is created"], "SAFE"},
+		"an internal ISR shrinks": {harmfulChanges["a replica leaves an internal ISR"], "NOT_SAFE"},
+		"the first topic lags":    {lags(0), "NOT_SAFE"},
+		"a middle topic lags":     {lags(topics / 2), "NOT_SAFE"},
+		"the last topic lags":     {twoLeavesISR, "NOT_SAFE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newChangingCluster(t, democluster.Large(3, topics, 1000, 10), 20*time.Millisecond)
+				LimitResponses(20_000_000, c.service)
+				c.hold("ListGroups", tc.change)
+
+				resp := c.stopOne(t)
+				require.Equal(t, tc.want, resp.GetVerdict().String(), resp.GetMessage())
+			})
+		})
+	}
+}
+
 func TestFirewallThatRefusesFurtherConnectionsIsNoRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChangingCluster(t, threeBrokers, time.Millisecond)

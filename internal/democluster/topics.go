@@ -17,8 +17,14 @@ func (c *Cluster) metadata(req *kafkawire.MetadataRequest) kafkawire.Response {
 	if !req.AllTopics && req.Topics == nil {
 		return resp
 	}
+
+	isNamed := make(map[string]bool, len(req.Topics))
+	for _, name := range req.Topics {
+		isNamed[name] = true
+	}
+
 	for _, topic := range c.topics {
-		switch named, hidden := slices.Contains(req.Topics, topic.Name), c.byName[topic.Name].Hidden; {
+		switch named, hidden := isNamed[topic.Name], c.byName[topic.Name].Hidden; {
 		case topic.Internal && c.layout.Unused:
 			if named {
 				resp.Topics = append(resp.Topics, kafkawire.MetadataTopic{Name: topic.Name, ErrorCode: kafkawire.ErrUnknownTopicOrPartition})

@@ -93,7 +93,7 @@ func (i *Inspector) isrChanges(ctx context.Context, f *Facts, sources []int32) (
 
 	read := func(ctx context.Context, since *snapshot) (*isrChanges, error) {
 		return askInTurn(ctx, i.cluster, &attempts{sources: sources}, func(ctx context.Context, lease *pool.Lease) (*isrChanges, error) {
-			return readISRChanges(ctx, lease, since)
+			return i.readISRChanges(ctx, lease, since)
 		})
 	}
 	if len(f.UserTopics) == 0 {
@@ -112,7 +112,7 @@ func (i *Inspector) isrChanges(ctx context.Context, f *Facts, sources []int32) (
 
 // readISRChanges compares one topic at a time with the snapshot, so that a large cluster is never in memory twice. Without
 // a snapshot, it reads only the internal topics.
-func readISRChanges(ctx context.Context, lease *pool.Lease, since *snapshot) (*isrChanges, error) {
+func (i *Inspector) readISRChanges(ctx context.Context, lease *pool.Lease, since *snapshot) (*isrChanges, error) {
 	release, err := releaseOf(lease)
 	if err != nil {
 		return nil, err
@@ -120,11 +120,9 @@ func readISRChanges(ctx context.Context, lease *pool.Lease, since *snapshot) (*i
 
 	c := &isrChanges{release: release, internal: map[string][]kafkawire.MetadataPartition{}, shrunk: map[string]*shrunkTopic{}}
 	resp := &eachTopic{visit: func(topic *kafkawire.MetadataTopic) { c.add(topic, since) }}
-	req := &kafkawire.MetadataRequest{AllTopics: true}
-	if since == nil {
-		req = internalTopicsRequest(lease, AllKeyTypes)
-	}
-	if _, err := lease.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, release.Metadata, 1); err != nil {
+	reqs := isrRequests(lease, since, i.memory.RoomFor(resp))
+	resps := slices.Repeat([]kafkawire.Response{resp}, len(reqs))
+	if _, err := lease.Exchange(ctx, reqs, resps, release.Metadata, len(reqs)); err != nil {
 		return nil, err
 	}
 	if len(resp.Brokers) == 0 {

@@ -39,6 +39,16 @@ func (m *Memory) isTight() bool {
 	return m.used > m.max/3
 }
 
+// RoomFor returns the size of the largest response of this kind that would be admitted now, in bytes. It reserves nothing.
+func (m *Memory) RoomFor(resp kafkawire.Response) int64 {
+	kept, passing := costOf(resp)
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	free := m.max - (m.used - m.passing)
+	return int64(float64(free) / (kept + passing))
+}
+
 // free returns memory, and wakes the calls that are waiting for it. The caller holds m.mu.
 func (m *Memory) free(bytes int64) {
 	m.used -= bytes

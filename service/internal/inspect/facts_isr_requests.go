@@ -1,0 +1,70 @@
+package inspect
+
+import (
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+)
+
+// The second look reads the ISRs while the call still holds everything from the first. This file divides that read, so
+// that a slow call gets its answer with about as little memory as a quick one.
+
+// minPageBytes limits the number of requests if hardly any memory is free.
+const minPageBytes = 256 << 10
+
+// isrRequests returns the Metadata requests of the second look, given room for a response of so many bytes. It prefers
+// one request for all topics, because thousands of names take several round trips to send.
+func isrRequests(lease *pool.Lease, since *snapshot, room int64) []kafkawire.Request {
+	if since == nil {
+		return []kafkawire.Request{internalTopicsRequest(lease, AllKeyTypes)}
+	}
+
+	// A quarter of the room remains for the list of brokers, and for partitions that are newer than the snapshot.
+	pages := pagesOf(since.Topics, max(minPageBytes, room-room/4))
+	if len(pages) <= 1 || !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+		return []kafkawire.Request{&kafkawire.MetadataRequest{AllTopics: true}}
+	}
+
+	reqs := make([]kafkawire.Request, len(pages))
+	for n, page := range pages {
+		names := make([]string, len(page))
+		for at := range page {
+			names[at] = page[at].Name
+		}
+		reqs[n] = &kafkawire.MetadataRequest{Topics: names}
+	}
+
+	return reqs
+}
+
+// pagesOf divides topics into lists of at most so many bytes. A larger topic gets a list of its own.
+func pagesOf(topics []kafkawire.MetadataTopic, maxBytes int64) (pages [][]kafkawire.MetadataTopic) {
+	var first int
+	var pageBytes int64
+	for n := range topics {
+		bytes := encodedSize(&topics[n])
+		if n > first && pageBytes+bytes > maxBytes {
+			pages = append(pages, topics[first:n])
+			first = n
+			pageBytes = 0
+		}
+		pageBytes += bytes
+	}
+
+	return append(pages, topics[first:])
+}
+
+// encodedSize estimates the bytes of a topic in a Metadata response, if all of its replicas are in sync.
+func encodedSize(topic *kafkawire.MetadataTopic) int64 {
+	const (
+		perTopic     = 28
+		perPartition = 18
+		perReplica   = 8
+	)
+
+	bytes := perTopic + len(topic.Name)
+	for n := range topic.Partitions {
+		bytes += perPartition + perReplica*len(topic.Partitions[n].Replicas)
+	}
+
+	return int64(bytes)
+}
