@@ -108,6 +108,9 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	c.dialTook.Store(c.clock.now() - created)
 	cn = &conn{Conn: ready, accepted: ready.Accepted(), opened: created, idle: c.clock.now(), respondedAt: c.clock.now(),
 		expires: created + int64((0.9+0.1*rand.Float64())*float64(c.cfg.MaxLifetime))}
+	if ready.Versions().Guessed {
+		cn.expires = min(cn.expires, c.clock.now()+int64(kafkaconn.GuessedFor))
+	}
 	cn.session.Store(newSession(ready.Session(), c.clock))
 	return cn, nil
 }

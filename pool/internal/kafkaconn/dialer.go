@@ -85,7 +85,7 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 // Connect makes a connection ready. Each step has DialTimeout, not counting the time that it waits for DNS:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
-//  2. negotiate:    ApiVersions, on up to three connections
+//  2. negotiate:    ApiVersions, on several connections if it gets no response
 //  3. authenticate: SaslHandshake, then SaslAuthenticate as often as the mechanism needs
 //  4. Config.Check
 //  5. ready:        the limits of a connection in use

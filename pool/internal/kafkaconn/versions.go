@@ -16,6 +16,8 @@ type Versions struct {
 	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). The pool then assumes that it supports
 	// Metadata v0, and FindCoordinator v0 for groups. Such a broker would take a transactional id for a group id.
 	Assumed bool
+	// Guessed reports that Assumed rests only on lost connections, so the connection must be replaced after [GuessedFor].
+	Guessed bool
 	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or
 	// "4.4 or later"; "" if none does.
 	Release string
