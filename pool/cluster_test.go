@@ -62,10 +62,10 @@ func TestDeadBrokerCostsFewDials(t *testing.T) {
 			})
 		}
 		callers.Wait()
-		require.Equal(t, 1, network.Dials("dead:9092"))
+		require.Equal(t, 2, network.Dials("dead:9092"), "one dial and its retry")
 		_, err := c.Acquire(t.Context(), 0)
 		requireKind(t, err, Unreachable, "refused") // at once, from the backoff
-		require.Equal(t, 1, network.Dials("dead:9092"))
+		require.Equal(t, 2, network.Dials("dead:9092"))
 	})
 }
 

@@ -68,6 +68,7 @@ type Dialer struct {
 	learned  learned
 	spokeTLS atomic.Bool // a TLS handshake has succeeded
 	silent   atomic.Bool // see Silent
+	failing  atomic.Bool // the last negotiation failed
 
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
@@ -108,6 +109,9 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 
 	c, index, err := d.negotiateFirst(ctx, addresses)
+	if ctx.Err() == nil { // a canceled dial says nothing about the broker
+		d.failing.Store(err != nil)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +147,8 @@ func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 // opDial is the Op of an [Error] if the server did not accept the connection.
 const opDial = "dial"
 
-// open returns a connection on which the first request can be sent.
-func (n *negotiation) open(ctx context.Context) (*Conn, error) {
+// openOnce dials, and does the TLS handshake.
+func (n *negotiation) openOnce(ctx context.Context) (*Conn, error) {
 	d := n.d
 	withTimeout := context.WithTimeout
 	if d.cfg.Proxied { // Dial has yet to resolve the name of the proxy
