@@ -413,7 +413,7 @@ func (c *Cluster) noneServes(want *Want) error {
 		case !want.names(b):
 		case want.accepts(b):
 			tried = append(tried, b.trouble())
-			capable = capable || b.dialing > 0 || b.newest != nil && b.version() >= want.FindCoordinator
+			capable = capable || c.maySupport(b, want.FindCoordinator)
 		case highest == nil || b.version() > highest.version():
 			highest = b
 		}
@@ -439,6 +439,22 @@ func (c *Cluster) noneServes(want *Want) error {
 		return e // SettingNames has already been applied to its causes
 	}
 	return c.connections.NamedError(e)
+}
+
+// maySupport reports whether a broker without a connection may support a version of FindCoordinator. A failed dial says
+// nothing about versions, but a dead bootstrap address that Metadata doesn't list is no broker to wait for. The caller
+// holds c.mu.
+func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
+	if b.dialing > 0 {
+		return true
+	}
+	if b.newest != nil {
+		return b.version() >= v
+	}
+
+	kind := KindOf(b.trouble())
+	mayBeMember := b.discovered || c.discovered == 0
+	return mayBeMember && (kind == Unreachable || kind == Timeout)
 }
 
 func tooOld(highest *conn, least kafkawire.Version) error {
