@@ -36,6 +36,7 @@
 //   - The first step of the advice must do no harm, and must be able to help. Where it can, the drill carries it out.
 //   - A metric that fires an alert about Kafka needs that fault in Kafka.
 //   - UNKNOWN, an error or a refused stop needs a fault in Kafka, or must name the problem that coordsvc really has.
+//     A single cut connection is no such problem, because coordsvc must retry the request.
 //
 // During a transient fault, the witness keeps reading the ISRs from both other brokers. SAFE is wrong if the broker has
 // the only in-sync replica of a partition, and healthy is wrong if that partition is under-replicated. Both brokers

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,13 +29,16 @@ var (
 
 // excuses reports whether a bad answer about a healthy cluster names the real trouble of coordsvc.
 func (s state) excuses(answer string) bool {
+	// coordsvc retries a request, so a single cut connection excuses nothing.
+	cutsRepeatedly := func(f fault) bool { return f.kind == cutConnection && f.count > 1 }
+
 	switch {
 	case alarm.MatchString(answer):
 		return false
 	case s.has(loseResponse, delayResponse):
 		blamesQuorum := strings.Contains(answer, "QUORUM_SILENT") && !ownTrouble.MatchString(answer)
 		return !blamesQuorum && (ownTrouble.MatchString(answer) || noResponse.MatchString(answer))
-	case s.has(cutConnection):
+	case slices.ContainsFunc(s.faults, cutsRepeatedly):
 		return ownTrouble.MatchString(answer) || closedConnection.MatchString(answer)
 	default:
 		return s.has(slowLink) && ownTrouble.MatchString(answer)
