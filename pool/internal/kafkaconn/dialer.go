@@ -68,7 +68,7 @@ type Dialer struct {
 	learned  learned
 	spokeTLS atomic.Bool // a TLS handshake has succeeded
 	silent   atomic.Bool // see Silent
-	failing  atomic.Bool // the last negotiation failed
+	failing  atomic.Bool // the last Connect failed
 
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
@@ -94,6 +94,13 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 // The caller must close the connection. Canceling ctx does not affect it after Connect has returned.
 func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 	c, err := d.connect(ctx)
+	if d.mayRepeatCheck(err) {
+		c, err = d.connect(ctx)
+	}
+
+	if ctx.Err() == nil { // a canceled dial says nothing about the broker
+		d.failing.Store(err != nil)
+	}
 	if err != nil {
 		return nil, d.cfg.NamedError(err)
 	}
@@ -109,9 +116,6 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 
 	c, index, err := d.negotiateFirst(ctx, addresses)
-	if ctx.Err() == nil { // a canceled dial says nothing about the broker
-		d.failing.Store(err != nil)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 	"syscall"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 // A failed dial counts as evidence that a broker is down, so one refused or lost connection must not fail it. The retry
@@ -32,4 +34,10 @@ func (n *negotiation) takeRetry() bool {
 	isFirstFailure := !n.retried && len(n.met) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure
+}
+
+// mayRepeatCheck reports whether to connect again, because the connection was lost during [Config.Check].
+func (d *Dialer) mayRepeatCheck(err error) bool {
+	api, wasClosed := ClosedOn(err)
+	return wasClosed && api == kafkawire.APIKeyMetadata && d.cfg.SASL == nil && !d.failing.Load()
 }
