@@ -80,7 +80,7 @@ func (c *Cluster) checkBootstrap() *check {
 }
 
 // compareBootstrap finds out which cluster each bootstrap address leads to. It learns our own cluster id first, so that
-// no connection to another cluster enters the pool.
+// no connection to another cluster enters the pool. It keeps trying the addresses that it could not reach.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
 		if _, err := c.learnBrokers(c.base); err != nil {
@@ -92,17 +92,38 @@ func (c *Cluster) compareBootstrap(k *check) {
 			return
 		}
 	}
-	unchecked := func(b *broker) bool { return b.bootstrap && !b.clusterChecked }
-	c.forEach(k, c.brokersWith(unchecked), func(b *broker) {
-		lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
-		if err != nil {
-			return // the dial has already recorded the error, and the cluster id if it was a foreign one
+	c.forEach(k, c.brokersWith((*broker).isUnchecked), c.checkCluster)
+	k.end()
+
+	// A refused login is not repeated, because that could lock the account.
+	wasUnreachable := func(b *broker) bool {
+		mayPass := b.lastError == nil || b.lastError.Kind == Unreachable || b.lastError.Kind == Timeout
+		return b.isUnchecked() && mayPass && c.bootstrapCheck == k
+	}
+	for len(c.brokersWith(wasUnreachable)) > 0 {
+		select {
+		case <-time.After(checkAgainAfter):
+			c.forEach(k, c.brokersWith(wasUnreachable), c.checkCluster)
+		case <-c.base.Done():
+			return
 		}
-		defer lease.Release()
-		if slices.Contains(c.brokersWith(unchecked), b) {
-			_, _ = lease.listBrokers(c.base) // sawCluster gets the response
-		}
-	})
+	}
+}
+
+// isUnchecked reports whether b is a bootstrap address whose cluster is not known. The caller holds [Cluster.mu].
+func (b *broker) isUnchecked() bool { return b.bootstrap && !b.clusterChecked }
+
+// checkCluster asks a bootstrap address for its cluster id.
+func (c *Cluster) checkCluster(b *broker) {
+	lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
+	if err != nil {
+		return // the dial has already recorded the error, and the cluster id if it was a foreign one
+	}
+	defer lease.Release()
+
+	if slices.Contains(c.brokersWith((*broker).isUnchecked), b) {
+		_, _ = lease.listBrokers(c.base) // sawCluster gets the response
+	}
 }
 
 func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {

@@ -116,7 +116,9 @@ func (c *Cluster) compare(sides []*broker) {
 		return
 	}
 	m.problem = problem
-	if problem == nil {
+	if problem == nil && c.IDsPaused() { // the listener configs are still to be compared
+		m.due = c.idsPausedUntil.Load()
+	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
 	}
 	c.noteProblems()
@@ -192,7 +194,7 @@ func (p *profile) readListeners(ctx context.Context, l *Lease) (err error) {
 		guess = node
 	}
 	if p.node, err = c.askBySettings(ctx, l, guess); err != nil {
-		c.stopAskingForIDs() // the server may close the connection at this request
+		c.pauseIDs() // the server may close the connection at this request
 	}
 	if p.node == kafkawire.NoNode {
 		return err

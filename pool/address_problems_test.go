@@ -205,7 +205,7 @@ func TestBrokerThatCannotTellItsID(t *testing.T) {
 	for name, test := range map[string]struct {
 		handler  kafkatest.Handler
 		requests int
-	}{"denied": {denyConfigs, 1}, "closes the connection": {kafkatest.Hangup, 2}} {
+	}{"denied": {denyConfigs, 1}, "closes the connection": {kafkatest.Hangup, 4}} {
 		t.Run(name, func(t *testing.T) {
 			simulated(t, func(t *testing.T, network *kafkatest.Network) {
 				stub := kafkatest.NewStub(t, telling(network))
@@ -213,7 +213,11 @@ func TestBrokerThatCannotTellItsID(t *testing.T) {
 				c := newCluster(t, network, kafkatest.Addrs(stub))
 				reach(t, c, 1)
 				stub.Disconnect()
-				time.Sleep(time.Minute)
+				time.Sleep(25 * time.Second)
+				reach(t, c, 1)
+				require.LessOrEqual(t, stub.Count(kafkawire.APIKeyDescribeConfigs), 2)
+
+				time.Sleep(6 * time.Second)
 				reach(t, c, 1)
 				require.Equal(t, test.requests, stub.Count(kafkawire.APIKeyDescribeConfigs))
 			})
@@ -309,4 +313,23 @@ func TestOnlyATimeoutSuggestsAHungBroker(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBootstrapAddressIsCheckedAgain(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := twoClusters(t, network)
+		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Hangup)
+		c := newCluster(t, network, kafkatest.Addrs(stubs...))
+		c.Start()
+		time.Sleep(10 * time.Second)
+		require.Empty(t, c.AddressProblems())
+
+		stubs[1].On(kafkawire.APIKeyMetadata, kafkatest.Default)
+		time.Sleep(30 * time.Second)
+		onlyProblem(t, c, MixedClusters)
+
+		asked := stubs[1].Count(kafkawire.APIKeyMetadata)
+		time.Sleep(5 * time.Minute)
+		require.Equal(t, asked, stubs[1].Count(kafkawire.APIKeyMetadata), "one answer is enough")
+	})
 }

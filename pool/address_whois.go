@@ -22,6 +22,9 @@ import (
 // askAgainAfter is how long the pool stops asking for broker ids after a refusal, because Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
 
+// checkAgainAfter is how long a check of addresses pauses after a failure that may pass.
+const checkAgainAfter = 30 * time.Second
+
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
@@ -33,13 +36,21 @@ func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32
 	}
 	node, err := c.askBySettings(ctx, l, expected)
 	for _, ask := range []func(context.Context, *Lease, int32) (int32, error){c.askByVersions, c.askByGroups} {
-		if err == nil && node == kafkawire.NoNode && c.IDsDenied() && len(c.listedNodes()) > 1 {
+		if err == nil && node == kafkawire.NoNode && c.IDsDenied() && !c.IDsPaused() && len(c.listedNodes()) > 1 {
 			node, err = ask(ctx, l, expected)
 		}
 	}
 	if err != nil {
 		return kafkawire.NoNode, err
 	}
+
+	if node == kafkawire.NoNode && c.IDsPaused() { // record nothing, so that the connection is checked after the pause
+		c.mu.Lock()
+		defer c.mu.Unlock()
+
+		return c.leadsTo(l.broker), nil
+	}
+
 	return c.noteID(l, node), nil
 }
 
@@ -78,6 +89,10 @@ func (c *Cluster) Identified(node int32) bool {
 // the cluster would let the pool identify every broker.
 func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
 
+// IDsPaused reports whether the pool has briefly stopped asking brokers for their ids, because that request has failed.
+// Meanwhile, the address of a broker that is not [Cluster.Identified] may lead to another broker.
+func (c *Cluster) IDsPaused() bool { return c.clock.now() < c.idsPausedUntil.Load() }
+
 // listedNodes returns the ids of the brokers whose addresses the pool knows.
 func (c *Cluster) listedNodes() (nodes []int32) {
 	c.mu.Lock()
@@ -97,7 +112,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 // if a broker has recently refused such a request.
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
-	if v < 0 || c.clock.now() < c.noIDsUntil.Load() {
+	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
 		return nil, nil //nolint:nilnil // no error of the connection
 	}
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
@@ -131,8 +146,10 @@ func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (
 				return int32(node), nil
 			}
 		}
+	case kafkawire.ErrUnknownServerError, kafkawire.ErrRequestTimedOut:
+		c.pauseIDs()
 	default:
-		c.stopAskingForIDs()
+		c.noIDsUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
 	return kafkawire.NoNode, nil
 }
@@ -161,7 +178,7 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 	return kafkawire.NoNode, nil
 }
 
-func (c *Cluster) stopAskingForIDs() { c.noIDsUntil.Store(c.clock.now() + int64(askAgainAfter)) }
+func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now() + int64(checkAgainAfter)) }
 
 // leadsTo returns the broker that an open connection to the address of b leads to, or NoNode. c.mu is held.
 func (c *Cluster) leadsTo(b *broker) int32 {
@@ -172,7 +189,7 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 }
 
 // acquireIdentified acquires a connection and identifies its broker. Some servers close the connection when they get a
-// request that they don't support, so after two lost connections it stops asking, and returns the lease without an id.
+// request that they don't support, so after two lost connections it pauses the check, and returns the lease without an id.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)
@@ -188,8 +205,7 @@ func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int
 			return nil, kafkawire.NoNode, err
 		}
 		if attempt == 2 {
-			c.idsDenied.Store(false)
-			c.stopAskingForIDs()
+			c.pauseIDs()
 		}
 	}
 }

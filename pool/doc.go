@@ -35,6 +35,7 @@ package pool
 //	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has forgotten
 //	lanes.go        lets requests that can hold a thread pass one at a time; overdue.go handles those without a response
+//	lost_lookup.go  reopens the lane of ZooKeeper if a lookup without a response turns out to be harmless
 //
 // These files discover the brokers and track their health:
 //

@@ -85,7 +85,7 @@ func (c *Cluster) WaitsForZooKeeper() bool {
 func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, error) {
 	oneHandler := l.cluster.cfg.OneHandler || ctx.Value(oneHandlerKey{}) != nil
 	entered := l.beginWait(ctx, waits.Lane, x.api())
-	err := ln.enter(ctx, l, expectedWork(x.reqs[0]), ln.zooKeeper && oneHandler)
+	err := ln.enter(ctx, l, x.reqs[0], ln.zooKeeper && oneHandler)
 	entered()
 	if err != nil {
 		return 0, err

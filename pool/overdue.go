@@ -54,6 +54,7 @@ type lane struct {
 
 	mu        sync.Mutex
 	broker    *broker         // the broker that got the last request; nil if it has left the cluster since
+	lookup    *SentLookup     // the last request, if it was a lookup
 	conn      *kafkaconn.Conn // carries the open request
 	sent      time.Time       // when the open request was sent; zero if there is none
 	allowance time.Duration   // extra time for the network round trip, which matters on a slow link
@@ -77,7 +78,7 @@ func newLane(stuck string) *lane {
 
 // enter waits until the lane is free, and takes it for the lease. If the argument once is true, the lease obeys
 // [Config.OneHandler]. After a success, the caller must call [lane.leave] or [Cluster.awaitResponse].
-func (ln *lane) enter(ctx context.Context, l *Lease, work time.Duration, once bool) error {
+func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, once bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
 	}
@@ -104,7 +105,8 @@ func (ln *lane) enter(ctx context.Context, l *Lease, work time.Duration, once bo
 	ln.broker = l.broker
 	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
-	ln.work = work
+	ln.lookup = lookupOf(l, req)
+	ln.work = expectedWork(req)
 	ln.allowance = 2 * time.Duration(l.broker.activity.latency.Load())
 	if ln.zooKeeper {
 		ln.startTimer(l.broker)
@@ -190,6 +192,14 @@ func (ln *lane) leave(recovered bool) {
 	if recovered && ln.isOverdue && ln.broker != nil {
 		ln.broker.log.Info("the broker has responded to the overdue request")
 	}
+	ln.stopClock()
+	ln.conn = nil
+	ln.abandon = nil
+	<-ln.turn
+}
+
+// stopClock keeps the open request from counting as slow or overdue. The caller holds ln.mu.
+func (ln *lane) stopClock() {
 	if ln.isOverdue {
 		ln.isOverdue = false
 		ln.overdue = make(chan struct{})
@@ -199,9 +209,6 @@ func (ln *lane) leave(recovered bool) {
 		ln.timer = nil
 	}
 	ln.sent = time.Time{}
-	ln.conn = nil
-	ln.abandon = nil
-	<-ln.turn
 }
 
 // clearLosses ends the pause after lost connections. The caller holds ln.mu.

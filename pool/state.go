@@ -13,18 +13,19 @@ import (
 // Cluster knows the brokers of one Kafka cluster and keeps connections to them. It is safe for concurrent
 // use.
 type Cluster struct {
-	cfg           Config
-	clock         clock
-	respondedAt   atomic.Int64 // when any broker last responded on a ready connection; 0: never
-	count         counters
-	id            identity
-	problems      atomic.Pointer[[]AddressProblem] // written under mu
-	cutOff        atomic.Pointer[[]string]         // the result of CutOff; written under mu
-	lastList      atomic.Pointer[sharedList]       // see shareList
-	noIDsUntil    atomic.Int64                     // when the pool may ask brokers for their ids again, see askAgainAfter
-	noProbesUntil atomic.Int64                     // when the pool may probe brokers with madeUpGroups again
-	idsDenied     atomic.Bool                      // see IDsDenied
-	dialTook      atomic.Int64                     // the duration of the last successful dial
+	cfg            Config
+	clock          clock
+	respondedAt    atomic.Int64 // when any broker last responded on a ready connection; 0: never
+	count          counters
+	id             identity
+	problems       atomic.Pointer[[]AddressProblem] // written under mu
+	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
+	lastList       atomic.Pointer[sharedList]       // see shareList
+	noIDsUntil     atomic.Int64                     // when the pool may ask brokers for their ids again, see askAgainAfter
+	idsPausedUntil atomic.Int64                     // see IDsPaused
+	noProbesUntil  atomic.Int64                     // when the pool may probe brokers with madeUpGroups again
+	idsDenied      atomic.Bool                      // see IDsDenied
+	dialTook       atomic.Int64                     // the duration of the last successful dial
 
 	connections *kafkaconn.Config // the settings for new connections
 	zooKeeper   *lane

@@ -145,6 +145,21 @@ func (c *Cluster) Departed() []BrokerStatus {
 	return all
 }
 
+// Offering returns the ids of the brokers that offered an API on their newest connection. It sends no request.
+func (c *Cluster) Offering(api kafkawire.APIKey) (nodes []int32) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, b := range c.brokers {
+		offers := b.newest != nil && b.newest.Versions().Offered(api) != kafkaconn.NoVersions
+		if node := b.node.Load(); offers && node != kafkawire.NoNode {
+			nodes = append(nodes, node)
+		}
+	}
+
+	return nodes
+}
+
 // OffersNoACLs reports whether the pool has connected to brokers, and none of them offers DescribeAcls. They may
 // still check permissions, but kafka-acls.sh cannot manage these through a broker.
 func (c *Cluster) OffersNoACLs() bool {
