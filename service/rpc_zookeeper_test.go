@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
@@ -124,5 +125,35 @@ func TestLookupsWithoutZooKeeper(t *testing.T) {
 
 		time.AfterFunc(3*time.Second, o.end.Open)
 		require.Nil(t, o.lookUp(t, coordsvcv1.KeyType_TRANSACTION, "b"), "a slow creation is no error")
+	})
+}
+
+func TestOnlyTheBrokerThatGotALostLookupEndsItsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var receiver atomic.Value // its address
+		var showsTopic atomic.Bool
+		layout := democluster.Scene("staging")
+		layout.Alter = func(node int32, resp kafkawire.Response) {
+			withZooKeeper(11)(resp)
+			if receiver.Load() == brokerAddr(node) && !showsTopic.Load() {
+				withOnlyGroups(resp)
+			}
+		}
+		l := newLink(t, layout, time.Millisecond)
+		l.loseRequests(func(addr string, key kafkawire.APIKey) bool {
+			return key == kafkawire.APIKeyFindCoordinator && receiver.CompareAndSwap(nil, addr)
+		})
+		s := l.service(t)
+
+		_, err := s.FindCoordinators(t.Context(), &coordsvcv1.FindCoordinatorsRequest{KeyType: coordsvcv1.KeyType_TRANSACTION, Keys: []string{"billing"}})
+		require.NoError(t, err)
+		time.Sleep(15 * time.Minute)
+
+		resp, err := s.IsWhole(t.Context(), new(coordsvcv1.IsWholeRequest))
+		require.NoError(t, err)
+		require.Equal(t, "ZOOKEEPER_SILENT", resp.GetReasons()[0].GetName())
+
+		showsTopic.Store(true)
+		requireWhole(t, s)
 	})
 }

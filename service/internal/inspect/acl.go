@@ -67,20 +67,20 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER.
+// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. A failed
+// request counts as no, which only keeps a gap in the answer.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10
 		withPermissions kafkawire.Version       = 8
 	)
-	may, _ := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (bool, error) {
+	return hint(askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (bool, error) {
 		if !speaks(lease, kafkawire.APIKeyMetadata, withPermissions) {
 			return false, nil
 		}
 		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
 		return err == nil && m.ClusterOperations&describeConfigs != 0, err
-	})
-	return may
+	}))
 }
 
 // For adapts the cause to the cluster's type of authorization. If iam is true, the text of the result names the IAM

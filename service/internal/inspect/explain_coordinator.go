@@ -71,8 +71,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	if err == nil && len(serving) > 0 {
 		_, err = askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 			if !Listable(t) {
-				i.askShareCoordinator(ctx, lease, node, all)
-				return nil, nil
+				return nil, i.askShareCoordinator(ctx, lease, node, all)
 			}
 			return nil, describe(ctx, lease, t, serving, how)
 		})
@@ -91,10 +90,10 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. That needs CLUSTER_ACTION,
 // which the successful lookup has just proven. It sends made-up keys from the same partitions, because the topics that
 // the real keys name may not exist.
-func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) {
+func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
-		return
+		return nil
 	}
 	var indexes []int32
 	for _, e := range all {
@@ -103,7 +102,10 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	slices.Sort(indexes)
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
-	_, _ = i.askLeaderOn(ctx, lease, topic, node, indexes) // without a response, the keys stay OnlyPinged
+	if _, err := i.askLeaderOn(ctx, lease, topic, node, indexes); err != nil {
+		return err // the keys stay OnlyPinged
+	}
+
 	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
 	for _, e := range all {
 		if response := topic.Responses.Of(e.Partition.Index); findings[response] != "" {
@@ -111,6 +113,8 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 			e.OnlyPinged = false
 		}
 	}
+
+	return nil
 }
 
 func withFinding(all []*Explanation, f Finding) []*Explanation {

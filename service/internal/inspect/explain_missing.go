@@ -30,20 +30,22 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	if Listable(topic.KeyType) {
 		e.Description = new(Description)
 	}
-	// Read the replication factor from the broker configs of any one broker, although brokers may differ. If coordsvc may
-	// not read them, the finding stays TopicMissing.
+	// Read the replication factor from the broker configs of any one broker, although brokers may differ. If coordsvc
+	// can't read them, the finding stays TopicMissing.
 	type facts struct {
 		factor  int32
 		brokers int
 		kraft   bool
 	}
-	f, _ := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
+	f := hint(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
 		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {
 			return facts{}, err
 		}
-		return facts{factor, registered(ctx, lease), !lease.UsesZooKeeper()}, nil
-	})
+
+		brokers, err := registered(ctx, lease)
+		return facts{factor, brokers, !lease.UsesZooKeeper()}, err
+	}))
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
 	if isKafka4 := f.brokers > 0; isKafka4 && e.Factor > 0 {
 		e.Cordoned = i.cordoned(ctx, view, int(e.Factor))
@@ -60,16 +62,15 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 
 // registered returns the number of brokers that are registered with KRaft. That includes stopped brokers, because KRaft
 // also places replicas on them. It returns 0 before Kafka 4.0 and with ZooKeeper, where brokers don't report this.
-func registered(ctx context.Context, lease *pool.Lease) int {
+func registered(ctx context.Context, lease *pool.Lease) (int, error) {
 	const withFenced kafkawire.Version = 2
 	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {
-		return 0
+		return 0, nil
 	}
+
 	var resp kafkawire.DescribeClusterResponse
-	if lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp) != nil {
-		return 0
-	}
-	return len(resp.Brokers)
+	err := lease.Do(ctx, new(kafkawire.DescribeClusterRequest), &resp)
+	return len(resp.Brokers), err
 }
 
 // FactorSetting returns the broker setting with the replication factor of an internal topic.

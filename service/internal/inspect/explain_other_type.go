@@ -2,11 +2,15 @@ package inspect
 
 import (
 	"context"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
+
+// otherTypeTimeout limits the delay that a silent broker adds to the explanation of an unknown key.
+const otherTypeTimeout = time.Second
 
 // OtherType returns the key type that a user may have meant instead: transaction for group, and group otherwise.
 func OtherType(t kafkawire.KeyType) kafkawire.KeyType {
@@ -29,7 +33,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(reads.Optional(ctx), confirmTimeout)
+	ctx, cancel := context.WithTimeout(reads.Optional(ctx), otherTypeTimeout)
 	defer cancel()
 	other := &Topic{KeyType: OtherType(q.KeyType)}
 	ask := func(ctx context.Context, lease *pool.Lease) ([]*Explanation, error) {
@@ -41,8 +45,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	}
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
-		asked, _ := askBehind(ctx, i.cluster, view, node, ask) // ignore errors, because this is only a hint
-		return asked
+		return hint(askBehind(ctx, i.cluster, view, node, ask)) // the finding is the same without it
 	}) {
 		for k, e := range asked {
 			if e.Description != nil && e.Description.Exists {

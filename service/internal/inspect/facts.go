@@ -36,6 +36,8 @@ type Facts struct {
 	DefaultsNotSeen Cause
 	// Resizes has an entry for each internal topic that exists. It is empty unless the call names brokers to stop.
 	Resizes []Resize
+	// Unread has the facts that single brokers did not return, with one gap per fact and broker.
+	Unread []Gap
 	// AddressProblems may be why coordsvc could not check a broker.
 	AddressProblems []AddressProblem
 	// NotConfirmed is the fact that [Inspector.LookAgain] could not read, or nil.
@@ -54,7 +56,7 @@ func (i *Inspector) Facts(ctx context.Context) (*Facts, error) {
 	i.cluster.Prepare()
 	f := &Facts{askedAt: began}
 	view, err := i.currentView(ctx, viewPlan{
-		types: AllKeyTypes, quorum: quorumAlways, askAll: true, complete: i.completeView,
+		types: AllKeyTypes, quorum: quorumAlways, askAll: true, complete: i.completeForVerdict,
 		afterFirst: func(first firstResponse) { i.beginSnapshot(ctx, first, began) },
 		afterRoll:  func(roll *rollCall) { f.ownDefaults = i.beginOwnDefaults(ctx, roll) },
 		read: func(ctx context.Context, roll *rollCall, began time.Time) (view *View, err error) {
@@ -98,6 +100,9 @@ func (view *View) clone() *View {
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) partitions.Nodes, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
+	var missing []keySearch
+	survey.Go(func() { missing = i.checkMissing(ctx, f.View) })
+
 	var raised []int32
 	if len(brokers) > 0 && !f.Redpanda {
 		// Skip these lookups while ZooKeeper is down: a broker that missed a topic's creation would try to create it.
@@ -108,11 +113,22 @@ func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, cou
 	}
 	i.VisitMissing(ctx, f.View)
 	survey.Wait()
+
+	f.correctMissing(missing)
+	for _, r := range missing {
+		if r.topic.State != Missing {
+			f.Survey.Counts[r.topic.KeyType].Incomplete = f.Brokers
+		}
+	}
+
 	for _, r := range f.Resizes {
 		if r.Changed {
 			f.Survey.discount(r.Topic)
 		}
 	}
+
+	f.Unread = f.noted.unread
+	i.requireQuorum(f.View)
 	f.AddressProblems = i.cluster.AddressProblems()
 	if f.ZooKeeper.Failed {
 		f.freezeBy(f.ZooKeeper)
@@ -156,8 +172,16 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		}
 	}
 	present := f.names(Present)
-	var settings []Settings
-	settings, f.DefaultsNotSeen = i.agreedSettings(ctx, f, append(names, present...), defaults)
+	all := slices.Concat(names, present)
+	settings := i.settings(ctx, f, all)
+	for _, topic := range f.Topics { // the view has read these configs already, so it doesn't matter if this read has failed
+		if n := slices.Index(present, topic.Name); n >= 0 && topic.inherited {
+			settings[len(names)+n].inherited = true
+		}
+	}
+
+	f.Moves = i.moves(ctx, f) // before the defaults, for which a silent broker uses up the time
+	f.DefaultsNotSeen = i.raiseToDefault(ctx, f, all, settings, defaults)
 	if f.DefaultsNotSeen.ZooKeeper {
 		f.ZooKeeper = f.DefaultsNotSeen
 	}
@@ -174,17 +198,15 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		}
 		internal = append(internal, topic.MinInSync)
 	}
-	f.Moves = i.moves(ctx, f)
 	return internal
 }
 
-// agreedSettings is like [Inspector.settings], but a topic that inherits min.insync.replicas gets the highest default of
-// any broker.
-func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []string, internal <-chan brokerDefault) (_ []Settings, defaultsNotSeen Cause) {
-	list := i.settings(ctx, f, topics)
+// raiseToDefault gives each topic that inherits min.insync.replicas the highest default of any broker. The list has the
+// settings of the topics, in their order.
+func (i *Inspector) raiseToDefault(ctx context.Context, f *Facts, topics []string, list []Settings, internal <-chan brokerDefault) (notSeen Cause) {
 	first := slices.IndexFunc(list, func(s Settings) bool { return s.inherited })
 	if first < 0 {
-		return list, Cause{}
+		return Cause{}
 	}
 	d := <-internal
 	if d == (brokerDefault{}) {
@@ -195,7 +217,13 @@ func (i *Inspector) agreedSettings(ctx context.Context, f *Facts, topics []strin
 			list[n].MinInSync = max(list[n].MinInSync, d.highest)
 		}
 	}
-	return list, d.notSeen
+	return d.notSeen
+}
+
+// HealthNeedsConfigs reports whether a cluster can be unhealthy in a way that only a request for topic configs shows:
+// ZooKeeper may be down, and before Kafka 3.7, min.insync.replicas may require more replicas than a partition has.
+func (f *Facts) HealthNeedsConfigs() bool {
+	return f.snapshot != nil && (f.snapshot.zooKeeper || !f.snapshot.release.CapsMinInSync)
 }
 
 // ActiveController returns the leader of the quorum, or the controller of a cluster with ZooKeeper. During a migration

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -41,7 +42,7 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 			others = append(others, node)
 		}
 	}
-	ofOthers, notSeen := i.highestDefault(ctx, topic, others)
+	ofOthers, notSeen := i.highestDefault(ctx, f.View, topic, others)
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
 
@@ -61,8 +62,7 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 		ctx, cancel := halfOf(ctx)
 		defer cancel()
 		for n, value := range each(nodes, func(node int32) int32 {
-			value, _ := askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))
-			return value
+			return hint(askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))) // readDefault has another way
 		}) {
 			values[nodes[n]] = value
 		}
@@ -98,24 +98,31 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers reports for a topic that inherits it.
 // Brokers disagree while a rolling restart changes the default, and any of them may become the leader, whose value
-// applies. notSeen is set if a broker responds to Metadata but times out on the configs. A broker that does not respond
-// at all is skipped, because the survey reports it.
-func (i *Inspector) highestDefault(ctx context.Context, topic string, brokers []int32) (highest int32, notSeen Cause) {
-	ctx, cancel := halfOf(ctx)
-	defer cancel()
-	ask := func(ctx context.Context, lease *pool.Lease) (d brokerDefault, err error) {
+// applies. notSeen is set if a broker responds to Metadata but doesn't return the configs. A broker that fails other
+// requests too may be slow or down, so the verdict decides whether it needs that broker's default.
+func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
+	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {
-			return d, err
+			return brokerDefault{}, err
 		}
-		settings, err := describeSettings(ctx, lease, []string{topic})
-		if timedOut(err) {
-			d.notSeen = failed(err)
+
+		settings, err := describeInTime([]string{topic})(ctx, lease)
+		if err != nil {
+			return brokerDefault{notSeen: failed(err)}, err
 		}
-		d.highest = settings[topic].MinInSync
-		return d, err
+
+		s := settings[topic]
+		return brokerDefault{highest: s.MinInSync, notSeen: *cmp.Or(s.NotSeen, notReturned)}, nil
 	}
+
 	for _, d := range each(brokers, func(node int32) brokerDefault {
-		d, _ := askNode(ctx, i.cluster, node, ask)
+		d, err := askNode(ctx, i.cluster, node, ask)
+		isSlow := view.roll.replies[node].isLate() && !d.notSeen.Overdue
+		if err != nil && (isSlow || !d.notSeen.Failed) {
+			view.noteUnread(Gap{Kind: GapTopicSettings, Fact: "the default " + minInSyncSetting}, node, err)
+			return brokerDefault{}
+		}
+
 		return d
 	}) {
 		highest = max(highest, d.highest)

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -21,8 +22,13 @@ type Resize struct {
 	// Changed reports that a broker names coordinators that differ from the leaders in its own Metadata. A proxy that
 	// rewrites keys has the same effect.
 	Changed bool
-	// NotSeen says why coordsvc could not check this.
+	// NotSeen says why coordsvc could not check this at any broker.
 	NotSeen Cause
+}
+
+// Gap returns the gap that NotSeen leaves.
+func (r Resize) Gap() Gap {
+	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
 
 // sampleSize is the number of keys that we look up at each broker. If a quarter of all keys would get another
@@ -32,44 +38,60 @@ const sampleSize = 32
 // resizes checks each existing topic of the view for a changed partition count.
 func (i *Inspector) resizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
 	existing := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.Size() == 0 })
-	return each(existing, func(t *Topic) Resize {
-		changed, notSeen := i.resized(ctx, t, view.Brokers, lookUp)
-		return Resize{t, changed, notSeen}
-	})
+	return each(existing, func(t *Topic) Resize { return i.resized(ctx, view, t, lookUp) })
 }
 
-// resized reports whether any broker still uses an old partition count for the topic. It asks all brokers, because some
-// may have restarted already. It skips a broker that does not respond, because the survey reports that.
-func (i *Inspector) resized(ctx context.Context, topic *Topic, brokers []int32, lookUp LookUp) (changed bool, notSeen Cause) {
-	s := newKeySample(topic.KeyType, lookUp)
-	half, cancel := halfOf(ctx)
-	defer cancel()
-	replies := each(brokers, func(node int32) sampleReply {
-		reply, err := askNode(half, i.cluster, node, s.lookUpAll(&i.mayProbe[topic.KeyType]))
-		if err != nil {
-			reply.notSeen = failed(err)
-		}
-		return reply
-	})
-	if !slices.ContainsFunc(replies, func(r sampleReply) bool { return r.found != nil }) {
-		denial := slices.IndexFunc(replies, func(r sampleReply) bool { return !r.notSeen.Failed })
-		return false, replies[max(denial, 0)].notSeen
+// resized finds out whether any broker still uses an old partition count for the topic. It asks all brokers, because
+// some may have restarted already.
+func (i *Inspector) resized(ctx context.Context, view *View, topic *Topic, lookUp LookUp) Resize {
+	s := newKeySample(topic, lookUp)
+	results := each(view.Brokers, func(node int32) error { return i.compareSample(ctx, s, node) })
+
+	r := Resize{Topic: topic, Changed: s.changed}
+	if r.Changed {
+		return r
 	}
-	for n, node := range brokers {
-		if !s.disagrees(replies[n].found, topic) {
-			continue
-		}
-		current, err := askNode(ctx, i.cluster, node, s.confirm)
-		switch {
-		case err != nil:
-			return false, failed(err)
-		case current.Changed:
-			return true, Cause{}
-		case current.Topic.Size() > 0: // leaders have moved, so compare the remaining brokers with the new leaders
-			topic = current.Topic
+
+	if !slices.Contains(results, nil) {
+		denial := slices.IndexFunc(results, func(err error) bool { return !s.causeOf(err).Failed })
+		r.NotSeen = s.causeOf(results[max(denial, 0)])
+		return r
+	}
+
+	for n, err := range results {
+		if err != nil && s.causeOf(err).Failed {
+			view.noteUnread(r.Gap(), view.Brokers[n], err)
 		}
 	}
-	return false, Cause{}
+
+	return r
+}
+
+// compareSample looks up the sample at one broker, and compares the coordinators with the leaders.
+func (i *Inspector) compareSample(ctx context.Context, s *keySample, node int32) error {
+	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.mayProbe[s.keyType]))
+	if err != nil {
+		return err
+	}
+
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+
+	if s.changed || !s.disagrees(found, s.topic) {
+		return nil
+	}
+
+	current, err := askNode(ctx, i.cluster, node, s.confirm)
+	if err != nil {
+		return err
+	}
+
+	s.changed = current.Changed
+	if current.Topic.Size() > 0 { // leaders may have moved, so compare the remaining brokers with the new leaders
+		s.topic = current.Topic
+	}
+
+	return nil
 }
 
 // A keySample has keys that nobody uses. Their hashes are far apart.
@@ -77,14 +99,19 @@ type keySample struct {
 	keyType kafkawire.KeyType
 	keys    []string
 	lookUp  LookUp
+
+	// Only one broker at a time confirms a disagreement, because its result usually settles that of the others too.
+	turn    chan struct{} // guards the fields below
+	topic   *Topic
+	changed bool
 }
 
-func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
+func newKeySample(topic *Topic, lookUp LookUp) *keySample {
 	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
-	s := &keySample{keyType: t, lookUp: lookUp}
+	s := &keySample{keyType: topic.KeyType, lookUp: lookUp, turn: make(chan struct{}, 1), topic: topic}
 	for n := range uint32(sampleSize) {
 		key := fmt.Sprintf("%s-%x", probeKey, n*spread)
-		if t == kafkawire.KeyTypeShare {
+		if s.keyType == kafkawire.KeyTypeShare {
 			key += ":AAAAAAAAAAAAAAAAAAAAAQ:0"
 		}
 		s.keys = append(s.keys, key)
@@ -95,43 +122,50 @@ func newKeySample(t kafkawire.KeyType, lookUp LookUp) *keySample {
 // onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// A sampleReply has the coordinators that one broker returned for the sample keys, or the reason why it returned none.
-type sampleReply struct {
-	found   []Found
-	notSeen Cause
-}
-
 // lookUpAll returns a request that looks up all sample keys. Kafka logs each key that it denies, so the request tries a
 // single key first, unless Kafka allowed the last made-up key.
-func (s *keySample) lookUpAll(allowed *atomic.Bool) request[sampleReply] {
-	return func(ctx context.Context, lease *pool.Lease) (sampleReply, error) {
+func (s *keySample) lookUpAll(allowed *atomic.Bool) request[[]Found] {
+	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
-			if why := s.whyNotFound(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); why != (Cause{}) {
-				return sampleReply{notSeen: why}, nil
+			if err := orDenial(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); err != nil {
+				return nil, err
 			}
 		}
+
 		found, err := s.lookUp(ctx, lease, s.keyType, s.keys)
-		why := s.whyNotFound(found, err)
-		allowed.Store(why == Cause{})
-		if why != (Cause{}) {
-			return sampleReply{notSeen: why}, nil
+		if err == nil {
+			err = orDenial(found, nil)
+			allowed.Store(err == nil)
 		}
-		return sampleReply{found: found}, nil
+
+		return found, err
 	}
 }
 
-func (s *keySample) whyNotFound(found []Found, err error) Cause {
+// orDenial returns the error of a lookup, or a codeError if Kafka has denied its first key.
+func orDenial(found []Found, err error) error {
+	if err != nil {
+		return err
+	}
+
+	if code := found[0].ErrorCode; denied(code) || code == kafkawire.ErrClusterAuthorizationFailed {
+		return codeError(code)
+	}
+
+	return nil
+}
+
+// causeOf tells a failed request from a request that the cluster forbids or doesn't support.
+func (s *keySample) causeOf(err error) Cause {
 	switch {
-	case err != nil && isFinal(err):
-		return Cause{Text: reason(err)}
-	case err != nil:
-		return failed(err)
-	case denied(found[0].ErrorCode):
-		return missing(describeAll(s.keyType))
-	case found[0].ErrorCode == kafkawire.ErrClusterAuthorizationFailed:
+	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return onlyForBrokers
+	case errors.As(err, new(codeError)):
+		return missing(describeAll(s.keyType))
+	case isFinal(err):
+		return Cause{Text: reason(err)}
 	default:
-		return Cause{}
+		return failed(err)
 	}
 }
 

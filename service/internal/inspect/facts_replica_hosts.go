@@ -65,7 +65,7 @@ func (i *Inspector) beginSnapshot(ctx context.Context, first firstResponse, bega
 	}
 	ctx, cancel := context.WithCancel(reads.Optional(ctx))
 	cancel()
-	_, _ = i.snapshot(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node)), began)
+	hint(i.snapshot(ctx, rotate(first.nodes, slices.Index(first.nodes, first.node)), began))
 }
 
 var errNoCurrentSnapshot = errors.New("only a broker with stale metadata has listed the topics")

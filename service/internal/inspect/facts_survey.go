@@ -67,6 +67,7 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 		}
 	}
 	wait.Wait()
+	i.doubtUnidentified(view)
 	for t := range view.Topics {
 		topic := &view.Topics[t]
 		s.addLoading(topic)

@@ -73,6 +73,9 @@ func isFinal(err error) bool {
 	return unsupported || errors.As(err, new(*reads.MemoryError)) || errors.As(err, new(*pool.OverdueError))
 }
 
+// OutOfTime reports whether the request may only have needed more time.
+func (c Cause) OutOfTime() bool { return (c.late || c.unsent) && !c.Overdue }
+
 // Advice returns what to do about a request that has failed, as sentences.
 func (c Cause) Advice() string {
 	switch {

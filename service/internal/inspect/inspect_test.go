@@ -312,7 +312,7 @@ func TestEmptyListIsDoubted(t *testing.T) {
 		require.Empty(t, notSeen, "the broker became ready while the call waited")
 
 		s.serves(s.stubs[1], slices.Repeat([]kafkawire.ErrorCode{kafkawire.ErrNotCoordinator}, 100)...)
-		s.stubs[1].On(kafkawire.APIKeyFindCoordinator, kafkatest.Silent)
+		s.assignTo(1, 3)
 		_, notSeen = s.count(t, i, view, 300*time.Millisecond)
 		require.Equal(t, []string{"groups of broker 2: it leads __consumer_offsets-1, but does not serve it"}, notSeen)
 

@@ -149,9 +149,12 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	// No permission on the cluster shows all transactional ids. But if coordsvc may
 	// describe an id that nobody has heard of, it may describe all. Every broker checks
 	// the permission, whether it coordinates the id or not.
-	codes, err := askNode(ctx, i.cluster, view.Brokers[0], func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
+	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})
 	})
+	if err != nil && !isFinal(err) && !view.unrestricted {
+		return []Gap{topic.keysGap("that ACLs may hide", failed(err))}
+	}
 	if err != nil || !denied(codes[0]) {
 		return nil
 	}

@@ -20,6 +20,9 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 		return nil, err
 	}
 	topic := &view.Topics[0]
+	if topic.unconfirmed != nil {
+		return nil, topic.unconfirmed
+	}
 	if topic.State == Missing {
 		return nil, ErrNoTopic
 	}

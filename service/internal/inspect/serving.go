@@ -125,14 +125,13 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	keys := topic.madeUpKeys(indexes)
 	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
 	switch {
+	case pool.KindOf(err) == pool.Unreachable:
+		return Cause{}, err
 	case pool.KindOf(err) == pool.Unsupported:
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see shareTimeout
 		topic.Responses.set(indexes, partitions.CannotTell)
-		if cause := failed(err); cause.Closed {
-			return Cause{Text: cause.Text}, nil
-		}
 		return Cause{Text: "broker " + decimal(node) + " did not answer, perhaps because it is waiting for a commit: " + reason(err)}, nil
 	case err != nil:
 		return Cause{}, err
@@ -149,12 +148,19 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *T
 	}
 	var elsewhere []int32
 	for n, code := range codes {
-		if responseOf(code) == partitions.Refuses && namesAnother(ctx, lease, topic.KeyType, keys[n], node) {
+		if responseOf(code) != partitions.Refuses {
+			continue
+		}
+
+		hasMoved, err := namesAnother(ctx, lease, topic.KeyType, keys[n], node)
+		if err != nil {
+			return Cause{}, err
+		}
+		if hasMoved {
 			elsewhere = append(elsewhere, indexes[n])
 		}
 	}
-	topic.checkLeadership(ctx, lease, node, elsewhere)
-	return Cause{}, nil
+	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
 // allowForCreation keeps new share partitions from being reported as broken, because creating them can take seconds. If
@@ -202,17 +208,18 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kaf
 // checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If its
 // own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads it, the broker
 // hashes keys to other partitions (see facts_partition_count.go), so the probe proved nothing and the response becomes NotAsked.
-func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) {
+func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
-		return
+		return nil
 	}
 	t.Responses.set(indexes, partitions.HasLeft)
 	own, err := readTopic(ctx, lease, t.KeyType)
 	if err != nil {
-		return
+		return err
 	}
 	stillLed := slices.DeleteFunc(own.ledWith(node, partitions.NotAsked), func(index int32) bool { return !slices.Contains(indexes, index) })
 	t.Responses.set(stillLed, partitions.NotAsked)
+	return nil
 }
 
 var cannotTell = Cause{Text: "this Kafka version doesn't report it"}
@@ -233,14 +240,14 @@ func responseOf(code kafkawire.ErrorCode) partitions.Response {
 func isAboutPartition(code kafkawire.ErrorCode) bool { return responseOf(code) != partitions.NotAsked }
 
 // namesAnother reports whether a broker names another coordinator for a key.
-func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, key string, node int32) bool {
+func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, key string, node int32) (bool, error) {
 	var resp kafkawire.FindCoordinatorResponse
 	err := lease.Do(ctx, &kafkawire.FindCoordinatorRequest{KeyType: t, Keys: []string{key}}, &resp)
 	if err != nil || len(resp.Coordinators) != 1 {
-		return false
+		return false, err
 	}
 	found := resp.Coordinators[0]
-	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node
+	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
 // madeUpKeys returns one unused key for each of the partitions, whose indexes must be sorted. If no key hashes to a

@@ -34,6 +34,8 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 			cause = err
 		}
 		if !absent {
+			i.checkLostLookup(ctx)
+
 			half, cancel := halfOf(ctx)
 			absence, err := i.TopicAbsent(half, t, keys)
 			cancel()
@@ -45,6 +47,27 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 		if pause(ctx, aheadTimeout/2) != nil { // the creation may only be slow
 			return cause
 		}
+	}
+}
+
+// checkLostLookup ends the pool's wait for a key that went ahead, if the broker that received it shows the topic. That
+// broker isn't waiting for ZooKeeper, so its response was lost. Another broker's Metadata would prove nothing, because
+// this broker may have missed the creation.
+func (i *Inspector) checkLostLookup(ctx context.Context) {
+	lookup := i.cluster.UnansweredLookup()
+	if lookup == nil {
+		return
+	}
+
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+
+	read := func(ctx context.Context, lease *pool.Lease) (*Topic, error) {
+		return readTopic(ctx, lease, lookup.KeyType)
+	}
+	topic := hint(askAt(ctx, i.cluster, pool.Want{Addr: lookup.Addr}, read)) // after a failure, the pool keeps waiting
+	if topic != nil && topic.State == Present {
+		i.cluster.ForgetLookup(lookup)
 	}
 }
 

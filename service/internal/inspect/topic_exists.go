@@ -1,9 +1,12 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -51,10 +54,23 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 // absence does the work of TopicAbsent for a view that has exactly one topic.
 func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
 	topic := &view.Topics[0]
+	if topic.unconfirmed != nil {
+		return nil, topic.unconfirmed
+	}
+
 	a := &Absence{Hidden: topic.State == Hidden}
 	exists := topic.State == Present || topic.State == Unlisted
 	if a.Hidden {
-		exists, a.Denied = i.anyServes(ctx, view, topic, keys)
+		half, cancel := halfOf(ctx)
+		defer cancel()
+
+		search := i.anyServes(half, view, topic, view.Brokers, keys, func() {})
+		if search.err != nil {
+			return nil, search.err
+		}
+
+		exists = search.serves
+		a.Denied = search.denied
 	}
 	if exists {
 		return nil, nil //nolint:nilnil // nil is the good result
@@ -62,53 +78,113 @@ func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Ab
 	return a, i.checkKeyType(ctx, topic.KeyType, keys[0])
 }
 
-// confirmTimeout limits the delay that a silent broker adds to a view with a missing topic.
-const confirmTimeout = time.Second
-
-// confirmMissing checks whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
-// some vendors do. If so, it marks the topic as Unlisted.
+// confirmMissing runs checkMissing in half of the remaining time, and updates the view.
 func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	ctx, cancel := halfOf(ctx)
 	defer cancel()
-	for n := range view.Topics {
-		topic := &view.Topics[n]
+
+	view.correctMissing(i.checkMissing(ctx, view))
+}
+
+// minConfirmWait is how long checkMissing waits for late brokers on a fast link.
+const minConfirmWait = 500 * time.Millisecond
+
+// checkMissing finds out whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
+// some vendors do. Every cluster that has never used transactions gets this check, so a late broker must not hold it up:
+// after the first answer, the others get only a few round trips.
+func (i *Inspector) checkMissing(ctx context.Context, view *View) (results []keySearch) {
+	wait := max(minConfirmWait, 3*view.pace().request)
+	for _, topic := range view.topics() {
 		if topic.State != Missing {
 			continue
 		}
-		if serves, _ := i.anyServes(ctx, view, topic, []string{probeKey}); !serves {
+
+		ctx, cancel := context.WithCancel(ctx)
+		endSoon := sync.OnceFunc(func() { time.AfterFunc(wait, cancel) })
+		results = append(results, i.anyServes(ctx, view, topic, view.quickerThan(wait), []string{probeKey}, endSoon))
+		cancel()
+	}
+
+	return results
+}
+
+// correctMissing marks a topic as Unlisted if the brokers serve its keys, and as Hidden if no broker has answered.
+func (view *View) correctMissing(results []keySearch) {
+	for _, r := range results {
+		gap := Gap{Kind: GapPartitions, Fact: "the partitions of " + r.topic.Name, Topic: r.topic}
+		switch {
+		case r.serves:
+			r.topic.State = Unlisted
+			gap.Cause.Text = "the brokers serve " + Plural(r.topic.KeyType) + ", but do not show this topic"
+		case r.err != nil:
+			r.topic.State = Hidden
+			r.topic.unconfirmed = r.err
+			gap.Fact += ", if it exists"
+			gap.Cause = failed(r.err)
+		default:
 			continue
 		}
-		topic.State = Unlisted
+
 		if !view.Redpanda { // newView has already added such a gap for Redpanda
-			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + topic.Name, Topic: topic,
-				Cause: Cause{Text: "the brokers serve " + Plural(topic.KeyType) + ", but do not show this topic"}})
+			view.Gaps = append(view.Gaps, gap)
 		}
 	}
+}
+
+// A keySearch is the result of anyServes.
+type keySearch struct {
+	topic  *Topic
+	serves bool
+	denied map[string]kafkawire.ErrorCode
+	err    error // set only if no broker has answered
 }
 
 // probesPerRound is the number of keys after which anyServes checks whether another broker has ended the search.
 const probesPerRound = 100
 
-// anyServes reports whether any broker serves or is loading one of the keys, or lists any key. If none does, it also
-// returns the keys that Kafka denies. It probes every key rather than a sample, because ACLs and leaders differ by key.
-func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, keys []string) (bool, map[string]kafkawire.ErrorCode) {
+// anyServes finds out whether one of the nodes serves or is loading one of the keys, or lists any key. It probes every key
+// rather than a sample, because ACLs and leaders differ by key. It calls the function answered after each answer.
+func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
+	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
-		return false, nil
+		return search
 	}
-	ctx, cancel := halfOf(reads.WithoutLinger(ctx))
-	defer cancel()
+
+	ctx = reads.WithoutLinger(ctx)
 	var serves atomic.Bool
-	refused := map[string]kafkawire.ErrorCode{}
-	for _, denials := range each(view.Brokers, func(node int32) map[string]kafkawire.ErrorCode {
-		denials, _ := askBehind(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
-		if !serves.Load() && len(i.Keys(ctx, view, topic, []int32{node})[0].List) > 0 {
-			serves.Store(true)
+	var mu sync.Mutex
+	results := each(nodes, func(node int32) error {
+		denials, err := askBehind(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
+		mu.Lock()
+		maps.Copy(search.denied, denials)
+		mu.Unlock()
+
+		canNeverAsk := isFinal(err) || errors.Is(err, pool.ErrUnknownBroker)
+		if err == nil || canNeverAsk {
+			err = nil
+			answered()
 		}
-		return denials
-	}) {
-		maps.Copy(refused, denials)
+		if serves.Load() {
+			return nil
+		}
+
+		listed := i.Keys(ctx, view, topic, []int32{node})[0]
+		if len(listed.List) > 0 {
+			serves.Store(true)
+		} else if listed.cut() {
+			return err
+		}
+
+		answered()
+		return nil
+	})
+
+	search.serves = serves.Load()
+	if !slices.Contains(results, nil) {
+		search.err = cmp.Or(results...)
 	}
-	return serves.Load(), refused
+
+	return search
 }
 
 // probeUntil returns a request that probes keys until the flag serves shows that some broker serves a key. Its result has

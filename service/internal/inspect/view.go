@@ -71,6 +71,7 @@ type Topic struct {
 	clusterAction  bool                             // coordsvc has CLUSTER_ACTION on CLUSTER
 	noMinInSync    Cause                            // why MinInSync is 0
 	inherited      bool                             // MinInSync is the default of a broker
+	unconfirmed    error                            // why no broker confirmed that the topic is missing
 	settingsDenied bool                             // Kafka recently denied the configs, so a Watch skips them
 }
 
@@ -112,7 +113,7 @@ const (
 	// Missing means that the topic does not exist.
 	Missing
 	// Hidden means that coordsvc may not describe the topic, or that this Kafka version reports a denied topic and a
-	// missing topic in the same way. In both cases, the topic may not exist.
+	// missing topic in the same way, or that no broker confirmed that it is missing. In all cases, the topic may not exist.
 	Hidden
 	// Unlisted means that Metadata does not know the topic, although the brokers serve its keys.
 	Unlisted
@@ -332,6 +333,8 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 		meanwhile()
 		return nil
 	}
+
+	i.checkLostLookup(ctx)
 	if err := i.findMissing(ctx, view); err != nil {
 		return err
 	}
@@ -363,7 +366,7 @@ func (view *View) reportHidden() {
 	for i := range view.Topics {
 		t := &view.Topics[i]
 		switch {
-		case t.State == Hidden:
+		case t.State == Hidden && t.unconfirmed == nil:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
 			if view.unclear && view.noConfigs.Failed { // the topic may only be missing
 				cause = view.noConfigs

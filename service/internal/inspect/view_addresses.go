@@ -25,10 +25,8 @@ func (i *Inspector) Mixed() *AddressProblem {
 	return nil
 }
 
-// confirm checks two things that one Metadata response cannot show: that all bootstrap addresses lead to the same
-// cluster, and that no broker serves keys of a topic that seems to be missing.
-func (i *Inspector) confirm(ctx context.Context, view *View) {
-	i.confirmMissing(ctx, view)
+// confirmCluster checks that all bootstrap addresses lead to the same cluster, which one Metadata response cannot show.
+func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	i.cluster.CheckBootstrap(ctx)
 	if view.Mixed = i.Mixed(); view.Mixed != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapCluster, Fact: "which cluster you mean", Cause: Cause{Text: view.Mixed.Error()}})
@@ -67,6 +65,31 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 	}
 	fact := "which broker responds at the " + english.Form(len(nodes), "address", "addresses") + " of " + english.Brokers(nodes)
 	return []Gap{{Kind: GapBroker, Fact: fact, Cause: missing(ACL{Operation: "DESCRIBE_CONFIGS", ResourceType: "CLUSTER"}), Brokers: nodes}}
+}
+
+var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
+
+// doubtUnidentified withdraws what the brokers have said whose addresses the pool has just failed to check. Some servers
+// always close the connection on that request. So if no broker has told its id, only those that refuse their partitions
+// are in doubt.
+func (i *Inspector) doubtUnidentified(view *View) {
+	if !i.cluster.IDsPaused() {
+		return
+	}
+
+	identified := view.Brokers.Where(i.cluster.Identified)
+	for _, node := range view.Brokers.Without(identified) {
+		inDoubt := identified != nil
+		for _, topic := range view.topics() {
+			refused := topic.ledWith(node, partitions.Refuses)
+			topic.Responses.set(refused, partitions.NotReached)
+			inDoubt = inDoubt || refused != nil
+		}
+
+		if inDoubt && view.Evidence.Broker(node).Responds() {
+			i.note(view, node, errNotIdentified)
+		}
+	}
 }
 
 // sample returns a few key names, spread evenly over the list.

@@ -113,12 +113,28 @@ func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, er
 	return view, err
 }
 
-// completeView adds the topic configs to a view, and runs the checks of [Inspector.confirm] in parallel.
+// completeView adds the topic configs to a view, and meanwhile confirms its cluster and its missing topics.
 func (i *Inspector) completeView(ctx context.Context, view *View) error {
-	if view.unrestricted { // Kafka is unlikely to deny and log made-up keys, so skip the trial with one key
+	i.allowProbes(view)
+
+	return i.addSettings(ctx, view, func() {
+		i.confirmMissing(ctx, view)
+		i.confirmCluster(ctx, view)
+	})
+}
+
+// completeForVerdict leaves the missing topics to [Inspector.Complete], where their check costs no extra round trips.
+func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
+	i.allowProbes(view)
+
+	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
+}
+
+// allowProbes skips the trial with one key if Kafka is unlikely to deny and log made-up keys.
+func (i *Inspector) allowProbes(view *View) {
+	if view.unrestricted {
 		for t := range i.mayProbe {
 			i.mayProbe[t].Store(true)
 		}
 	}
-	return i.addSettings(ctx, view, func() { i.confirm(ctx, view) })
 }

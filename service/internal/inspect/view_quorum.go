@@ -121,6 +121,12 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	if first := roll.first.view; first != nil && !i.kraft.Load() { // only another broker's response shows a migration
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
+
+	// During a migration to KRaft, only the brokers that have migrated can describe the quorum.
+	if offering := i.quorumDescribers(); slices.ContainsFunc(sources, offering.Has) {
+		sources = slices.DeleteFunc(sources, func(node int32) bool { return !offering.Has(node) })
+	}
+
 	enough := roll.pace.enoughForRequest()
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
@@ -143,6 +149,21 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 		return &Quorum{NotSeen: Cause{Text: "it does not respond", Failed: true}, Silent: true}
 	}
 	return &Quorum{NotSeen: failed(err), Silent: showsNoLeader(err)}
+}
+
+func (i *Inspector) quorumDescribers() partitions.Nodes {
+	return partitions.NodesOf(i.cluster.Offering(kafkawire.APIKeyDescribeQuorum))
+}
+
+var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
+
+// requireQuorum keeps a verdict from skipping the quorum because the brokers that can describe it were not among the
+// sources. Call it last, because the pool may have reached them only after the roll call.
+func (i *Inspector) requireQuorum(view *View) {
+	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
+	if wasSkipped && i.quorumDescribers() != nil {
+		view.Quorum = &Quorum{NotSeen: Cause{Text: "no broker that supports DescribeQuorum responded in time", Failed: true}}
+	}
 }
 
 // showsNoLeader reports whether a broker has responded that it got no answer from a quorum leader. Any other error code
@@ -225,7 +246,7 @@ func readQuorum(ctx context.Context, lease *pool.Lease) (*Quorum, error) {
 		q := &Quorum{ZooKeeper: true}
 		return q, q.checkMigration(ctx, lease)
 	case pool.KindOf(err) == pool.Unsupported:
-		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: Cause{Text: "the brokers don't support DescribeQuorum"}}, nil
+		return &Quorum{ZooKeeper: lease.UsesZooKeeper(), NotSeen: noQuorumAPI}, nil
 	case err != nil:
 		return nil, err
 	case resp.ErrorCode == kafkawire.ErrClusterAuthorizationFailed:

@@ -300,6 +300,19 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
+// quickerThan returns the brokers, without those that were slower than d in the roll call, unless that leaves no source.
+func (view *View) quickerThan(d time.Duration) partitions.Nodes {
+	isQuick := func(node int32) bool {
+		reply := view.roll.replies[node]
+		return !reply.isLate() && reply.request < d
+	}
+	if !slices.ContainsFunc(view.sources(), isQuick) {
+		return view.Brokers
+	}
+
+	return view.Brokers.Where(isQuick)
+}
+
 // pace returns the typical response times from the roll call, or zero if the view had no roll call.
 func (view *View) pace() pace { return cmp.Or(view.roll, new(rollCall)).pace }
 

@@ -25,7 +25,7 @@ type unseenSettings struct {
 }
 
 func (s *Stop) noteSettings(topic *inspect.UserTopic) {
-	if topic.MinInSync > 0 || s.whole {
+	if topic.MinInSync > 0 || topic.NotSeen == nil || !s.missesConfigs(*topic.NotSeen) {
 		return
 	}
 	i := slices.IndexFunc(s.noSettings, func(u unseenSettings) bool { return u.cause == *topic.NotSeen })
@@ -33,6 +33,51 @@ func (s *Stop) noteSettings(topic *inspect.UserTopic) {
 		i, s.noSettings = len(s.noSettings), append(s.noSettings, unseenSettings{cause: *topic.NotSeen})
 	}
 	s.noSettings[i].topics.add(topic.Name, s.maySee(topic.Name))
+}
+
+// missesConfigs reports whether it matters that coordsvc could not read topic configs. A stop always depends on them. The
+// health of a cluster rarely does, so is-whole needs neither the permission nor the time to read them.
+func (s *Stop) missesConfigs(why inspect.Cause) bool {
+	if !s.whole {
+		return s.Brokers != nil
+	}
+
+	return why.Failed && !why.OutOfTime() && !why.ZooKeeper && s.facts.HealthNeedsConfigs()
+}
+
+// unreadDoubts returns the facts that single brokers did not return, with one doubt for each fact and cause.
+func (s *Stop) unreadDoubts() (doubts []doubt) {
+	for _, gap := range filter(s.facts.Unread, s.missesFact) {
+		n := slices.IndexFunc(doubts, func(d doubt) bool { return d.Fact == gap.Fact && d.Cause == gap.Cause })
+		if n < 0 {
+			doubts = append(doubts, doubt{gap, true})
+		} else {
+			doubts[n].Brokers = partitions.NodesOf(doubts[n].Brokers, gap.Brokers)
+		}
+	}
+
+	for n := range doubts {
+		doubts[n].Fact += " on " + english.Brokers(doubts[n].Brokers)
+	}
+	slices.SortFunc(doubts, func(a, b doubt) int { return strings.Compare(a.Fact, b.Fact) })
+
+	return doubts
+}
+
+// missesFact reports whether a gap of [inspect.Facts.Unread] decides. The rule brokerSilent judges a broker that doesn't
+// respond at all, and a stop doesn't wait for a slow broker with which it shares no partition.
+func (s *Stop) missesFact(gap inspect.Gap) bool {
+	node := gap.Brokers[0]
+	isSlowBystander := gap.Cause.OutOfTime() && !s.isInvolved(node) && !s.stops(node)
+
+	switch {
+	case !s.broker(node).Responds(), isSlowBystander:
+		return false
+	case gap.Kind == inspect.GapPartitionCount:
+		return s.resizes() != nil
+	default:
+		return s.missesConfigs(gap.Cause)
+	}
 }
 
 // concerned returns the brokers whose topics matter.
@@ -59,7 +104,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 			doubts = append(doubts, doubt{inspect.Gap{Kind: kind, Fact: fact, Cause: cause}, decides})
 		}
 	}
-	if s.facts.DefaultsNotSeen.Failed && s.Brokers != nil {
+	if s.facts.DefaultsNotSeen.Failed && s.missesConfigs(s.facts.DefaultsNotSeen) {
 		add(inspect.GapTopicSettings, "the default min.insync.replicas of every broker", s.facts.DefaultsNotSeen, true)
 	}
 	if why := s.facts.HostsNotSeen; why != (inspect.Cause{}) && !s.Ignored.everyTopic {
@@ -101,7 +146,7 @@ func (s *Stop) topicDoubts() (doubts []doubt) {
 }
 
 func topicsNotSeen(s *Stop) *Reason {
-	deciding := filter(slices.Concat(s.topicDoubts(), s.resizeDoubts()), func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
+	deciding := filter(slices.Concat(s.topicDoubts(), s.resizeDoubts(), s.unreadDoubts()), func(d doubt) bool { return d.decides && !d.Cause.ZooKeeper })
 	if deciding == nil {
 		return nil
 	}
@@ -152,7 +197,7 @@ func (s *Stop) knowsHiddenNames() bool {
 }
 
 func (s *Stop) doubts() []doubt {
-	return slices.Concat(s.topicDoubts(), s.resizeDoubts(), s.quorumDoubts())
+	return slices.Concat(s.topicDoubts(), s.resizeDoubts(), s.unreadDoubts(), s.quorumDoubts())
 }
 
 func (s *Stop) notChecked() (gaps []inspect.Gap) {
@@ -208,12 +253,14 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 
 // topicsWithGap returns the names of the internal topics that matter, and of which the view lacks this kind
 // of fact. The advice has the causes. An outage of ZooKeeper has a rule of its own.
-func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string) {
+func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice string, waitingHelps bool) {
 	var causes []string
+	waitingHelps = true
 	for _, gap := range s.facts.Gaps {
 		if gap.Kind != kind || gap.Topic == nil || gap.Cause.ZooKeeper || !s.readsTopics() || s.ignored[gap.Topic.Name] {
 			continue
 		}
+		waitingHelps = waitingHelps && gap.Cause.Failed && !gap.Cause.Final
 		cause := sentence(gap.Cause.Text)
 		if gap.Cause.Failed {
 			cause += " " + gap.Cause.Advice()
@@ -227,5 +274,5 @@ func (s *Stop) topicsWithGap(kind inspect.GapKind) (names []string, advice strin
 		}
 		names, causes = append(names, gap.Topic.Name), append(causes, cause)
 	}
-	return names, strings.Join(distinct(causes), " ")
+	return names, strings.Join(distinct(causes), " "), waitingHelps
 }

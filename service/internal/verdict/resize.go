@@ -44,8 +44,8 @@ func partitionsChanged(s *Stop) *Reason {
 func (s *Stop) resizeGaps() (gaps []inspect.Gap) {
 	for _, r := range s.resizes() {
 		if r.NotSeen != (inspect.Cause{}) {
-			fact := "whether the number of partitions of " + r.Topic.Name + " has changed"
-			gaps = append(gaps, inspect.Gap{Kind: inspect.GapPartitionCount, Fact: fact, Cause: r.NotSeen.For(s.IAM), Topic: r.Topic})
+			r.NotSeen = r.NotSeen.For(s.IAM)
+			gaps = append(gaps, r.Gap())
 		}
 	}
 	return gaps

@@ -166,14 +166,15 @@ func zooKeeperSilent(s *Stop) *Reason {
 }
 
 func partitionsNotSeen(s *Stop) *Reason {
-	topics, advice := s.topicsWithGap(inspect.GapPartitions)
+	topics, advice, waitingHelps := s.topicsWithGap(inspect.GapPartitions)
 	if topics == nil {
 		return nil
 	}
 	return &Reason{
-		Message: "coordsvc can't read the metadata of " + english.And(topics),
-		Advice:  advice,
-		cause:   "it could not check the internal topics",
+		Message:      "coordsvc can't read the metadata of " + english.And(topics),
+		Advice:       advice,
+		WaitingHelps: waitingHelps,
+		cause:        "it could not check the internal topics",
 	}
 }
 
@@ -181,21 +182,25 @@ func minInSyncNotSeen(s *Stop) *Reason {
 	if r := minInSyncNotRead(s); r != nil {
 		return r
 	}
-	topics, advice := s.topicsWithGap(inspect.GapMinInSync)
+	topics, advice, waitingHelps := s.topicsWithGap(inspect.GapMinInSync)
 	if topics == nil {
 		return nil
 	}
 	return &Reason{
-		Message: "coordsvc can't read min.insync.replicas for " + english.And(topics),
-		Advice:  advice,
-		cause:   "it could not check min.insync.replicas",
+		Message:      "coordsvc can't read min.insync.replicas for " + english.And(topics),
+		Advice:       advice,
+		WaitingHelps: waitingHelps,
+		cause:        "it could not check min.insync.replicas",
 	}
 }
 
-// minInSyncNotRead is for a request that the pool held back without knowing of an outage.
+// minInSyncNotRead is for a request that the pool held back without knowing of an outage, and for any other
+// failed request that is-whole depends on.
 func minInSyncNotRead(s *Stop) *Reason {
 	for _, gap := range s.facts.Gaps {
-		if gap.Kind == inspect.GapMinInSync && gap.Cause.Overdue && !gap.Cause.ZooKeeper {
+		wasHeldBack := gap.Cause.Overdue && !gap.Cause.ZooKeeper
+		healthNeedsIt := s.whole && s.missesConfigs(gap.Cause)
+		if gap.Kind == inspect.GapMinInSync && (wasHeldBack || healthNeedsIt) {
 			r := notChecked("min.insync.replicas", gap.Cause.Text, gap.Cause.Advice())
 			r.WaitingHelps = !gap.Cause.Final
 			return r
@@ -214,7 +219,7 @@ func factNotSeen(s *Stop) *Reason {
 	withRule := []inspect.GapKind{inspect.GapNextLeaders, inspect.GapPartitions, inspect.GapMinInSync, inspect.GapMetadata}
 	for _, gap := range s.facts.Gaps {
 		if !slices.Contains(withRule, gap.Kind) {
-			return &Reason{Message: "coordsvc could not check " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + "."}
+			return &Reason{Message: "coordsvc could not check " + gap.Fact, Advice: english.Capitalized(gap.Cause.Text) + ".", WaitingHelps: gap.Cause.Failed}
 		}
 	}
 	return nil
