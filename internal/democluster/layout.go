@@ -41,6 +41,8 @@ type Layout struct {
 	Topics []Topic
 	// Voters are the KRaft controllers. The first one that is not down leads. Default: brokers 1 to 3.
 	Voters []int32
+	// Observers are the brokers that keep up with the quorum without a vote.
+	Observers []int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
 	Listen func(node int32) (net.Listener, error)
 	// Alter can change or delay each response. It may be nil.

@@ -26,7 +26,7 @@ func Scene(name string) Layout {
 		"catching-up":      {Brokers: 3, Groups: Names(20), Topics: catchingUp},
 		"scratch":          {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "scratch", Replicas: []int32{2}, MinInSync: 1}}},
 		"retired":          {Brokers: 4, Down: []int32{4}, Unused: true, Topics: retired},
-		"controllers":      {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{9}},
+		"controllers":      {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Observers: []int32{2, 3}, Down: []int32{9}},
 		"resized":          {Brokers: 3, Groups: Names(20), TransactionalIDs: Names(20), OldPartitions: 7},
 		"no-quorum":        {Brokers: 3, Groups: Names(20), Voters: []int32{1, 8, 9}, Down: []int32{8, 9}},
 		"hidden-topic":     {Brokers: 3, Groups: Names(20), Topics: []Topic{Orders, {Name: "salaries", Replicas: []int32{2}, Hidden: true}}},

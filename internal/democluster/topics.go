@@ -112,6 +112,9 @@ func (c *Cluster) describeQuorum() kafkawire.Response {
 	if 2*len(running) <= len(voters) {
 		return &kafkawire.DescribeQuorumResponse{ErrorCode: kafkawire.ErrRequestTimedOut}
 	}
+	for _, node := range c.layout.Observers {
+		quorum.Observers = append(quorum.Observers, kafkawire.QuorumReplica{NodeID: node, LastFetchMillis: now, LastCaughtUpMillis: now})
+	}
 	quorum.Leader = running[0]
 	return &kafkawire.DescribeQuorumResponse{Partition: quorum}
 }

@@ -1,0 +1,193 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The sweep fails each kind of request in turn, as SQLite's tests fail each I/O, and compares the answer with that of an
+// undisturbed run. sweep_rules_test.go says which differences are wrong. coordsvc chooses brokers at random, so to
+// repeat a failure, add it to TestKnownFaults and run that test with -count.
+var (
+	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
+	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")
+)
+
+// runsPerService says how many of the runs go to a service, which takes much longer than a command.
+const runsPerService = 25
+
+// A sweepRun has the answers of one run, and its traffic while the fault lasted.
+type sweepRun struct {
+	during []sweepAnswer
+	after  []sweepAnswer // of a service, a minute after the fault
+	sent   traffic
+	hits   int
+}
+
+func commandsIn(scene string) []string {
+	return []string{"lookup billing-daily", "lookup --type=transaction billing-daily", stopIn(scene), "is-whole --strict", "explain billing-daily", "keys"}
+}
+
+func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
+	simulate(t, func(t *testing.T, n network) {
+		s, link := n.startSweepScene(t, scene)
+		link.set(f)
+
+		r.during = answersTo(t, s.run, command)
+		r.sent, r.hits = link.set(fault{})
+	})
+
+	return r
+}
+
+// faultLasts is longer than all commands take. The services are thus equally old at the end, which matters because a
+// broker that stays listed and unreachable is eventually reported as a wrong address.
+const faultLasts = 35 * time.Second
+
+// playService begins the fault when the service has the given age.
+func playService(t *testing.T, scene string, age time.Duration, f fault) (r sweepRun) {
+	simulate(t, func(t *testing.T, n network) {
+		s, link := n.startSweepScene(t, scene)
+		if age == 0 {
+			link.set(f)
+			s.serve(t)
+		} else {
+			s.serve(t)
+			time.Sleep(age)
+			link.set(f)
+		}
+
+		end := time.After(faultLasts)
+		r.during = answersTo(t, s.ask, commandsIn(scene)...)
+		<-end
+		r.sent, r.hits = link.set(fault{})
+
+		time.Sleep(time.Minute)
+		r.after = answersTo(t, s.ask, commandsIn(scene)...)
+	})
+
+	return r
+}
+
+// A sweepTarget is a command or a service in one scene.
+type sweepTarget struct {
+	scene   string
+	command string        // "" for a service
+	age     time.Duration // of the service
+}
+
+func (target sweepTarget) String() string {
+	if target.command == "" {
+		return fmt.Sprintf("%s/service after %s", target.scene, target.age)
+	}
+
+	return target.scene + "/" + target.command
+}
+
+func (target sweepTarget) play(t *testing.T, f fault) sweepRun {
+	if target.command == "" {
+		return playService(t, target.scene, target.age, f)
+	}
+
+	return playCommand(t, target.scene, target.command, f)
+}
+
+// drawTargets returns the targets of the sweep, and for each of them one random number per run.
+func drawTargets() map[sweepTarget][]int {
+	random := rand.New(rand.NewPCG(*sweepSeed, 0))
+	names := slices.Concat(sweepScenes(), slices.Repeat(slices.Sorted(maps.Keys(unevenScenes)), 2)) // these hide the most
+	ages := []time.Duration{0, 0, 2 * time.Minute, 11 * time.Minute}                                // the pool forgets API versions after ten minutes
+
+	draws := map[sweepTarget][]int{}
+	for n := range *sweepRuns {
+		target := sweepTarget{scene: names[random.IntN(len(names))]}
+		if n%runsPerService == 0 {
+			target.age = ages[random.IntN(len(ages))]
+		} else {
+			commands := append(commandsIn(target.scene), stopIn(target.scene), "is-whole --strict") // verdicts have the most requests
+			target.command = commands[random.IntN(len(commands))]
+		}
+		draws[target] = append(draws[target], random.Int())
+	}
+
+	return draws
+}
+
+func TestSweep(t *testing.T) {
+	t.Parallel()
+
+	var runs, services, disturbed atomic.Int32
+	t.Cleanup(func() {
+		t.Logf("%d runs, %d of them of a service; requests failed in %d", runs.Load(), services.Load(), disturbed.Load())
+	})
+
+	for target, draws := range drawTargets() {
+		t.Run(target.String(), func(t *testing.T) {
+			t.Parallel()
+
+			want := target.play(t, fault{})
+			faults := want.sent.faults()
+			order := rand.New(rand.NewPCG(*sweepSeed, uint64(draws[0]))).Perm(len(faults))
+
+			for n := range draws {
+				f := faults[order[n%len(order)]]
+				got := target.play(t, f)
+				checkRun(t, target, f, want, got)
+
+				runs.Add(1)
+				if target.command == "" {
+					services.Add(1)
+				}
+				if got.hits > 0 {
+					disturbed.Add(1)
+				}
+			}
+		})
+	}
+}
+
+func TestKnownFaults(t *testing.T) {
+	t.Parallel()
+
+	const stop, whole, service = "ok-to-stop 2 --strict", "is-whole --strict", ""
+	for _, tc := range []struct {
+		scene, command string
+		fault          fault
+		facts          string // of a command
+	}{
+		{"controllers", "ok-to-stop 1 --strict", fault{"ApiVersions", closed, 0, 2, 0}, "NOT_SAFE NO_MAJORITY"},
+		{"staging", service, fault{"ApiVersions", closed, 0, 2, 0}, ""},
+		{"one-resized", stop, fault{"FindCoordinator", closed, 0, 1, 3}, "NOT_SAFE PARTITIONS_CHANGED"},
+		{"one-resized", stop, fault{"FindCoordinator", closed, 0, always, 3}, "UNKNOWN"},
+		{"one-stricter", stop, fault{"DescribeConfigs", closed, 0, always, 3}, "UNKNOWN"},
+		{"one-stricter-zk", stop, fault{"DescribeConfigs", closed, 0, 3, 3}, ""},
+		{"staging", stop, fault{"ApiVersions", cutShort, 0, 1, 0}, "SAFE"},
+		{"empty", stop, fault{"Metadata", closed, 0, 1, 3}, "SAFE"},
+		{"one-unlisted", stop, fault{"OffsetFetch", silenced, 0, 1, 0}, "UNKNOWN PARTITIONS_NOT_SEEN"},
+		{"one-unlisted", "keys", fault{"OffsetFetch", silenced, 0, 1, 0}, "exit 3"},
+		{"one-refuses-shares", stop, fault{"ReadShareGroupStateSummary", closed, 0, 1, 3}, "WAIT NOT_SERVED"},
+		{"old-single", service, fault{"DescribeConfigs", closed, 0, always, 0}, ""},
+		{"zookeeper", service, fault{"FindCoordinator", silenced, 0, 1, 0}, ""},
+		{"zookeeper", whole, fault{"dial", closed, 0, 1, 3}, "whole=true"},
+		{"wrong-address", service, fault{"DescribeConfigs", closed, 0, always, 0}, ""},
+	} {
+		target := sweepTarget{scene: tc.scene, command: tc.command}
+		t.Run(target.String()+"/"+tc.fault.String(), func(t *testing.T) {
+			t.Parallel()
+
+			got := target.play(t, tc.fault)
+
+			require.NotZero(t, got.hits)
+			require.Contains(t, got.during[0].facts, tc.facts)
+			checkRun(t, target, tc.fault, target.play(t, fault{}), got)
+		})
+	}
+}
