@@ -144,10 +144,17 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	if !mayDial {
 		return nil
 	}
+
+	cn, _ := c.dialNow(ctx, b) // the broker keeps the error
+	return cn
+}
+
+// dialNow is like dialExtra, but ignores the backoff.
+func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)
 	if err != nil && ctx.Err() != nil {
-		return nil
+		return nil, err
 	}
 	c.count.dial(err)
 	if err != nil {
@@ -156,7 +163,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 		b.dialFailed(err, c.clock.now())
 		c.noteStall(b, opened, err)
 	}
-	return cn
+	return cn, err
 }
 
 // replace moves the socket of the fresh connection into cn, whose lease stays valid.

@@ -71,6 +71,9 @@ type broker struct {
 	loggedError      string       // the error in the last warning
 	loggedAt         int64
 	throttleLoggedAt int64
+
+	handshake           *handshake // nil unless one is running, see certificates.go
+	certificateLoggedAt int64
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
@@ -105,6 +108,7 @@ func (b *broker) dialFailed(err error, now int64) {
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
 	b.logTrouble("cannot connect to the broker", err, now)
+	b.logCertificate(err, now)
 }
 
 // released updates the broker's health when a connection comes back to the pool.
@@ -120,7 +124,8 @@ func (b *broker) logTrouble(message string, err error, now int64) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
 	recent := b.loggedAt != 0 && now-b.loggedAt <= int64(warnEvery)
-	if why := err.Error(); !works && !recent && (!b.logged || why != b.loggedError) {
+	why, _ := kafkaconn.Parts(err) // the whole error for an expired certificate has the current time
+	if !works && !recent && (!b.logged || why != b.loggedError) {
 		level = slog.LevelWarn
 		b.logged, b.loggedError, b.loggedAt = true, why, now
 	}

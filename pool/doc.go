@@ -45,6 +45,7 @@ package pool
 //	identity.go     notices a broker of another cluster
 //	cutoff.go       notices a broker that the others no longer list
 //	contact.go      tells callers whether a broker has stopped responding
+//	certificates.go notices a certificate that has expired behind the open connections
 //	address_*.go    check whether each address leads to the broker that it stands for
 //
 // state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package

@@ -41,9 +41,15 @@ type link struct {
 func brokerAddr(node int32) string { return fmt.Sprintf("broker-%d:9092", node) }
 
 // newLink starts the brokers of a layout.
-func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration) *link {
+func newLink(t *testing.T, layout democluster.Layout, roundTrip time.Duration, wrappers ...func(net.Listener) net.Listener) *link {
 	l := &link{network: kafkatest.NewNetwork(), roundTrip: roundTrip, killed: map[string]bool{}, dropped: map[string]bool{}, closing: map[string]bool{}}
-	layout.Listen = func(node int32) (net.Listener, error) { return l.network.Listen("tcp", brokerAddr(node)) }
+	layout.Listen = func(node int32) (net.Listener, error) {
+		listener, err := l.network.Listen("tcp", brokerAddr(node))
+		for _, wrap := range wrappers {
+			listener = wrap(listener)
+		}
+		return listener, err
+	}
 	brokers, err := democluster.Start(layout)
 	require.NoError(t, err)
 	l.brokers = brokers

@@ -70,6 +70,8 @@ type Dialer struct {
 	silent   atomic.Bool // see Silent
 	failing  atomic.Bool // the last Connect failed
 
+	trustedUntil atomic.Pointer[time.Time] // see DoubtsCertificate
+
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"syscall"
+	"time"
 )
 
 // secure does the TLS handshake if Config.TLS is set.
@@ -20,15 +21,21 @@ func (d *Dialer) secure(ctx context.Context, c *Conn) error {
 	if cfg.ServerName == "" {
 		cfg.ServerName = host
 	}
+	markRejections(cfg)
 	seen := observeHandshake(cfg, host)
 	handshakeCtx, cancel := context.WithTimeout(ctx, d.cfg.DialTimeout)
 	defer cancel()
 	secured := tls.Client(c.raw, cfg)
 	err := secured.HandshakeContext(handshakeCtx)
+	if FailedVerification(err) {
+		d.trustedUntil.Store(new(time.Now()))
+	}
+
 	switch {
 	case err == nil:
 		c.nc, c.tls = secured, seen
 		d.spokeTLS.Store(true)
+		d.trustedUntil.Store(nextExpiry(secured.ConnectionState()))
 		return nil
 	case errors.Is(ctx.Err(), context.Canceled), errors.Is(err, net.ErrClosed) && ctx.Err() != nil:
 		return &Error{Kind: Closed, Addr: d.addr, Op: opTLS, Err: errClosed}

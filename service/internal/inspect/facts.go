@@ -100,6 +100,8 @@ func (view *View) clone() *View {
 func (i *Inspector) Complete(ctx context.Context, f *Facts, brokers []int32, counted func(*Topic) partitions.Nodes, lookUp LookUp) {
 	var survey sync.WaitGroup
 	survey.Go(func() { f.Survey = i.Survey(ctx, f.View, counted, f.Brokers) })
+	survey.Go(func() { i.checkCertificates(ctx, f.View) })
+
 	var missing []keySearch
 	survey.Go(func() { missing = i.checkMissing(ctx, f.View) })
 

@@ -1,0 +1,89 @@
+package pool
+
+import (
+	"context"
+	"time"
+
+	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
+)
+
+// A connection outlives the certificate of its handshake, so it doesn't prove that a new client or a restarted broker
+// can connect.
+
+// warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
+const warnOfCertificateEvery = 10 * time.Minute
+
+// A handshake is a dial that only checks a certificate. Concurrent callers share it.
+type handshake struct {
+	*check
+
+	err error // under Cluster.mu
+}
+
+// CheckCertificates makes one new connection to each connected broker whose certificate has expired, or has failed
+// verification in the last handshake. It returns the errors of those that fail verification now, by node id. A dial that
+// fails in another way, or doesn't end in time, says nothing about the certificate.
+func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
+	handshakes := c.beginHandshakes()
+	for _, h := range handshakes {
+		h.wait(ctx)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	rejected := map[int32]error{}
+	for node, h := range handshakes {
+		if kafkaconn.FailedVerification(h.err) {
+			rejected[node] = h.err
+		}
+	}
+
+	return rejected
+}
+
+func (c *Cluster) beginHandshakes() map[int32]*handshake {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	handshakes := map[int32]*handshake{}
+	for _, b := range c.brokers {
+		isInUse := !c.closed && b.open() > 0 && b.node.Load() >= 0
+		if !isInUse || !b.dialer.DoubtsCertificate() {
+			continue
+		}
+
+		if b.handshake == nil {
+			b.handshake = &handshake{check: c.beginCheck(func(*check) { c.runHandshake(b) })}
+		}
+		handshakes[b.node.Load()] = b.handshake
+	}
+
+	return handshakes
+}
+
+func (c *Cluster) runHandshake(b *broker) {
+	cn, err := c.dialNow(b.base, b)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	b.handshake.err = err
+	b.handshake = nil
+
+	if err == nil {
+		b.dialSucceeded(cn)
+		cn.Close()
+		c.count.closed[closedIdle].Add(1)
+	}
+}
+
+// logCertificate warns if the certificate of a connected broker fails verification. [broker.logTrouble] is silent about
+// such a broker, because it still works for us.
+func (b *broker) logCertificate(err error, now int64) {
+	isDue := b.certificateLoggedAt == 0 || now-b.certificateLoggedAt > int64(warnOfCertificateEvery)
+	if isDue && b.open() > 0 && kafkaconn.FailedVerification(err) {
+		b.certificateLoggedAt = now
+		b.log.Warn("the broker's certificate fails verification, so only the connections that are already open still work", "error", err.Error())
+	}
+}

@@ -1,0 +1,49 @@
+package kafkaconn
+
+import (
+	"crypto/tls"
+	"errors"
+	"slices"
+	"time"
+)
+
+// DoubtsCertificate reports whether the broker's latest certificate has failed verification, or has expired since its
+// handshake.
+func (d *Dialer) DoubtsCertificate() bool {
+	until := d.trustedUntil.Load()
+	return until != nil && !time.Now().Before(*until)
+}
+
+// FailedVerification reports whether a dial failed because we rejected the broker's certificate.
+func FailedVerification(err error) bool {
+	return errors.As(err, new(*tls.CertificateVerificationError))
+}
+
+// markRejections lets FailedVerification recognize the errors of cfg.VerifyConnection, such as a revoked certificate.
+func markRejections(cfg *tls.Config) {
+	verify := cfg.VerifyConnection
+	if verify == nil {
+		return
+	}
+
+	cfg.VerifyConnection = func(state tls.ConnectionState) error {
+		if err := verify(state); err != nil {
+			return &printableError{&tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}, err.Error()}
+		}
+
+		return nil
+	}
+}
+
+// nextExpiry returns when the first certificate of a handshake expires, or nil. It skips certificates that have expired
+// already, because the configuration has evidently accepted them.
+func nextExpiry(state tls.ConnectionState) (first *time.Time) {
+	for _, cert := range append(slices.Concat(state.VerifiedChains...), state.PeerCertificates...) {
+		isSooner := first == nil || cert.NotAfter.Before(*first)
+		if isSooner && !time.Now().After(cert.NotAfter) {
+			first = new(cert.NotAfter)
+		}
+	}
+
+	return first
+}
