@@ -6,9 +6,11 @@ import (
 	"time"
 )
 
+const minOvertime = time.Second
+
 // overtime returns how long a verdict may go on after the timeout of its call, to compute and to look again. A silent
 // broker uses up the whole timeout, and the caller must still get the verdict. Package remote waits that much longer.
-func overtime(timeout time.Duration) time.Duration { return max(time.Second, timeout/5) }
+func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
 // endOfOvertime returns when the overtime of a call that begins now is over.
 func endOfOvertime(timeout time.Duration) time.Time {
