@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
 )
 
 func TestPagesHaveEachTopicOnce(t *testing.T) {
@@ -26,5 +27,28 @@ func TestPagesHaveEachTopicOnce(t *testing.T) {
 			lengths = append(lengths, len(page))
 		}
 		require.Equal(t, want, lengths, "%d bytes", maxBytes)
+	}
+}
+
+// Before Kafka 2.8, a broker creates an internal topic that a request names, whatever the request allows.
+func TestPagesCreateNoTopic(t *testing.T) {
+	since := &snapshot{metadata: new(metadata)}
+	for _, name := range []string{"__consumer_offsets", "orders"} {
+		since.Topics = append(since.Topics, kafkawire.MetadataTopic{Name: name, Partitions: make([]kafkawire.MetadataPartition, 10_000)})
+	}
+
+	for version, want := range map[kafkawire.Version][]kafkawire.Request{
+		9:  {&kafkawire.MetadataRequest{AllTopics: true}},
+		10: {&kafkawire.MetadataRequest{Topics: []string{"__consumer_offsets"}}, &kafkawire.MetadataRequest{Topics: []string{"orders"}}},
+	} {
+		simulate(t, func(t *testing.T) {
+			s := newScript(t)
+			s.metadata = version
+			lease, err := s.inspector(t).cluster.AcquireFor(t.Context(), pool.Want{})
+			require.NoError(t, err)
+			defer lease.Release()
+
+			require.Equal(t, want, isrRequests(lease, since, 0))
+		})
 	}
 }

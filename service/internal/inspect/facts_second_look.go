@@ -28,7 +28,11 @@ func (f *Facts) HaveAged() bool {
 	// The quickest broker shows the speed of the link. The others may be slow for reasons of their own.
 	var roundTrip time.Duration
 	for _, reply := range f.roll.replies {
-		if reply.err == nil && (roundTrip == 0 || reply.request < roundTrip) {
+		if reply.err != nil { // the broker may have left an ISR meanwhile, however slow the link is
+			return time.Since(f.askedAt) >= slowAtEarliest
+		}
+
+		if roundTrip == 0 || reply.request < roundTrip {
 			roundTrip = reply.request
 		}
 	}

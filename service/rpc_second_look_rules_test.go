@@ -1,0 +1,127 @@
+package service
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// stopAfterChange asks whether broker 1 may stop. The call is slow, and only its second look gets the changed responses.
+// Broker 4 shares no partition with broker 1.
+func stopAfterChange(t *testing.T, change func(node int32, resp kafkawire.Response)) (resp *coordsvcv1.OkToStopResponse) {
+	synctest.Test(t, func(t *testing.T) {
+		var hasChanged atomic.Bool
+		layout := democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{democluster.Orders}, Voters: []int32{7, 8, 9}, Observers: []int32{1, 2, 3, 4}}
+		layout.Alter = func(node int32, resp kafkawire.Response) {
+			if hasChanged.Load() {
+				change(node, resp)
+			} else if resp.APIKey() == kafkawire.APIKeyListGroups && node == 1 {
+				time.Sleep(2 * time.Second)
+				hasChanged.Store(true)
+			}
+		}
+		s := newLink(t, layout, time.Millisecond).service(t)
+
+		var err error
+		resp, err = Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{1}}, (*CoordinatorService).OkToStop)
+		require.NoError(t, err)
+	})
+
+	return resp
+}
+
+// editOrders changes the first partition of the only topic in a Metadata response.
+func editOrders(resp kafkawire.Response, edit func(*kafkawire.MetadataPartition)) {
+	if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) == 1 {
+		m.Topics[0].Partitions = slices.Clone(m.Topics[0].Partitions)
+		edit(&m.Topics[0].Partitions[0])
+	}
+}
+
+func shrinkISR(p *kafkawire.MetadataPartition) { p.ISR = []int32{2, 1} }
+
+func fallBehind(node int32, resp kafkawire.Response) {
+	if q, ok := resp.(*kafkawire.DescribeQuorumResponse); ok {
+		q.Partition.Observers[node-1].LastCaughtUpMillis -= 5000
+	}
+}
+
+func TestSecondLookNoticesEachSetback(t *testing.T) {
+	for says, change := range map[string]func(int32, kafkawire.Response){
+		"is safe to stop": func(int32, kafkawire.Response) {},
+		"roker 2 left the cluster during the check": func(node int32, resp kafkawire.Response) {
+			if m, ok := resp.(*kafkawire.MetadataResponse); ok && node == 3 {
+				m.Brokers = slices.Delete(slices.Clone(m.Brokers), 1, 2)
+			}
+		},
+		"roker 2 fell behind the controller quorum during the check": func(_ int32, resp kafkawire.Response) { fallBehind(2, resp) },
+		"has no leader": func(_ int32, resp kafkawire.Response) {
+			editOrders(resp, func(p *kafkawire.MetadataPartition) { p.Leader = kafkawire.NoNode })
+		},
+	} {
+		resp := stopAfterChange(t, change)
+
+		require.Contains(t, resp.GetSummary().String(), says)
+		require.Equal(t, says == "is safe to stop", resp.GetReasons() == nil, says)
+	}
+}
+
+// A broker that has just woken up answers late, and with the old ISR.
+func TestSecondLookAsksTheQuickestSource(t *testing.T) {
+	for _, quickest := range slices.Repeat([]int32{2, 3, 4}, 3) { // by chance, any broker could come first
+		resp := stopAfterChange(t, func(node int32, resp kafkawire.Response) {
+			if node == quickest {
+				editOrders(resp, shrinkISR)
+			} else {
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+
+		require.Equal(t, "NOT_SAFE", resp.GetVerdict().String(), resp.GetMessage())
+	}
+}
+
+func TestSecondLookAsksNoSourceThatLags(t *testing.T) {
+	resp := stopAfterChange(t, func(node int32, resp kafkawire.Response) {
+		fallBehind(4, resp)
+		if node != 4 {
+			time.Sleep(100 * time.Millisecond)
+			editOrders(resp, shrinkISR)
+		}
+	})
+
+	require.Equal(t, "NOT_SAFE", resp.GetVerdict().String(), resp.GetMessage())
+}
+
+func TestSlowLinkLooksAgainAfterAMissedRollCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newChangingCluster(t, threeBrokers, 170*time.Millisecond)
+		requireWhole(t, c.service)
+
+		before := c.responses()[allTopics]
+		require.Empty(t, c.stopOne(t).GetReasons())
+		require.Equal(t, before+1, c.responses()[allTopics], "a healthy slow link gets no second look")
+
+		// Broker 2 pauses after the first response of the call, which may be its own.
+		wakesUp := time.Now().Add(2 * time.Second)
+		time.AfterFunc(200*time.Millisecond, func() {
+			c.setDelay(func(node int32, kind string) time.Duration {
+				if node == 2 && kind == brokerList {
+					return time.Until(wakesUp)
+				}
+				return 0
+			})
+		})
+		time.AfterFunc(time.Until(wakesUp), func() { twoLeavesISR(c.link) })
+
+		require.NotEmpty(t, c.stopOne(t).GetReasons())
+	})
+}
