@@ -22,7 +22,7 @@ type sweepAnswer struct {
 	outage    bool
 }
 
-var passingFailure = regexp.MustCompile(`\b(BROKER_UNREACHABLE|DEADLINE_EXCEEDED|UNREACHABLE|NOT_CHECKED)\b`)
+var passingFailure = regexp.MustCompile(`\b(BROKER_UNREACHABLE|DEADLINE_EXCEEDED|UNREACHABLE|NOT_CHECKED|retry later)\b`)
 
 func answersTo(t *testing.T, run func(*testing.T, ...string) outcome, commands ...string) (all []sweepAnswer) {
 	for _, command := range commands {
@@ -124,8 +124,8 @@ func checkRun(t *testing.T, target sweepTarget, f fault, want, got sweepRun) {
 
 var (
 	zooKeeperScenes = []string{"zookeeper", "migration", "migration-frozen", "old-single", "one-stricter-zk", "one-migrated"}
-	// In these scenes, no quorum can tell coordsvc that a broker is alive.
-	scenesWithoutQuorum = slices.Concat(zooKeeperScenes, []string{"hidden-quorum", "refused-quorum", "no-quorum-api", "no-quorum", "no-controllers", "frozen"})
+	// In these scenes, no quorum can tell coordsvc that each broker is alive.
+	scenesWithoutQuorum = slices.Concat(zooKeeperScenes, []string{"hidden-quorum", "refused-quorum", "no-quorum-api", "no-quorum", "no-controllers", "frozen", "behind"})
 )
 
 // isAccepted reports whether coordsvc can't avoid a mistake. Each case gives its reason.
@@ -143,6 +143,12 @@ func isAccepted(m mistake, scene string, f fault, got sweepAnswer) bool {
 	case m == tooGood:
 		// A share coordinator refuses a key at once, so a silent probe looks like a served key that waits for a commit.
 		return isSilent && f.request == "ReadShareGroupStateSummary"
+	case scene == "crashed" && m == falseOutage:
+		// The outage is real. Without the fault, the quorum still hears the broker, so coordsvc isn't sure yet.
+		return isForQuorum
+	case m == notRetried && strings.HasPrefix(got.command, "lookup") && f.skip > 0:
+		// A key without a coordinator is retried until the deadline, and the last attempt gives the error.
+		return f.request == "FindCoordinator"
 	case needsZooKeeper && m == notRetried:
 		// A command never repeats a request that may be waiting for ZooKeeper.
 		return true

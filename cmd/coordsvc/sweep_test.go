@@ -171,6 +171,8 @@ func TestKnownFaults(t *testing.T) {
 		{"one-stricter-zk", stop, fault{"DescribeConfigs", closed, 0, 3, 3}, ""},
 		{"staging", stop, fault{"ApiVersions", cutShort, 0, 1, 0}, "SAFE"},
 		{"empty", stop, fault{"Metadata", closed, 0, 1, 3}, "SAFE"},
+		{"no-listener", "ok-to-stop 4", fault{"DescribeQuorum", closed, 0, always, 0}, "NOT_SAFE WRITES_FAIL"},
+		{"no-listener-hidden", "explain billing-daily", fault{"ApiVersions", closed, 0, always, 0}, "exit 3"},
 		{"one-unlisted", stop, fault{"OffsetFetch", silenced, 0, 1, 0}, "UNKNOWN PARTITIONS_NOT_SEEN"},
 		{"one-unlisted", "keys", fault{"OffsetFetch", silenced, 0, 1, 0}, "exit 3"},
 		{"one-refuses-shares", stop, fault{"ReadShareGroupStateSummary", closed, 0, 1, 3}, "WAIT NOT_SERVED"},
@@ -186,7 +188,7 @@ func TestKnownFaults(t *testing.T) {
 			got := target.play(t, tc.fault)
 
 			require.NotZero(t, got.hits)
-			require.Contains(t, got.during[0].facts, tc.facts)
+			require.Contains(t, got.during[0].facts, tc.facts, got.during[0].message)
 			checkRun(t, target, tc.fault, target.play(t, fault{}), got)
 		})
 	}

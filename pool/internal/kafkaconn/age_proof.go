@@ -88,6 +88,10 @@ func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
 	}
 
 	// Read the topics too, because a damaged response of v1 may begin like one of v0.
-	p.isOld = true
-	return p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {})
+	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
+	if p.isOld {
+		return nil
+	}
+
+	return err
 }

@@ -39,5 +39,7 @@ func (n *negotiation) takeRetry() bool {
 // mayRepeatCheck reports whether to connect again, because the connection was lost during [Config.Check].
 func (d *Dialer) mayRepeatCheck(err error) bool {
 	api, wasClosed := ClosedOn(err)
-	return wasClosed && api == kafkawire.APIKeyMetadata && d.cfg.SASL == nil && !d.failing.Load()
+	wasLost := wasClosed && api == kafkawire.APIKeyMetadata || errors.Is(err, errMayRequireSASL)
+
+	return wasLost && d.cfg.SASL == nil && !d.failing.Load()
 }

@@ -114,7 +114,7 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(Unreachable, key, v, Advise(errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong"),
 			"check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
-		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions (%s)", key),
+		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("%w (%s)", errMayRequireSASL, key),
 			c.cfg.switchSASL()))
 	case isHangUp(err):
 		return c.fail(Unreachable, key, v, c.hungUp(key, err))
@@ -122,6 +122,8 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(Unreachable, key, v, ioCause(c.addr, err))
 	}
 }
+
+var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
 // requiresSASL reports whether a closed connection probably means that the listener requires SASL: it has responded
 // to ApiVersions, but to no other request.

@@ -25,6 +25,10 @@ func (f *Facts) IsBroker(node int32) bool {
 
 // lacksListener reports whether a broker works although Metadata does not list it.
 func (f *Facts) lacksListener(node int32) bool {
+	if f.Quorum.NotSeen.Failed { // a failed request must not turn the broker into one that is down
+		return f.Evidence.Broker(node).State == partitions.BrokerNotChecked
+	}
+
 	return slices.Contains(f.Hosts.InSync, node) && slices.Contains(f.Evidence.Current, node)
 }
 
