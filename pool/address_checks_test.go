@@ -77,6 +77,22 @@ func TestAddressAfterTwoThatHang(t *testing.T) {
 	})
 }
 
+func TestDeadIPv6DoesNotHideIPv4(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		dead := []string{"2001:db8::1", "2001:db8::2", "2001:db8::3"}
+		for _, ip := range dead {
+			hangs(t, network, "["+ip+"]")
+		}
+		kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Addr: "10.0.0.1:9092"})
+		c := newCluster(t, network, []string{"kafka:9092"}, withoutDiscovery, named(network, func(context.Context) []string { return append(dead, "10.0.0.1") }))
+
+		began := time.Now()
+		acquire(t, c).Release()
+
+		require.Equal(t, 250*time.Millisecond, time.Since(began))
+	})
+}
+
 // DNS servers rotate the addresses of a name. The pool still skips the address that hangs.
 func TestAddressThatHangsWhereDNSTakesTurns(t *testing.T) {
 	for first := range int64(2) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"strings"
 	"time"
 )
 
@@ -48,6 +49,7 @@ func (d Dialer) DialAny(ctx context.Context, network string, addrs []string) (ne
 		return dial(ctx, network, addrs[0])
 	}
 
+	addrs = AlternateFamilies(addrs)
 	returned := make(chan struct{})
 	defer close(returned)
 
@@ -87,4 +89,26 @@ func (d Dialer) DialAny(ctx context.Context, network string, addrs []string) (ne
 	}
 
 	return nil, errs[0]
+}
+
+// AlternateFamilies returns the results of [Resolve] with IPv6 and IPv4 in turn, so that a family that drops packets
+// doesn't hide the other (RFC 8305, section 4). The first address stays first.
+func AlternateFamilies(addrs []string) (ordered []string) {
+	isIPv6 := func(addr string) bool { return strings.HasPrefix(addr, "[") }
+
+	var next, other []string
+	for _, addr := range addrs {
+		if isIPv6(addr) == isIPv6(addrs[0]) {
+			next = append(next, addr)
+		} else {
+			other = append(other, addr)
+		}
+	}
+
+	for len(next) > 0 {
+		ordered = append(ordered, next[0])
+		next, other = other, next[1:]
+	}
+
+	return append(ordered, other...)
 }

@@ -2,6 +2,7 @@ package dns_test
 
 import (
 	"context"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -77,4 +78,25 @@ func TestDialerStartsItsTimeoutAfterResolving(t *testing.T) {
 		require.NoError(t, err)
 		conn.Close()
 	})
+}
+
+func TestOtherFamilyIsDialedSecond(t *testing.T) {
+	for _, tc := range []struct{ resolved, dialed []string }{
+		{[]string{"[::1]:1", "[::2]:1", "[::3]:1", "10.0.0.1:1"}, []string{"[::1]:1", "10.0.0.1:1", "[::2]:1", "[::3]:1"}},
+		{[]string{"10.0.0.1:1", "10.0.0.2:1", "[::1]:1"}, []string{"10.0.0.1:1", "[::1]:1", "10.0.0.2:1"}},
+		{[]string{"10.0.0.2:1", "10.0.0.1:1"}, []string{"10.0.0.2:1", "10.0.0.1:1"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var dialed []string
+			d := dns.Dialer{Timeout: time.Second, Dial: func(_ context.Context, _, addr string) (net.Conn, error) {
+				dialed = append(dialed, addr)
+				return nil, net.ErrClosed
+			}}
+
+			_, err := d.DialAny(t.Context(), "tcp", tc.resolved)
+
+			require.Error(t, err)
+			require.Equal(t, tc.dialed, dialed)
+		})
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"strings"
 	"time"
 )
 
@@ -60,12 +61,23 @@ func Query[T any](ctx context.Context, name string, ask func(context.Context, st
 
 	found, err := ask(ctx, name)
 	failed, ok := errors.AsType[*net.DNSError](err)
+	if ok && isUnknownToSystemd(name, failed) {
+		return found, &net.DNSError{Err: "no such host", Name: name, Server: failed.Server, IsNotFound: true}
+	}
+
 	isUnknownName := ok && failed.IsNotFound
 	if err == nil || isUnknownName {
 		return found, err
 	}
 
 	return found, &Error{Name: name, Err: err}
+}
+
+// isUnknownToSystemd reports whether a name without a dot got SERVFAIL, which is how systemd-resolved says that it doesn't
+// know such a name. Go tells SERVFAIL from an unreachable name server only by an undocumented text, which a test checks.
+func isUnknownToSystemd(name string, failed *net.DNSError) bool {
+	isSingleLabel := !strings.ContainsAny(name, ".:") && !strings.Contains(failed.Name, ".") // an SRV query has a longer name
+	return isSingleLabel && failed.IsTemporary && failed.Err == "server misbehaving"
 }
 
 // A LookupFunc returns the IP addresses of a host.

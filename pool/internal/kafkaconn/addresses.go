@@ -29,7 +29,7 @@ func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	}
 	slices.Sort(addresses) // DNS servers rotate them
 	at := max(0, slices.Index(addresses, first))
-	return slices.Concat(addresses[at:], addresses[:at]), nil
+	return dns.AlternateFamilies(slices.Concat(addresses[at:], addresses[:at])), nil
 }
 
 // An attempt is the negotiation with one of several addresses.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -123,7 +124,8 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
-		d.preferred.Store(&addresses[(index+1)%len(addresses)])
+		sorted := slices.Sorted(slices.Values(addresses)) // in this order, every address gets its turn
+		d.preferred.Store(&sorted[(slices.Index(sorted, addresses[index])+1)%len(sorted)])
 		return nil, err
 	}
 	d.preferred.Store(&addresses[index])
