@@ -55,6 +55,14 @@ func TestSecurityDocs(t *testing.T) {
 	require.Contains(t, got, "refused without a certificate")
 	require.NotContains(t, got, "level=WARN msg=\"listening on a non-loopback")
 	require.NotContains(t, got, "level=WARN msg=\"every user")
+
+	// Python 3.13 and later verify like this.
+	for ca, isValid := range map[string]bool{"ca.crt": true, "tls.crt": false} {
+		verify := exec.CommandContext(ctx, "openssl", "verify", "-x509_strict", "-CAfile", ca, "tls.crt", "client.crt")
+		verify.Dir = dir
+		out, err := verify.CombinedOutput()
+		require.Equal(t, isValid, err == nil, "%s", out)
+	}
 }
 
 func TestSecurityDocsStopWaitingIfServeFails(t *testing.T) {
