@@ -158,3 +158,21 @@ func TestPolicyHidesNamesOfTopics(t *testing.T) {
 	require.NotRegexp(t, `orders[^-]`, page.html, "only groups have names that begin with orders-")
 	billing.get(path+"&ignoreTopics=o*").says(t, http.StatusOK, "12 partitions of 1 topic", "matches no topic whose name")
 }
+
+func TestBehindAProxy(t *testing.T) {
+	c := onCall(t)
+	form := url.Values{"token": {consoletest.OnCall}}
+
+	c.with("Origin", "http://tools.example").post("sign-in", form).says(t, http.StatusForbidden, "proxy_set_header Host")
+	require.NotEmpty(t, c.with("Origin", c.site.URL).post("sign-in", form).cookies)
+
+	for prefix, want := range map[string]string{
+		"/coordsvc": "/coordsvc/console", "/tools/kafka/": "/tools/kafka/console", "": "console", "/": "console",
+		"//other.example": "console", `/\other.example`: "console", "/\t/other.example": "console", "https://other.example": "console",
+	} {
+		browser := c.with("Accept", "text/html")
+		browser.header.Set("X-Forwarded-Prefix", prefix)
+
+		require.Equal(t, want, browser.get("/").header.Get("Location"), prefix)
+	}
+}

@@ -19,6 +19,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -91,6 +92,19 @@ func Serves(r *http.Request) bool {
 
 func reads(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
+// plainPath matches only paths that a browser can't take for another host.
+var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
+
+// startLink returns the link from / to the console. A relative link would leave a proxy's prefix if the browser's URL has
+// no final slash.
+func startLink(r *http.Request) string {
+	if prefix := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/"); plainPath.MatchString(prefix) {
+		return prefix + root
+	}
+
+	return "console"
+}
+
 type handler struct {
 	api     API
 	cfg     Config
@@ -107,7 +121,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p := newPage(h, w, r)
 	switch {
 	case r.URL.Path == "/":
-		p.redirect(strings.TrimSuffix("console?"+r.URL.RawQuery, "?"))
+		p.redirect(strings.TrimSuffix(startLink(r)+"?"+r.URL.RawQuery, "?"))
 	case reads(r) && isAsset(p.Screen):
 		serveAsset(w, r, p.Screen)
 	case reads(r):
@@ -116,7 +130,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", "GET, HEAD, POST")
 		http.Error(w, "The console supports only GET, HEAD and POST.", http.StatusMethodNotAllowed)
 	case h.origins.Check(r) != nil:
-		p.fail(status.Error(codes.PermissionDenied, "the form came from another site; open the console, and send the form from there"))
+		p.fail(status.Error(codes.PermissionDenied, "the form came from another site; open the console, and send the form from there. "+
+			"If you did, a proxy has replaced the Host header, which it must pass on with its port (in nginx: proxy_set_header Host $http_host)"))
 	case p.Screen == "sign-in":
 		p.signIn()
 	case p.Screen == "sign-out":
