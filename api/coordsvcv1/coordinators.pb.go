@@ -463,7 +463,10 @@ type FindCoordinatorsResponse struct {
 	// A problem that makes all results unreliable. For example, the addresses in `kafka.brokers`
 	// belong to different clusters, or the broker that answered is cut off from its cluster. Absent
 	// if there is no such problem.
-	Warning       *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	Warning *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	// A note for people if a key is probably not what the caller meant, such as `orders,payments`.
+	// The key is still looked up as it is. Only the GET routes of REST set this field.
+	Hint          *string `protobuf:"bytes,4,opt,name=hint,proto3,oneof" json:"hint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -515,6 +518,13 @@ func (x *FindCoordinatorsResponse) GetFailed() uint32 {
 func (x *FindCoordinatorsResponse) GetWarning() string {
 	if x != nil && x.Warning != nil {
 		return *x.Warning
+	}
+	return ""
+}
+
+func (x *FindCoordinatorsResponse) GetHint() string {
+	if x != nil && x.Hint != nil {
+		return *x.Hint
 	}
 	return ""
 }
@@ -619,7 +629,9 @@ type GetCoordinatorResponse struct {
 	// The result. Without `explain` it never has an error, because the call fails instead.
 	Result *CoordinatorResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
 	// A problem that makes the result unreliable, as in FindCoordinatorsResponse.
-	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	Warning *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	// A note for people if the key looks like a mistake, as in FindCoordinatorsResponse.
+	Hint          *string `protobuf:"bytes,3,opt,name=hint,proto3,oneof" json:"hint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -664,6 +676,13 @@ func (x *GetCoordinatorResponse) GetResult() *CoordinatorResult {
 func (x *GetCoordinatorResponse) GetWarning() string {
 	if x != nil && x.Warning != nil {
 		return *x.Warning
+	}
+	return ""
+}
+
+func (x *GetCoordinatorResponse) GetHint() string {
+	if x != nil && x.Hint != nil {
+		return *x.Hint
 	}
 	return ""
 }
@@ -2329,7 +2348,9 @@ type ListPartitionsResponse struct {
 	// Whether some key counts are missing, because a request to a broker failed or timed out.
 	Incomplete bool `protobuf:"varint,5,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	// The brokers that are down, cut off, not responding or not checked, sorted by node id.
-	BrokerHealth  []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	BrokerHealth []*BrokerHealth `protobuf:"bytes,6,rep,name=broker_health,json=brokerHealth,proto3" json:"broker_health,omitempty"`
+	// Problems that no partition shows, such as that Kafka can't create `__consumer_offsets`.
+	Warnings      []string `protobuf:"bytes,7,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2402,6 +2423,13 @@ func (x *ListPartitionsResponse) GetIncomplete() bool {
 func (x *ListPartitionsResponse) GetBrokerHealth() []*BrokerHealth {
 	if x != nil {
 		return x.BrokerHealth
+	}
+	return nil
+}
+
+func (x *ListPartitionsResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -4783,25 +4811,29 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x18\n" +
 	"\aexplain\x18\x05 \x01(\bR\aexplain\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\x97\x01\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xb9\x01\n" +
 	"\x18FindCoordinatorsResponse\x128\n" +
 	"\aresults\x18\x01 \x03(\v2\x1e.coordsvc.v1.CoordinatorResultR\aresults\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\rR\x06failed\x12\x1d\n" +
-	"\awarning\x18\x03 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\awarning\x18\x03 \x01(\tH\x00R\awarning\x88\x01\x01\x12\x17\n" +
+	"\x04hint\x18\x04 \x01(\tH\x01R\x04hint\x88\x01\x01B\n" +
 	"\n" +
-	"\b_warning\"\xe0\x01\n" +
+	"\b_warningB\a\n" +
+	"\x05_hint\"\xe0\x01\n" +
 	"\x15GetCoordinatorRequest\x12/\n" +
 	"\bkey_type\x18\x01 \x01(\x0e2\x14.coordsvc.v1.KeyTypeR\akeyType\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x123\n" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x18\n" +
 	"\aexplain\x18\x05 \x01(\bR\aexplain\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"{\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\x9d\x01\n" +
 	"\x16GetCoordinatorResponse\x126\n" +
 	"\x06result\x18\x01 \x01(\v2\x1e.coordsvc.v1.CoordinatorResultR\x06result\x12\x1d\n" +
-	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01\x12\x17\n" +
+	"\x04hint\x18\x03 \x01(\tH\x01R\x04hint\x88\x01\x01B\n" +
 	"\n" +
-	"\b_warning\"|\n" +
+	"\b_warningB\a\n" +
+	"\x05_hint\"|\n" +
 	"\vLookupError\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
@@ -4942,7 +4974,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\rignore_quorum\x18\a \x01(\bR\fignoreQuorum\x124\n" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
-	"\acluster\x18\x0f \x01(\tR\acluster\"\xaa\x02\n" +
+	"\acluster\x18\x0f \x01(\tR\acluster\"\xc6\x02\n" +
 	"\x16ListPartitionsResponse\x129\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x19.coordsvc.v1.KeyPartitionR\n" +
@@ -4953,7 +4985,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\n" +
 	"incomplete\x18\x05 \x01(\bR\n" +
 	"incomplete\x12>\n" +
-	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\"\x87\x01\n" +
+	"\rbroker_health\x18\x06 \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\x12\x1a\n" +
+	"\bwarnings\x18\a \x03(\tR\bwarnings\"\x87\x01\n" +
 	"\fBrokerHealth\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +

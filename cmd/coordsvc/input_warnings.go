@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
@@ -20,13 +19,9 @@ func keyWarning(keys []askedKey) string {
 	if len(warnings) == 0 {
 		return ""
 	}
-	const shownBytes = 60
-	w, more := warnings[0], ""
-	if w.Count > 1 {
-		more = fmt.Sprintf(" (and %s more)", english.Number(w.Count-1))
-	}
-	first := keys[w.First]
-	return fmt.Sprintf("%s%s %s%s; %s", first.place(), keytext.Quote(keytext.Shorten(first.key, shownBytes)), w.Problem, more, w.Advice)
+
+	first := keys[warnings[0].First]
+	return first.place() + warnings[0].Text(first.key)
 }
 
 func printHints(w io.Writer, keys []askedKey) {

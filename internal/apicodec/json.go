@@ -97,6 +97,9 @@ func (w *jsonWriter) findResponse(m *coordsvcv1.FindCoordinatorsResponse) {
 	if m != nil && m.Warning != nil {
 		w.text(`,"warning":`, m.GetWarning())
 	}
+	if m != nil && m.Hint != nil {
+		w.text(`,"hint":`, m.GetHint())
+	}
 	w.raw(`}`)
 }
 
@@ -111,6 +114,12 @@ func (w *jsonWriter) getResponse(m *coordsvcv1.GetCoordinatorResponse) {
 			w.raw(`,`)
 		}
 		w.text(`"warning":`, m.GetWarning())
+	}
+	if m != nil && m.Hint != nil {
+		if m.GetResult() != nil || m.Warning != nil {
+			w.raw(`,`)
+		}
+		w.text(`"hint":`, m.GetHint())
 	}
 	w.raw(`}`)
 }

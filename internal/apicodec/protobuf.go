@@ -54,13 +54,13 @@ func marshalAnyProto(v any) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 }
 
-// isRare reports whether v has explanations or a warning. The encoder leaves such a response to protobuf.
+// isRare reports whether v has explanations, a warning or a hint. The encoder leaves such a response to protobuf.
 func isRare(v any) bool {
 	m, ok := v.(*coordsvcv1.FindCoordinatorsResponse)
 	isRareResult := func(r *coordsvcv1.CoordinatorResult) bool {
 		return r != nil && (r.Explanation != nil || r.Warning != nil)
 	}
-	return ok && m != nil && (m.Warning != nil || slices.ContainsFunc(m.GetResults(), isRareResult))
+	return ok && m != nil && (m.Warning != nil || m.Hint != nil || slices.ContainsFunc(m.GetResults(), isRareResult))
 }
 
 // Unmarshal implements [encoding.CodecV2].

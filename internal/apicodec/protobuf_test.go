@@ -20,7 +20,7 @@ func filled(m protoreflect.Message, choice int) protoreflect.Message {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		if f.Name() == "explanation" || f.Name() == "warning" {
+		if f.Name() == "explanation" || f.Name() == "warning" || f.Name() == "hint" {
 			continue // these responses are left to protobuf: see TestExplainedAnswers and TestWarningOfOneResult
 		}
 		if one := f.ContainingOneof(); one != nil && one.Fields().Get(choice%one.Fields().Len()) != f {
@@ -114,6 +114,10 @@ func TestExplainedAnswers(t *testing.T) {
 	text, err := MarshalJSON(m)
 	require.NoError(t, err)
 	require.Contains(t, string(text), `"explanation":{"finding":"NO_LEADER"`)
+}
+
+func TestHint(t *testing.T) {
+	requireSameAsProtobuf(t, &coordsvcv1.FindCoordinatorsResponse{Hint: new("a list")})
 }
 
 func TestWarningOfOneResult(t *testing.T) {

@@ -104,7 +104,7 @@ func (f *requestFields) requireKey() error {
 	if inPath || f.values.Has(name) || f.request.ProtoReflect().Descriptor().Fields().ByName(name) == nil {
 		return nil
 	}
-	return refuseField("MISSING_FIELD", name, "the query parameter key is missing (for the empty key, write key=)")
+	return refuseField("MISSING_FIELD", name, "the query parameter key is missing from the query string (for the empty key, write key=)")
 }
 
 // fill sets the fields of the request.

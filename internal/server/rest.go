@@ -70,6 +70,7 @@ func newRESTHandler(cfg Config, service *inProcess, stopping *atomic.Bool, logge
 		runtime.WithOutgoingTrailerMatcher(outgoingTrailer),
 		runtime.WithErrorHandler(h.writeError),
 		runtime.WithRoutingErrorHandler(h.writeRoutingError),
+		runtime.WithForwardResponseOption(addKeyHint),
 		runtime.WithWriteContentLength(),
 	)
 	if err := coordsvcv1.RegisterCoordinatorServiceHandlerServer(context.Background(), h.gateway, service); err != nil {

@@ -48,7 +48,9 @@ func TestREST(t *testing.T) {
 		listFound   = `{"results":[` + ordersFound + `],"failed":0}`
 		find        = "/v1/coordinators:find"
 		form        = "application/x-www-form-urlencoded"
+		listHint    = `"hint":"\"a,b\" looks like a list; coordsvc treats it as one key. To look up several keys, repeat the parameter, as in /v1/coordinators?keys=a&keys=b"`
 	)
+	listKeyFound := strings.Replace(ordersFound, "orders", "a,b", 1)
 	cases := []struct {
 		name, method, target, contentType, body string
 
@@ -174,7 +176,19 @@ func TestREST(t *testing.T) {
 		{name: "no content type", method: "POST", target: find, body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
 		{name: "other charset", method: "POST", target: find, contentType: "application/json; charset=latin1", body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
 		{name: "unparsable content type", method: "POST", target: find, contentType: "application/json; =", body: `{"keys":["orders"]}`, status: 415, reason: "UNSUPPORTED_MEDIA_TYPE"},
-		{name: "body of a GET is ignored", method: "GET", target: "/v1/coordinator?key=orders", contentType: asJSON, body: `{"key":"other"}`, status: 200, want: oneFound},
+		{name: "GET with another key", method: "GET", target: "/v1/coordinator?key=orders", contentType: asJSON, body: `{"key":"other"}`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with another list", method: "GET", target: "/v1/coordinators?keys=a", contentType: asJSON, body: `{"keys":["a","b"]}`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with a cluster", method: "GET", target: "/v1/brokers", contentType: asJSON, body: `{"cluster":"prod"}`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with a form", method: "GET", target: "/v1/brokers", contentType: form, body: `cluster=prod`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with an unknown field", method: "GET", target: "/v1/brokers", contentType: asJSON, body: `{"clustre":"prod"}`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with a contradiction", method: "GET", target: "/v1/coordinator?key=orders&readOnly=true", contentType: asJSON, body: `{"readOnly":false}`, status: 400, reason: "INVALID_QUERY", says: []string{"query string"}},
+		{name: "GET with an empty object", method: "GET", target: "/v1/coordinator?key=orders", contentType: asJSON, body: ` { } `, status: 200, want: oneFound},
+		{name: "GET with null", method: "GET", target: "/v1/coordinator?key=orders", contentType: asJSON, body: `null`, status: 200, want: oneFound},
+		{name: "GET with a copy of the query", method: "GET", target: "/v1/coordinators?keys=orders&timeout=2s", contentType: form, body: `{"keys":"orders","key_type":"group","timeout":"2000ms","cluster":null}`, status: 200, want: listFound},
+		{name: "GET with a copy of the path", method: "GET", target: "/v1/coordinators/transaction/orders", contentType: form, body: `keyType=TRANSACTION`, status: 200, want: oneFound},
+		{name: "hint for a list", method: "GET", target: "/v1/coordinators?keys=a,b", status: 200, want: `{"results":[` + listKeyFound + `],"failed":0,` + listHint + `}`},
+		{name: "hint in the path form", method: "GET", target: "/v1/coordinators/group/a,b", status: 200, want: `{"result":` + listKeyFound + `,` + listHint + `}`},
+		{name: "no hint in bulk", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a,b"]}`, status: 200, want: `{"results":[` + listKeyFound + `],"failed":0}`},
 		{name: "too large", method: "POST", target: find, contentType: asJSON, body: `{"keys":["` + strings.Repeat("x", 5000) + `"]}`, status: 413, reason: "REQUEST_TOO_LARGE", says: []string{"4096", "limits.max-message-bytes"}},
 	}
 	const nested = 250_000 // room for the case that is nested beyond measure
@@ -423,7 +437,7 @@ func TestBodyThatTrickles(t *testing.T) {
 	began := time.Now()
 	got := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n") // a body that may come or not
 	require.Less(t, time.Since(began), 2*readHeaderTimeout)
-	require.Equal(t, 200, got.status)
+	require.Equal(t, http.StatusRequestTimeout, got.status)
 	require.Zero(t, r.inFlight.count())
 }
 

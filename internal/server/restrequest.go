@@ -98,11 +98,27 @@ func (c *restCall) readFields(l *limiter, memory *reservation) error {
 			return err
 		}
 	}
-	return fields.fill()
+	if err := fields.fill(); err != nil {
+		return err
+	}
+
+	if c.r.Method != http.MethodPost && c.r.ContentLength != 0 {
+		return c.checkGETBody(l, memory)
+	}
+	return nil
 }
 
-// readQuery reads a query into fields. Unlike net/url, it takes a semicolon as part of a value.
+// readQuery reads the query of a whole request into fields.
 func readQuery(query string, fields *requestFields) error {
+	if err := readPairs(query, fields); err != nil {
+		return err
+	}
+
+	return fields.requireKey()
+}
+
+// readPairs reads a query or a form into fields. Unlike net/url, it takes a semicolon as part of a value.
+func readPairs(query string, fields *requestFields) error {
 	for pair := range strings.SplitSeq(query, "&") {
 		if pair == "" {
 			continue
@@ -124,7 +140,7 @@ func readQuery(query string, fields *requestFields) error {
 			return err
 		}
 	}
-	return fields.requireKey()
+	return nil
 }
 
 func unescapeQuery(raw string) (string, error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/spelling"
 )
 
@@ -18,9 +19,22 @@ type Warning struct {
 	Problem, Advice string
 }
 
+// Text returns the whole warning, given the first such key.
+func (w Warning) Text(key string) string {
+	const shownBytes = 60
+
+	more := ""
+	if w.Count > 1 {
+		more = " (and " + english.Number(w.Count-1) + " more)"
+	}
+
+	return Quote(Shorten(key, shownBytes)) + " " + w.Problem + more + "; " + w.Advice
+}
+
 const (
-	onlyKeys = "coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
-	asIs     = "coordsvc looks up the keys as they are; "
+	// ListAdvice is the advice for a key that looks like several.
+	ListAdvice = "coordsvc treats it as one key. To look up several keys, pass them as separate arguments or on separate lines"
+	asIs       = "coordsvc looks up the keys as they are; "
 )
 
 type oddity struct {
@@ -32,14 +46,14 @@ type oddity struct {
 var oddities = []oddity{
 	{containsAny("\x00"), "contains a NUL byte, as UTF-16 text does", asIs + "save the list as UTF-8"},
 	{containsAny("\r"), "has a carriage return", asIs + "end the lines with a line feed"},
-	{isRow, "looks like a list", onlyKeys},
+	{isRow, "looks like a list", ListAdvice},
 	{hasBlankEnd, "has leading or trailing whitespace", asIs + "remove the whitespace unless it is part of the key"},
 	{HasInvisible, "has an invisible character", asIs + "remove the character unless it is part of the key"},
 	{isQuoted, "has quotes", asIs + "remove the quotes unless they are part of the key"},
 }
 
 // listOddities are those of lines. A comment comes first, because it may have commas or quotes too.
-var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", onlyKeys}}, oddities)
+var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
 // Warnings returns one warning for each kind of odd keys, the most specific one first.
 func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
@@ -61,7 +75,7 @@ func warningsOf(keys []string, kinds []oddity) []Warning {
 func ListWarnings(lines []string) []Warning {
 	warnings := warningsOf(lines, listOddities)
 	if len(lines) > 1 && isHeader(lines[0]) && !isRow(lines[0]) {
-		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: "looks like a header", Advice: onlyKeys})
+		return slices.Insert(warnings, 0, Warning{Count: 1, Problem: "looks like a header", Advice: ListAdvice})
 	}
 	return warnings
 }

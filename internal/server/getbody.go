@@ -1,0 +1,99 @@
+package server
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// Ansible and PowerShell send a GET unless told otherwise, even if they are given a body. Ignoring that body would
+// answer another question than the caller has asked, perhaps about another cluster.
+
+// emptyBodies are what clients send if they have no fields.
+var emptyBodies = []string{"", "null", "[]", `""`}
+
+// checkGETBody refuses a body that says more than the URL. Call it after the request has been filled.
+func (c *restCall) checkGETBody(l *limiter, memory *reservation) error {
+	body, err := c.readBody(l, memory)
+	if err != nil {
+		return err
+	}
+
+	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
+	const slack, growth = 1024, 8 // a longer body can't be a copy of the URL, and would take much memory to decode
+	isShort := len(body) <= slack+growth*len(c.r.RequestURI)
+	if isShort && (slices.Contains(emptyBodies, string(body)) || c.repeatsURL(body)) {
+		return nil
+	}
+
+	return refuse(codes.InvalidArgument, "INVALID_QUERY",
+		"a %s request takes no body; put the fields into the query string instead, as in ?name=value&other=value", c.r.Method)
+}
+
+// repeatsURL reports whether a JSON object or a form has only values that the request already has.
+func (c *restCall) repeatsURL(body []byte) bool {
+	fromURL := c.request.ProtoReflect()
+	fromBody := fromURL.New()
+	fields := newRequestFields(fromBody.Interface(), nil)
+
+	read := readPairs
+	if body[0] == '{' {
+		read = readLooseJSON
+	}
+	if read(string(body), fields) != nil {
+		return false
+	}
+
+	var given []protoreflect.FieldDescriptor
+	for name := range fields.values {
+		given = append(given, fromURL.Descriptor().Fields().ByName(protoreflect.Name(name)))
+	}
+
+	differs := func(field protoreflect.FieldDescriptor) bool {
+		return !valueOrDefault(fromBody, field).Equal(valueOrDefault(fromURL, field))
+	}
+	return fields.fill() == nil && !slices.ContainsFunc(given, differs)
+}
+
+// valueOrDefault returns the value of a field. A missing key type means GROUP, except in the list of partitions.
+func valueOrDefault(m protoreflect.Message, field protoreflect.FieldDescriptor) protoreflect.Value {
+	_, listsAllTypes := m.Interface().(*coordsvcv1.ListPartitionsRequest)
+	if field.Name() == keyTypeField.Name() && !m.Has(field) && !listsAllTypes {
+		return protoreflect.ValueOfEnum(coordsvcv1.KeyType_GROUP.Number())
+	}
+
+	return m.Get(field)
+}
+
+// readLooseJSON reads an object as if it were a query, so unlike readJSON, it takes 2 and "2" for [2].
+func readLooseJSON(text string, fields *requestFields) error {
+	var object map[string]any
+	if err := json.Unmarshal([]byte(text), &object); err != nil {
+		return err
+	}
+
+	for name, value := range object {
+		field, err := fields.find("field of the body", name)
+		if err != nil {
+			return err
+		}
+
+		list, isList := value.([]any)
+		if !isList && value != nil {
+			list = []any{value}
+		}
+		for _, element := range list {
+			if err := fields.add(field, fmt.Sprint(element)); err != nil {
+				return err
+			}
+		}
+	}
+
+	return nil
+}
