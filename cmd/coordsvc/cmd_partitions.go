@@ -90,7 +90,7 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 	empty := "No partition matches. This command lists only the internal topics, and is-whole checks all topics."
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
-		if len(resp.GetGaps()) == 0 {
+		if len(resp.GetGaps()) == 0 && len(resp.GetWarnings()) == 0 {
 			empty += " Kafka creates each internal topic when a client first needs it."
 		}
 	}
@@ -111,6 +111,9 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 		return printPartitions(w, resp.GetPartitions())
 	})
 	if c.Output != "json" {
+		for _, warning := range resp.GetWarnings() {
+			printWarning(inv.err, warning)
+		}
 		printNotSeen(inv.err, resp.GetNotSeen(), resp.GetGaps())
 	}
 	return err

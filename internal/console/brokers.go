@@ -158,6 +158,7 @@ func (s *brokersScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		Notices:   slices.Concat(addressProblems(known), table.problems(resp.GetPartitions(), known), table.retired(known)),
 		Unchecked: p.unchecked(slices.Concat(known.GetGaps(), resp.GetGaps())),
 	}
+	a.addWarnings(resp.GetWarnings())
 	for _, row := range table.Rows {
 		if severity[row.State.Tone] > severity[a.Tone] {
 			a.Tone = row.State.Tone

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/grpc/status"
+
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
@@ -99,6 +101,9 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return nil, &refusalError{"Kafka cannot list " + plural, "Choose groups or transactional ids."}
 	}
 	resp, err := p.api.ListKeys(ctx, &s.req)
+	if causeOf(err) == "TOPIC_CANNOT_BE_CREATED" {
+		return &answer{Tone: warn, Headline: say("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
+	}
 	if topicMissing(err) {
 		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka creates their internal topic when a client first needs it."}, nil
 	}

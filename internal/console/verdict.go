@@ -82,7 +82,11 @@ func (a *answer) addSummary(resp verdictResponse) {
 			a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Ignored:", Text: ignored + "."})
 		}
 	}
-	for _, warning := range resp.GetWarnings() {
+	a.addWarnings(resp.GetWarnings())
+}
+
+func (a *answer) addWarnings(warnings []string) {
+	for _, warning := range warnings {
 		a.Notices = append(a.Notices, notice{Tone: warn, Lead: "Note:", Text: warning})
 	}
 }

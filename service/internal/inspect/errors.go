@@ -11,6 +11,11 @@ import (
 // a key.
 var ErrNoTopic = errors.New("the cluster has no internal topic yet")
 
+// A CannotCreateError replaces [ErrNoTopic] for a topic that Kafka can't create.
+type CannotCreateError struct{ Why *Explanation }
+
+func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.Why.Topic.Name }
+
 // A WrongPartitionError says that the caller named a partition that the topic does not have.
 type WrongPartitionError struct{ Problem string }
 

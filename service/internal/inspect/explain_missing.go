@@ -24,6 +24,25 @@ func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Abse
 	return all
 }
 
+// whyNoOffsetsTopic returns the explanation if __consumer_offsets is missing and Kafka can't create it, or else nil. The
+// other internal topics are left out, because many clusters never need them.
+func (i *Inspector) whyNoOffsetsTopic(ctx context.Context, view *View) *Explanation {
+	topic := &view.Topics[0]
+	hidesConfigs := i.cluster.IDsDenied() || i.cluster.IDsPaused()
+	if topic.KeyType != kafkawire.KeyTypeGroup || topic.State != Missing || hidesConfigs || view.Redpanda {
+		return nil
+	}
+
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+
+	if e := i.explainMissing(ctx, view, topic); e.Finding == TopicCannotBeCreated {
+		return &e
+	}
+
+	return nil
+}
+
 // explainMissing finds out why an internal topic does not exist.
 func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic) Explanation {
 	e := Explanation{Finding: TopicMissing, Topic: topic, Brokers: len(view.Brokers)}

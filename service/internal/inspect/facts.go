@@ -222,6 +222,23 @@ func (i *Inspector) raiseToDefault(ctx context.Context, f *Facts, topics []strin
 	return d.notSeen
 }
 
+// LostLeaders is like [Topic.LostLeaders], for all topics.
+func (f *Facts) LostLeaders() partitions.LostLeaders {
+	lost := partitions.LostLeaders{}
+	for _, topic := range f.topics() {
+		topic.addLostLeaders(lost)
+	}
+
+	for _, topic := range f.UserTopics {
+		moves := f.Moves.ByTopic[topic.Name]
+		for p := range topic.All() {
+			lost.Add(&p, moves[p.Index].Adding, f.Evidence)
+		}
+	}
+
+	return lost
+}
+
 // HealthNeedsConfigs reports whether a cluster can be unhealthy in a way that only a request for topic configs shows:
 // ZooKeeper may be down, and before Kafka 3.7, min.insync.replicas may require more replicas than a partition has.
 func (f *Facts) HealthNeedsConfigs() bool {

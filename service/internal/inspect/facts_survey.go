@@ -19,16 +19,21 @@ type Survey struct {
 	Loading []int32
 	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
+	// NoOffsetsTopic is nil unless Kafka can't create __consumer_offsets.
+	NoOffsetsTopic *Explanation
 }
 
-// Survey asks the brokers about themselves, and updates their states in the view. It does three things in parallel:
+// Survey asks the brokers about themselves, and updates their states in the view. It does four things in parallel:
 //
 //   - It checks that each of the nodes responds and has loaded its consumer groups.
 //   - It asks the leaders of each internal topic whether they serve their partitions.
 //   - It counts the keys of some brokers. The function leaders selects these brokers for each topic.
+//   - It checks whether Kafka can create __consumer_offsets, if that topic is missing.
 func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic) partitions.Nodes, nodes []int32) *Survey {
 	s := new(Survey)
 	var wait sync.WaitGroup
+	wait.Go(func() { s.NoOffsetsTopic = i.whyNoOffsetsTopic(ctx, view) })
+
 	var mu sync.Mutex
 	check := func(node int32) {
 		l, err := askShared(ctx, i.cluster, node, i.lists, listID{node: node, loadingOnly: true}, view.began, askLoading)

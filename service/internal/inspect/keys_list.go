@@ -12,7 +12,8 @@ import (
 
 // ListKeys lists the groups or transactional ids of a cluster. The arguments brokers and indexes filter the keys by
 // coordinator and by partition. Both must be sorted, and an empty list selects all. The error is a [*WrongBrokersError]
-// for a broker that is not running, a [*WrongPartitionError] for an unknown partition, or [ErrNoTopic].
+// for a broker that is not running, a [*WrongPartitionError] for an unknown partition, a [*CannotCreateError] or
+// [ErrNoTopic].
 func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, indexes []int32) (*Listing, error) {
 	began := time.Now()
 	view, err := i.currentView(ctx, viewPlan{types: []kafkawire.KeyType{t}, complete: i.completeView, quorum: quorumIfQuick})
@@ -22,6 +23,9 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	topic := &view.Topics[0]
 	if topic.unconfirmed != nil {
 		return nil, topic.unconfirmed
+	}
+	if why := i.whyNoOffsetsTopic(ctx, view); why != nil {
+		return nil, &CannotCreateError{why}
 	}
 	if topic.State == Missing {
 		return nil, ErrNoTopic

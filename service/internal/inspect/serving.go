@@ -25,6 +25,21 @@ func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int3
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
+// LostLeaders returns the leaders whose ISRs the followers of this topic have left.
+func (t *Topic) LostLeaders() partitions.LostLeaders {
+	lost := partitions.LostLeaders{}
+	t.addLostLeaders(lost)
+
+	return lost
+}
+
+func (t *Topic) addLostLeaders(lost partitions.LostLeaders) {
+	for n := range t.Partitions {
+		p := &t.Partitions[n]
+		lost.Add(p, t.moves[p.Index].Adding, cmp.Or(t.Evidence, new(partitions.Evidence)))
+	}
+}
+
 // ledWith returns the indexes of the partitions that node leads and whose recorded response is r.
 func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	for n := range t.Partitions {

@@ -139,6 +139,13 @@ func (s *Stop) waitForReplicas(message string) *Reason {
 	if s.lagging != nil && s.damage.fails() {
 		r.action += " If that takes more than a few minutes, look for replication errors in the server log of " + english.Brokers(s.lagging) + "."
 	}
+
+	if s.lagging != nil {
+		aboutLeader := s.lostLeaders().Advice(s.lagging)
+		r.Advice += aboutLeader
+		r.action += aboutLeader
+	}
+
 	s.blameCutOff(r, s.cutOff())
 	s.blameDown(r, s.down)
 	return r

@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/coordsvc/coordsvc/internal/text/english"
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
@@ -35,10 +36,11 @@ type Judge struct {
 	ignored map[string]bool // topics, by name
 	used    map[string]bool // patterns that match a topic
 
-	failingBrokers partitions.Nodes     // Metadata lists them, but they are down or silent
-	oddBrokers     []string             // warnings that are the same for every stop
-	byBroker       map[int32][]position // nil without IndexByBroker
-	sound          []soundTopics        // in the order of facts.Brokers; these topics are not in byBroker
+	failingBrokers partitions.Nodes              // Metadata lists them, but they are down or silent
+	lostLeaders    func() partitions.LostLeaders // reads all partitions, so only on demand
+	oddBrokers     []string                      // warnings that are the same for every stop
+	byBroker       map[int32][]position          // nil without IndexByBroker
+	sound          []soundTopics                 // in the order of facts.Brokers; these topics are not in byBroker
 }
 
 // NewJudge takes facts that are complete for every broker that it will judge. It calls interrupted
@@ -46,6 +48,7 @@ type Judge struct {
 func NewJudge(facts *inspect.Facts, options Options, interrupted func() error) (*Judge, error) {
 	j := &Judge{Options: options, facts: facts, ignored: map[string]bool{}, used: map[string]bool{everyTopic: true}}
 	j.failingBrokers = facts.Evidence.In(partitions.BrokerDown, partitions.BrokerSilent).Where(facts.Brokers.Has)
+	j.lostLeaders = sync.OnceValue(facts.LostLeaders)
 	j.oddBrokers = j.oddIgnoredBrokers()
 	if len(j.IgnoreTopics) == 0 {
 		return j, nil

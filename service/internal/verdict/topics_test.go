@@ -93,7 +93,8 @@ func TestRulesForTopics(t *testing.T) {
 			`Do not stop broker 2 yet: replicas on broker 1 are not in sync in 1 partition of topic "a".`, waitForOne},
 		"already below the minimum": {judge(two, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
 			`Do not stop broker 2 yet: 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
-			"Wait until replicas on brokers 1 and 2 are back in sync."},
+			"Wait until replicas on brokers 1 and 2 are back in sync. Brokers 1 and 2 lag only in partitions that broker 3 leads, " +
+				"so they may be unable to connect to broker 3. Check its inter-broker listener and certificate."},
 		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
 			`Set a replication factor higher than min.insync.replicas for topic "a"` + accept},

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+func TestOffsetsTopicCannotBeCreated(t *testing.T) {
+	t.Parallel()
+
+	const setting = "offsets.topic.replication.factor"
+	for name, tc := range map[string]struct {
+		factor string
+		code   kafkawire.ErrorCode
+		warns  bool
+	}{
+		"too few brokers":       {factor: "3", warns: true},
+		"only for transactions": {factor: "2"},
+		"denied":                {factor: "3", code: kafkawire.ErrClusterAuthorizationFailed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, n network) {
+				s := n.startLayout(t, democluster.Layout{Brokers: 2, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
+					if configs, ok := resp.(*kafkawire.DescribeConfigsResponse); ok {
+						configs.Resources[0].ErrorCode = tc.code
+						configs.Resources[0].Settings = []kafkawire.ConfigSetting{{Name: setting, Value: tc.factor}, {Name: "transaction.state.log.replication.factor", Value: "3"}}
+					}
+				}})
+				s.serve(t)
+
+				outputs := []string{s.page(t, "lookup"), s.page(t, "keys"), s.page(t, "brokers")}
+				for command, exit := range map[string]int{"is-whole --strict": exitOK, "keys": exitFailed, "partitions": exitOK, "partitions -t group": exitOK} {
+					got := s.ask(t, wordsOf(command)...)
+					require.Equal(t, exit, got.code, got)
+					require.NotContains(t, got.out+got.err, "could not check")
+					outputs = append(outputs, got.out+got.err)
+				}
+
+				for _, output := range outputs {
+					if tc.warns {
+						require.Contains(t, output, "needs 3 brokers ("+setting+"), and the cluster has only 2")
+						require.NotContains(t, output, "first needs it")
+					} else {
+						require.NotContains(t, output, "replication.factor")
+					}
+				}
+			})
+		})
+	}
+}
+
+// Broker 2 leads partition 43, which has the group billing-daily, and broker 1 leads partition 0.
+func TestAdviceNamesTheLeaderThatFollowersHaveLost(t *testing.T) {
+	t.Parallel()
+
+	for name, tc := range map[string]struct {
+		layout democluster.Layout
+		names  bool
+	}{
+		"two followers":      {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}}}, true},
+		"one follower":       {democluster.Layout{Lagging: map[int32][]int32{43: {1}}}, false},
+		"two leaders":        {democluster.Layout{Lagging: map[int32][]int32{43: {1, 3}, 0: {3}}}, false},
+		"a follower is down": {democluster.Layout{Lagging: map[int32][]int32{43: {1}}, Down: []int32{3}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, func(t *testing.T, n network) {
+				tc.layout.Brokers = 3
+				s := n.startLayout(t, tc.layout)
+
+				for _, command := range []string{"is-whole", "ok-to-stop 2", "explain billing-daily"} {
+					got := s.run(t, wordsOf(command)...)
+					require.Equal(t, tc.names, strings.Contains(got.out, "unable to connect to broker 2"), got)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,43 @@
+package partitions
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/internal/text/english"
+)
+
+// LostLeaders has, for each running follower, the leaders whose ISRs it has left. If several followers have lost only
+// the same leader, the fault is more likely with that leader than with all of them.
+type LostLeaders map[int32]Nodes
+
+// Add notes the followers that have left the ISR of a partition. The replicas that a reassignment is adding never were in it.
+func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
+	if p.Leader < 0 || len(p.InSync) == len(p.Replicas) {
+		return
+	}
+
+	for _, node := range NodesOf(p.Lagging()).Without(adding).Without(p.Offline) {
+		if e.Broker(node).State == BrokerUp {
+			l[node] = l[node].With(p.Leader)
+		}
+	}
+}
+
+// Advice returns a blank and the advice to check a leader that some of the lagging brokers may be unable to reach, or "".
+func (l LostLeaders) Advice(lagging []int32) string {
+	all := NodesOf(slices.Collect(maps.Keys(l)))
+	for _, node := range lagging {
+		lost := l[node]
+		alike := all.Where(func(other int32) bool { return slices.Equal(l[other], lost) })
+		if len(lost) != 1 || len(alike) < 2 {
+			continue
+		}
+
+		leader := english.Brokers(lost)
+		return " " + english.Capitalized(english.Brokers(alike)) + " lag only in partitions that " + leader + " leads, so they may be unable to connect to " + leader +
+			". Check its inter-broker listener and certificate."
+	}
+
+	return ""
+}
