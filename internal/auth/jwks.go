@@ -48,7 +48,9 @@ func parseKey(text json.RawMessage) (key jose.JSONWebKey, err error) {
 	if err != nil {
 		return key, err
 	}
-	return key, key.UnmarshalJSON(plain)
+
+	err = key.UnmarshalJSON(plain)
+	return key, err
 }
 
 func isStrong(key jose.JSONWebKey) bool {
