@@ -19,6 +19,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/democluster"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const readerToken = "0123456789abcdef0123456789abcdef"
@@ -48,7 +49,7 @@ func documentedBlocks(t *testing.T, language string) []string {
 func buildProgram(t *testing.T, source string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "lookup")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, writeFile(t, "main.go", []byte(source)))
+	build := testenv.Tool(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, writeFile(t, "main.go", []byte(source)))
 
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -66,6 +67,7 @@ func TestExampleHasTheDocumentedServiceConfig(t *testing.T) {
 // TestDocumentedProgram builds the Go program from the text of docs/grpc.md, so that the page
 // cannot differ from the code that is tested.
 func TestDocumentedProgram(t *testing.T) {
+	t.Parallel()
 	source := documentedBlocks(t, "go")[0]
 	formatted, err := format.Source([]byte(source))
 	require.NoError(t, err)
@@ -80,6 +82,7 @@ func TestDocumentedProgram(t *testing.T) {
 
 // TestDocumentedProgramWithTLS makes the changes that docs/grpc.md describes for TLS and a token.
 func TestDocumentedProgramWithTLS(t *testing.T) {
+	t.Parallel()
 	blocks := documentedBlocks(t, "go")
 	require.Len(t, blocks, 2)
 

@@ -1,18 +1,19 @@
 package api
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // goList returns the words that go list prints, sorted and without duplicates.
 func goList(t *testing.T, args ...string) []string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...).Output()
+	out, err := testenv.Tool(t.Context(), "go", append([]string{"list"}, args...)...).Output()
 	require.NoError(t, err)
 	return slices.Compact(slices.Sorted(slices.Values(strings.Fields(string(out)))))
 }

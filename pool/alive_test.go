@@ -3,7 +3,6 @@ package pool
 import (
 	"context"
 	"net"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -69,39 +68,24 @@ func TestFrozenBrokerGetsOneMoreDial(t *testing.T) {
 	})
 }
 
-// A forgottenConn drops all requests while forgotten is true.
-type forgottenConn struct {
-	net.Conn
-
-	forgotten *atomic.Bool
-}
-
-func (c forgottenConn) Write(p []byte) (int, error) {
-	if c.forgotten.Load() {
-		return len(p), nil
-	}
-	return c.Conn.Write(p)
-}
-
 func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		for _, stub := range stubs {
 			stub.SetAPI(kafkawire.APIKeyDescribeConfigs, kafkawire.Supported(kafkawire.APIKeyDescribeConfigs))
 		}
-		var forgotten atomic.Bool
+		var firewall kafkatest.Firewall
 		c := newCluster(t, network, kafkatest.Addrs(stubs[0]), func(cfg *Config) {
 			cfg.Dial = func(ctx context.Context, kind, addr string) (net.Conn, error) {
-				if forgotten.Load() {
+				if firewall.Dropped.Load() {
 					return network.DialContext(ctx, kind, stubs[1].Addr())
 				}
-				nc, err := network.DialContext(ctx, kind, addr)
-				return forgottenConn{nc, &forgotten}, err
+				return firewall.Pass(network.DialContext(ctx, kind, addr))
 			}
 		})
 		first := Want{Node: new(stubs[0].Broker().NodeID)}
 		require.NoError(t, inspect(t.Context(), c, first))
-		forgotten.Store(true)
+		firewall.Forget()
 		var problem *AddressProblem
 		require.ErrorAs(t, inspect(t.Context(), c, first), &problem)
 		require.Equal(t, WrongBroker, problem.Kind)
@@ -109,36 +93,18 @@ func TestReplacementMustLeadToTheSameBroker(t *testing.T) {
 	})
 }
 
-// A deafConn drops all responses after the firewall has forgotten it.
-type deafConn struct {
-	net.Conn
-
-	forgotten *atomic.Bool
-}
-
-func (c deafConn) Read(p []byte) (int, error) {
-	for {
-		n, err := c.Conn.Read(p)
-		if err != nil || !c.forgotten.Load() {
-			return n, err
-		}
-	}
-}
-
 func TestOverdueRequestOnAForgottenConnection(t *testing.T) {
-	var current atomic.Pointer[atomic.Bool]
-	current.Store(new(atomic.Bool))
+	var firewall kafkatest.Firewall
 	behindFirewall := func(cfg *Config) {
 		dial := cfg.Dial
 		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
-			nc, err := dial(ctx, network, addr)
-			return deafConn{nc, current.Load()}, err
+			return firewall.Pass(dial(ctx, network, addr))
 		}
 	}
 	inOutage(t, func(t *testing.T, o *outage) {
 		require.Error(t, o.settings(t.Context(), 0))
 		time.Sleep(10 * time.Second)
-		current.Swap(new(atomic.Bool)).Store(true)
+		firewall.Forget()
 		time.Sleep(10 * time.Second)
 		require.Error(t, o.settings(t.Context(), 1), "the lost request may still hold a thread")
 		require.EqualValues(t, 1, o.held.Load())

@@ -363,6 +363,7 @@ func TestBrokerThatErrsQuickly(t *testing.T) {
 
 // A group that has no coordinator anywhere says nothing against the brokers that were asked for it.
 func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
+	t.Parallel()
 	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.on(kafkatest.After(time.Millisecond, kafkatest.Alter(func(row *kafkawire.Coordinator) {
 			if row.Key == "dead" {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
@@ -311,9 +312,6 @@ func TestOddBrokersHaveNames(t *testing.T) {
 
 // The same on real sockets, many at a time, and then nothing may be left.
 func TestOddBrokersOnSockets(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes ten seconds")
-	}
 	kafkatest.NewStub(t, kafkatest.StubConfig{}).Down() // from here on the runtime keeps a descriptor of its own
 	before := descriptors(t)
 	t.Run("light", func(t *testing.T) { tryOnSockets(t, false, 64) })
@@ -328,7 +326,7 @@ func tryOnSockets(t *testing.T, hostile bool, atOnce int) {
 	turns := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
 	for i, broker := range kafkatest.OddBrokers() {
-		if broker.Hostile != hostile {
+		if broker.Hostile != hostile || hostile && !isSampled(i) {
 			continue
 		}
 		if broker.Name == "refuses connections" {
@@ -358,13 +356,16 @@ func descriptors(t testing.TB) int {
 	return len(list)
 }
 
+// isSampled selects some of the hostile brokers, whose responses take long to decode.
+func isSampled(index int) bool { return index%testenv.Size(5, 1) == 0 }
+
 // costliest is what one hostile answer may cost, in bytes of the heap.
 const costliest = 32 << 20
 
 func TestHostileAnswersCostLittle(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // heapMeter collects
 	for i, broker := range kafkatest.OddBrokers() {
-		if !broker.Hostile {
+		if !broker.Hostile || !isSampled(i) {
 			continue
 		}
 		t.Run(broker.Name, func(t *testing.T) {
@@ -472,6 +473,7 @@ func TestOneSilentBrokerOfThree(t *testing.T) {
 
 // 10,000 failed dials leave nothing behind (keda#6496).
 func TestFailedDialsCostNothing(t *testing.T) {
+	perRound := testenv.Size(100, 1000)
 	for name, script := range map[string]func(*kafkatest.Stub){
 		"refused": (*kafkatest.Stub).Down,
 		"closed":  func(s *kafkatest.Stub) { s.OnConnect((*kafkatest.Conn).Close) },
@@ -487,7 +489,7 @@ func TestFailedDialsCostNothing(t *testing.T) {
 				var goroutines int
 				var heap uint64
 				for n := 0; n < 10; n++ {
-					for end := count() + 1000; count() < end; {
+					for end := count() + perRound; count() < end; {
 						r.ask(kafkawire.KeyTypeGroup, []string{"orders"})
 						time.Sleep(time.Second) // else no time passes where the failure is final
 					}
@@ -497,7 +499,7 @@ func TestFailedDialsCostNothing(t *testing.T) {
 						goroutines, heap = runtime.NumGoroutine(), liveHeap()
 					}
 				}
-				require.GreaterOrEqual(t, count(), 10_000)
+				require.GreaterOrEqual(t, count(), 10*perRound)
 				require.LessOrEqual(t, runtime.NumGoroutine(), goroutines+5)
 				require.Less(t, liveHeap(), heap+1<<20)
 			})

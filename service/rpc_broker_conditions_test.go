@@ -39,6 +39,7 @@ func notServed(t *testing.T, s *CoordinatorService) (count int) {
 }
 
 func TestHungBrokerRaisesTheAlert(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		brokers   int32
 		roundTrip time.Duration

@@ -17,6 +17,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 )
@@ -222,6 +223,7 @@ var (
 )
 
 func TestClusterChangesDuringACall(t *testing.T) {
+	t.Parallel()
 	for _, setup := range []struct {
 		command          string
 		roundTrip, bound time.Duration
@@ -229,10 +231,10 @@ func TestClusterChangesDuringACall(t *testing.T) {
 		only             []string // nil means each kind of response that the call gets
 	}{
 		{"ok-to-stop", time.Millisecond, time.Second, nil, nil},
-		{"is-whole", time.Millisecond, time.Second, nil, nil},
+		{"is-whole", time.Millisecond, time.Second, nil, testenv.Size([]string{"ListGroups"}, nil)},
 		{"partitions", time.Millisecond, time.Second, nil, []string{allTopics, "ListGroups"}},
 		{"ok-to-stop", farAway, 30 * farAway, nil, []string{allTopics, "ListGroups"}},
-		{"ok-to-stop", time.Millisecond, time.Second, []func(kafkawire.Response){withZooKeeper(9)}, nil},
+		{"ok-to-stop", time.Millisecond, time.Second, []func(kafkawire.Response){withZooKeeper(9)}, testenv.Size([]string{"ListGroups"}, nil)},
 	} {
 		ask := func(t *testing.T, c *changingCluster) []*coordsvcv1.StopReason {
 			reasons, err := verdictCalls[setup.command](t.Context(), c.service, longTimeout)

@@ -35,6 +35,7 @@ func classicGroupOf(sizes map[string]int32, change func(*kafkawire.DescribedGrou
 }
 
 func TestExplainWaitsForACooperativeRebalance(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		revocation, roundTrip time.Duration
 		nextState, problem    string

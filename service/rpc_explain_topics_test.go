@@ -113,6 +113,7 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 }
 
 func TestTopicsOfAllGroupsTakeOneRequest(t *testing.T) {
+	t.Parallel()
 	for keys, want := range map[int]int{1: 1, 20: 1, 21: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			requests := make(chan struct{}, 100)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,64 +20,27 @@ import (
 
 const roundTrip = time.Millisecond
 
-// A firewall drops the requests on connections that it has forgotten. It does not close them.
-type firewall struct {
-	network *kafkatest.Network
-	losses  atomic.Int32
-}
-
-func (f *firewall) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	nc, err := f.network.DialContext(ctx, network, addr)
-	if err != nil {
-		return nil, err
-	}
-	return &filteredConn{Conn: nc, firewall: f, losses: f.losses.Load()}, nil
-}
-
-func (f *firewall) forget() { f.losses.Add(1) }
-
-type filteredConn struct {
-	net.Conn
-
-	firewall *firewall
-	losses   int32 // before the dial
-}
-
-func (c *filteredConn) Write(p []byte) (int, error) {
-	time.Sleep(roundTrip)
-	if c.losses < c.firewall.losses.Load() {
-		return len(p), nil
-	}
-	return c.Conn.Write(p)
-}
-
 // behindFirewall returns a service whose pool has all the connections that it may have.
-func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*CoordinatorService, *firewall) {
-	f := &firewall{network: kafkatest.NewNetwork()}
-	layout.Listen = func(node int32) (net.Listener, error) {
-		return f.network.Listen("tcp", fmt.Sprintf("broker-%d:9092", node))
-	}
-	brokers, err := democluster.Start(layout)
-	require.NoError(t, err)
-	cluster, err := pool.NewCluster(pool.Config{Bootstrap: brokers.Addrs()[:1], DiscoverBrokers: true, MaxConnectionsPerBroker: connections, Dial: f.dial})
-	require.NoError(t, err)
-	cluster.Start()
-	finder := NewFinder(cluster, FinderConfig{})
-	t.Cleanup(func() {
-		finder.Close(context.Background())
-		cluster.Close(context.Background())
-		brokers.Close()
-		time.Sleep(time.Minute) // until shared reads have ended
+func behindFirewall(t *testing.T, layout democluster.Layout, connections int) (*CoordinatorService, *kafkatest.Firewall) {
+	f := new(kafkatest.Firewall)
+	l := newLink(t, layout, roundTrip)
+	s := l.service(t, func(cfg *pool.Config) {
+		cfg.Bootstrap = l.addrs[:1]
+		cfg.MaxConnectionsPerBroker = connections
+		cfg.Dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			return f.Pass(l.dial(ctx, network, addr))
+		}
 	})
+
 	time.Sleep(time.Second)
-	for _, addr := range brokers.Addrs() {
+	for _, addr := range l.addrs {
 		for range connections {
-			lease, err := cluster.AcquireFor(t.Context(), pool.Want{Addr: addr})
+			lease, err := s.cluster.AcquireFor(t.Context(), pool.Want{Addr: addr})
 			require.NoError(t, err)
 			defer lease.Release()
 		}
 	}
-	return NewCoordinatorService(finder, cluster, Limits{}), f
+	return s, f
 }
 
 // A question makes a call, and returns the parts of its answer that do not change on a healthy cluster.
@@ -109,6 +71,7 @@ func askMetrics(t *testing.T, s *CoordinatorService) string {
 }
 
 func TestCallsSurviveForgottenConnections(t *testing.T) {
+	t.Parallel()
 	questions := map[string]question{
 		"explain":    questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", Explain: true}, (*CoordinatorService).GetCoordinator),
 		"read-only":  questionOf(&coordsvcv1.GetCoordinatorRequest{Key: "orders", ReadOnly: true}, (*CoordinatorService).GetCoordinator),
@@ -133,7 +96,7 @@ func TestCallsSurviveForgottenConnections(t *testing.T) {
 								ask(t, s)
 							}
 							if forget {
-								f.forget()
+								f.Forget()
 							}
 							began := time.Now()
 							text = ask(t, s)

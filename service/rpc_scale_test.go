@@ -137,6 +137,7 @@ func TestExplainStaysCheapAfterABrokerHasLeft(t *testing.T) {
 
 // The second cluster has five times the brokers and topics of the first.
 func TestGrowthWithTheCluster(t *testing.T) {
+	t.Parallel()
 	costs := map[string][]cost{}
 	for _, brokers := range []int32{30, 150} {
 		synctest.Test(t, func(t *testing.T) {
@@ -251,6 +252,7 @@ func TestExplainNamesAllBrokersThatAreDownInALargeCluster(t *testing.T) {
 
 // The first verdict has more requests waiting for a connection than the default of MaxWaiters.
 func TestFirstVerdictWith400Brokers(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		_, s := largeService(t, democluster.Large(400, 10, 1, 10))
 		requireSafe(t, s)

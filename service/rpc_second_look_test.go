@@ -116,6 +116,7 @@ func (c *changingCluster) slowDown(slow string, by time.Duration) {
 
 // Broker 150 shares no partition with broker 1, so it may hang. The first look waits for it until the timeout.
 func TestSecondLookFitsIntoTheOvertime(t *testing.T) {
+	t.Parallel()
 	for _, roundTrip := range []time.Duration{time.Millisecond, 200 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newChangingCluster(t, democluster.Layout{Brokers: 150}, roundTrip)
@@ -171,6 +172,7 @@ func TestSecondLookKeepsNoCopyOfALargeChange(t *testing.T) {
 // The Metadata of this cluster has 4.2 MB. The first look needs 19 MB for it, and a second response of that size would
 // bring the call to 23 MB.
 func TestSecondLookFitsIntoTheMemoryOfTheFirst(t *testing.T) {
+	t.Parallel()
 	const topics = 100
 	lags := func(position int) func(*link) {
 		return reports(func(l *democluster.Layout) { l.Topics[len(l.Topics)-topics+position].Lagging = []int32{2} })

@@ -17,7 +17,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -29,6 +28,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // program is the binary, built once for all tests of the package.
@@ -54,14 +54,13 @@ func TestMain(m *testing.M) {
 // buildProgram builds coordsvc into the file at path, and returns the compiler's output.
 func buildProgram(path string, flags ...string) ([]byte, error) {
 	args := slices.Concat([]string{"build", "-ldflags=-s -w"}, flags, []string{"-o", path, "../cmd/coordsvc"})
-	return exec.Command("go", args...).CombinedOutput()
+	return testenv.Tool(context.Background(), "go", args...).CombinedOutput()
 }
 
-// command runs the program without the settings that this environment happens to have.
+// command runs the program. Tests may add to its Env.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
-	cmd.Env = append(cmd.Env, "XDG_CONFIG_HOME=/none")
+	cmd.Env = os.Environ()
 	return cmd
 }
 
@@ -72,8 +71,7 @@ type process struct {
 	addresses map[string]string
 	exited    chan error
 
-	mu  sync.Mutex
-	log bytes.Buffer
+	log testenv.Buffer
 }
 
 // serve starts "coordsvc serve" on free ports and returns once it listens. It is
@@ -113,25 +111,18 @@ func (p *process) follow(stderr io.Reader, listening chan<- struct{}) {
 		if strings.HasPrefix(line.Msg, "call") {
 			continue // a line a call would bury the others
 		}
-		p.mu.Lock()
-		p.log.Write(lines.Bytes())
-		p.log.WriteByte('\n')
+		fmt.Fprintln(&p.log, lines.Text())
 		if line.Msg == "listening" {
 			p.addresses[line.Protocol] = line.Address
 			if len(p.addresses) == 3 {
 				close(listening)
 			}
 		}
-		p.mu.Unlock()
 	}
 	p.exited <- p.cmd.Wait()
 }
 
-func (p *process) logged() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.log.String()
-}
+func (p *process) logged() string { return p.log.String() }
 
 func (p *process) stop(t testing.TB) {
 	t.Helper()

@@ -34,6 +34,7 @@ func TestSecurityDocs(t *testing.T) {
 	require.Equal(t, 4, strings.Count(script, "\nstart "), "each section starts the service")
 	rest := kafkatest.ReservePort(t) // it must stay free between the sections
 	script = strings.ReplaceAll(script, ":8080", ":"+rest)
+	script = strings.ReplaceAll(script, "localhost:9092", kafkatest.ReserveAddr(t))
 
 	dir := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -41,7 +42,7 @@ func TestSecurityDocs(t *testing.T) {
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir, cmd.WaitDelay = dir, time.Second // after a failure, a service in the background holds the output open
 	cmd.Env = []string{
-		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + dir,
+		"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + os.Getenv("HOME"),
 		"COORDSVC_GRPC_ADDRESS=127.0.0.1:0", "COORDSVC_ADMIN_ADDRESS=" + kafkatest.ReserveAddr(t),
 		"COORDSVC_HTTP_ADDRESS=127.0.0.1:" + rest,
 		"COORDSVC_SHUTDOWN_DRAIN_DELAY=0s", "GORACE=" + os.Getenv("GORACE"),

@@ -69,11 +69,15 @@ func TestStalledKafka(t *testing.T) {
 		t.Cleanup(func() { conn.Close() })
 		clients = append(clients, coordsvcv1.NewCoordinatorServiceClient(conn))
 	}
-	web := &http.Client{Transport: &http.Transport{}}
-	t.Cleanup(web.CloseIdleConnections)
+	web := map[int]*http.Client{}
+	for caller := 4; caller < callers; caller += 5 {
+		web[caller] = &http.Client{Transport: &http.Transport{}}
+		t.Cleanup(web[caller].CloseIdleConnections)
+	}
+
 	ask := func(caller int) codes.Code {
-		if caller%5 == 4 {
-			resp, err := web.Get(fmt.Sprintf("http://%s/v1/coordinators/GROUP/group-%d?timeout=%gs", service.addresses["REST"], caller, timeout.Seconds()))
+		if web[caller] != nil {
+			resp, err := web[caller].Get(fmt.Sprintf("http://%s/v1/coordinators/GROUP/group-%d?timeout=%gs", service.addresses["REST"], caller, timeout.Seconds()))
 			if err != nil {
 				t.Errorf("REST: %v", err)
 				return codes.Internal
@@ -87,8 +91,14 @@ func TestStalledKafka(t *testing.T) {
 		})
 		return status.Code(err)
 	}
-	require.Equal(t, codes.OK, ask(0))
-	require.Equal(t, codes.OK, ask(4))
+
+	// Open the connections one by one. The service closes a new connection that sends no request within five seconds, and
+	// on a busy machine, one of thousands of goroutines can take that long between its dial and its request.
+	for caller := range callers {
+		if web[caller] != nil || caller < 2*len(clients) {
+			require.Equal(t, codes.OK, ask(caller))
+		}
+	}
 
 	silent.Store(true)
 	var mu sync.Mutex

@@ -20,9 +20,13 @@ func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
 	)
 	// The race detector makes sync.Pool drop items at random, which can triple what a package allocates.
 	// So measure the program as users build it, even if the other tests run it with the race detector.
-	plain := filepath.Join(t.TempDir(), "coordsvc")
-	out, err := buildProgram(plain)
-	require.NoError(t, err, "%s", out)
+	plain := program
+	if len(buildFlags) > 0 {
+		plain = filepath.Join(t.TempDir(), "coordsvc")
+		out, err := buildProgram(plain)
+		require.NoError(t, err, "%s", out)
+	}
+
 	cmd := exec.Command(plain, "version")
 	cmd.Env = []string{"GODEBUG=inittrace=1"}
 	trace, err := cmd.CombinedOutput()

@@ -25,6 +25,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/apicodec"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -175,7 +176,7 @@ func TestLookupIsInterruptedAtOnce(t *testing.T) {
 
 // background runs a command until the test stops it.
 type background struct {
-	out, err lockedBuffer
+	out, err testenv.Buffer
 	stop     context.CancelFunc
 	code     chan int
 }

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // finderFunc is a service for tests.
@@ -196,7 +197,7 @@ func TestBulkLookupSaysThatItCannotWrite(t *testing.T) {
 
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var w lockedBuffer
+		var w testenv.Buffer
 		p := newProgress(&w, true, 20_000)
 		stop := p.waiting(0, 0)
 		time.Sleep(450 * time.Millisecond)
@@ -218,7 +219,7 @@ func TestProgress(t *testing.T) {
 
 func TestProgressOfFewKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var w lockedBuffer
+		var w testenv.Buffer
 		stop := newProgress(&w, true, 1).waiting(0, 0)
 		time.Sleep(1_100 * time.Millisecond)
 		stop()

@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // An outage is a state in which Metadata misleads, with the right answers.
@@ -137,7 +137,7 @@ func TestOutages(t *testing.T) {
 					t.Log(answer.command)
 					s.check(t, answer)
 				}
-				require.Equal(t, s.forgets, s.firewall.dropped.Load(), "the firewall has dropped a response")
+				require.Equal(t, s.forgets, s.firewall.Dropped.Load(), "the firewall has dropped a request")
 			})
 		})
 	}
@@ -150,7 +150,7 @@ type outageStage struct {
 	grpc     *grpc.ClientConn
 	cutOff   bool
 	forgets  bool // before each call
-	firewall firewall
+	firewall kafkatest.Firewall
 }
 
 // startOutage gives coordsvc only the address of the first broker that responds.
@@ -178,46 +178,21 @@ func (n network) startOutage(t *testing.T, scene string) *outageStage {
 	return s
 }
 
-// A firewall makes the brokers deaf on connections that have been idle. Like a real one, it leaves busy ones alone.
-type firewall struct {
-	forgottenUntil atomic.Int64 // connections without a response after this time are deaf; in nanoseconds
-	dropped        atomic.Bool  // a response was lost on such a connection
-}
-
 // forgetIdle forgets the connections that stay idle from now on for a second. That is the longest time for which the
 // pool takes a response as proof that a connection works.
-func (f *firewall) forgetIdle() {
+func (s *outageStage) forgetIdle() {
 	idleSince := time.Now()
 	time.Sleep(time.Second)
-	f.forgottenUntil.Store(idleSince.UnixNano())
+	s.firewall.ForgetIdle(idleSince)
 }
 
 type forgetfulListener struct {
 	net.Listener
 
-	firewall *firewall
+	firewall *kafkatest.Firewall
 }
 
-func (l forgetfulListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	return &forgetfulConn{conn, l.firewall, time.Now()}, err
-}
-
-type forgetfulConn struct {
-	net.Conn
-
-	firewall *firewall
-	usedAt   time.Time
-}
-
-func (c *forgetfulConn) Write(p []byte) (int, error) {
-	if c.usedAt.UnixNano() <= c.firewall.forgottenUntil.Load() {
-		c.firewall.dropped.Store(true)
-		return len(p), nil
-	}
-	c.usedAt = time.Now()
-	return c.Conn.Write(p)
-}
+func (l forgetfulListener) Accept() (net.Conn, error) { return l.firewall.Pass(l.Listener.Accept()) }
 
 // rpcs has the method and an empty request for each command.
 var rpcs = map[string]struct {
@@ -253,7 +228,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 	var texts []string // of the last response
 	for _, protocol := range slices.Sorted(maps.Keys(asks)) {
 		if s.forgets {
-			s.firewall.forgetIdle()
+			s.forgetIdle()
 		}
 		resp := q.response()
 		decision := asks[protocol](resp)
@@ -265,7 +240,7 @@ func (s *outageStage) check(t *testing.T, answer outageAnswer) {
 		require.Regexp(t, want, decision, protocol)
 	}
 	if s.forgets {
-		s.firewall.forgetIdle()
+		s.forgetIdle()
 	}
 	if words[0] == "partitions" { // the page has all types
 		query.Del("keyType")

@@ -16,6 +16,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/brokerauth"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // damageBytes cuts a file, or overwrites a few of its bytes.
@@ -66,7 +67,7 @@ func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
 			try(other, valid)
 		}
 		random := rand.New(rand.NewPCG(42, uint64(len(valid))))
-		for range 200 {
+		for range testenv.Size(20, 200) {
 			try(variable, damageBytes(random, valid))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // The two halves of a secret. Output must contain neither, in any letter case.
@@ -216,11 +218,11 @@ func TestDamagedFilesPrintNoSecret(t *testing.T) {
 				_ = try(other, valid)
 			}
 			random := rand.New(rand.NewPCG(31, uint64(i)))
-			for range 150 {
+			for range testenv.Size(15, 150) {
 				_ = try(variable, damage(random, valid))
 			}
-			for _, text := range misplace(valid, secretStart+secretEnd) {
-				_ = try(variable, text)
+			for texts := range slices.Chunk(misplace(valid, secretStart+secretEnd), testenv.Size(5, 1)) {
+				_ = try(variable, texts[0])
 			}
 		}
 	}

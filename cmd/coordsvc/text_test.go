@@ -26,6 +26,7 @@ import (
 	gateway "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/app"
 	"github.com/coordsvc/coordsvc/internal/console"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // TestTextStaysText puts odd characters into every string of every response, also of fields that are
@@ -39,7 +40,7 @@ func TestTextStaysText(t *testing.T) {
 		service := httptest.NewServer(mux)
 		defer service.Close()
 		for _, words := range allQuestions(t) {
-			c.repeat(24, func() { c.command(words, service.URL) })
+			c.repeat(testenv.Size[uint64](8, 24), func() { c.command(words, service.URL) })
 		}
 		c.requireShown("Broker.release", "Broker.sasl_mechanism", "Cluster.cluster_id", "LookupError.message", "Member.host",
 			"CoordinatedKey.state", "KeyPartition.topic", "AffectedTopic.topic", "IsWholeResponse.warnings", "Gap.cause", "Status.message")
@@ -49,7 +50,7 @@ func TestTextStaysText(t *testing.T) {
 		pages := console.New(c.api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, MaxTimeout: time.Minute, Logger: slog.Default()})
 		for screen, queries := range consoleQuestions {
 			for _, query := range queries {
-				c.repeat(60, func() { c.page(pages, screen+"?"+query) })
+				c.repeat(testenv.Size[uint64](20, 60), func() { c.page(pages, screen+"?"+query) })
 			}
 		}
 		c.requireShown("Broker.rack", "Broker.release", "Broker.host", "BrokerError.advice", "Cluster.name", "Member.host", "Explanation.command",

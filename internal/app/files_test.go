@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func writeIn(t *testing.T, dir, name, content string) string {
@@ -175,6 +176,8 @@ func requireLinearTime(t *testing.T, n int, settings func(n int) string) error {
 		tolerance = 5 // CPU caches and sorting favor small files
 		attempts  = 3 // other programs can disturb one measurement, but they can't make a quadratic reader fast
 	)
+	n = testenv.Size(n/8, n)
+
 	var large, small time.Duration
 	for range attempts {
 		var err error

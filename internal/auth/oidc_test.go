@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
@@ -23,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 var quickKeys = keyTimes{refresh: time.Hour, cooldown: time.Millisecond, retry: 10 * time.Millisecond, timeout: 5 * time.Second}
@@ -197,7 +197,7 @@ func TestIssuerThatIsDown(t *testing.T) {
 	key := newKey(t, "1", jose.ES256)
 	i.publish(key)
 	i.change(func() { i.down = true })
-	log := &lockedLog{}
+	log := &testenv.Buffer{}
 	a := i.trusting(t, log, quickKeys)
 	token := key.sign(t, i.claims(nil), nil)
 	_, err := a.Authenticate(t.Context(), Credentials{Authorization: []string{"Bearer " + token}})
@@ -310,23 +310,6 @@ func TestOIDCSettings(t *testing.T) {
 	}
 	_, err := New(Config{OIDC: OIDC{Issuer: "http://127.0.0.1:1/realm", Audiences: []string{"a"}}})
 	require.NoError(t, err, "on this machine, for trying out")
-}
-
-type lockedLog struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (l *lockedLog) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *lockedLog) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }
 
 // FuzzJWTs: of what strangers send only a token that the issuer has signed gets in; and

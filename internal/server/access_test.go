@@ -95,7 +95,7 @@ func TestTokensOnBothProtocols(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			svc.saw(nil)
-			r.log.reset()
+			r.log.Reset()
 			_, err := r.grpc.GetCoordinator(bearing(t.Context(), c.authorization...), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 			overGRPC := status.Convert(err)
 			got := r.overREST(t, "/v1/coordinator?key=a", c.authorization...)
@@ -287,14 +287,14 @@ func violationsOf(s *status.Status) []*errdetails.BadRequest_FieldViolation {
 
 // Both layers must be passed where both are configured.
 func TestCertificateAndToken(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	folder := newTLSFolder(t, ca.issue(t, "server", time.Hour), ca)
+	ca := kafkatest.NewAuthority(t, "ca")
+	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
 	policy := secretFile(t, "policy.yaml", "rules:\n  - callers: ['cert:orders']\n    prefixes: [orders-]\n  - callers: ['token:ci']\n    prefixes: [ci-]\n")
 	r := start(t, &fakeService{}, demandTokens(t), folder.demandCertificates, func(c *Config) {
 		c.Auth.AllowedSubjects = []string{"orders"}
 		c.Auth.PolicyFile = policy
 	})
-	known, unknown := r.connect(t, ca, ca.issue(t, "orders", time.Hour).pair), r.connect(t, ca, ca.issue(t, "x", time.Hour).pair)
+	known, unknown := r.connect(t, ca, issue(t, ca, "orders", time.Hour).pair), r.connect(t, ca, issue(t, ca, "x", time.Hour).pair)
 	for _, c := range []struct {
 		client *client
 		token  string
@@ -366,8 +366,8 @@ func TestJWTOnBothProtocols(t *testing.T) {
 }
 
 func TestOneWarningWhereItIsNotSafe(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	folder := newTLSFolder(t, ca.issue(t, "server", time.Hour), ca)
+	ca := kafkatest.NewAuthority(t, "ca")
+	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
 	beyond := func(c *Config) { c.GRPCAddress, c.HTTPAddress = "0.0.0.0:0", "0.0.0.0:0" }
 	for name, c := range map[string]struct {
 		changes []func(*Config)
@@ -381,7 +381,7 @@ func TestOneWarningWhereItIsNotSafe(t *testing.T) {
 		"TLS and tokens":         {[]func(*Config){beyond, folder.serve, demandTokens(t)}, ""},
 		"client certificates":    {[]func(*Config){beyond, folder.demandCertificates}, ""},
 		"tokens, read by others": {[]func(*Config){demandTokens(t), func(c *Config) { require.NoError(t, os.Chmod(c.Auth.TokenFile, 0o644)) }}, "can read a secret"},
-		"a dead certificate":     {[]func(*Config){newTLSFolder(t, ca.issue(t, "server", -time.Minute)).serve}, "has expired"},
+		"a dead certificate":     {[]func(*Config){newTLSFolder(t, issue(t, ca, "server", -time.Minute)).serve}, "has expired"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := start(t, &fakeService{}, c.changes...)
@@ -411,10 +411,10 @@ func openFiles(t *testing.T) int {
 // Goroutines are counted by goleak when all is over; here are descriptors and what
 // the server itself knows to be open.
 func TestRefusedCallsLeaveNothing(t *testing.T) {
-	ca, strangers := newAuthority(t, "ca"), newAuthority(t, "strangers")
-	folder := newTLSFolder(t, ca.issue(t, "server", time.Hour), ca)
+	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
+	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
 	r := start(t, &fakeService{}, demandTokens(t), folder.demandCertificates)
-	allowed, refused := ca.issue(t, "x", time.Hour).pair, strangers.issue(t, "x", time.Hour).pair
+	allowed, refused := issue(t, ca, "x", time.Hour).pair, issue(t, strangers, "x", time.Hour).pair
 	round := func() {
 		for range 5 {
 			for _, pair := range []struct{ shown, fails bool }{{true, false}, {false, true}} {

@@ -18,15 +18,15 @@ import (
 
 // A client sees only an alert, so the log names the party that must change something.
 func TestFailedHandshakesNameTheParty(t *testing.T) {
-	ca, strangers := newAuthority(t, "ca"), newAuthority(t, "strangers")
+	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
 	old := kafkatest.NewAuthorityUntil(t, time.Now().Add(-time.Minute), "old ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour), ca, &authority{pem: old.PEM}).demandCertificates)
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca, old).demandCertificates)
 	r.level.Set(slog.LevelDebug)
 	with := func(shown ...tls.Certificate) *tls.Config {
-		return &tls.Config{RootCAs: poolOf(ca), Certificates: shown}
+		return &tls.Config{RootCAs: ca.Pool(), Certificates: shown}
 	}
-	stranger := strangers.issue(t, "x", time.Hour).pair
-	openSSL := &tls.Config{RootCAs: poolOf(ca), GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	stranger := issue(t, strangers, "x", time.Hour).pair
+	openSSL := &tls.Config{RootCAs: ca.Pool(), GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		return &stranger, nil // OpenSSL sends its certificate to every server
 	}}
 	for name, c := range map[string]struct {
@@ -36,12 +36,12 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 		"no certificate":        {with(), "the client sent no certificate"},
 		"from another CA":       {with(stranger), "the client sent no certificate; it has none, or none from a CA in tls.client-ca-file"},
 		"from another CA, sent": {openSSL, "the client's certificate is not from a CA in tls.client-ca-file"},
-		"expired":               {with(ca.issue(t, "x", -2*time.Minute).pair), "the client's certificate has expired or is not valid yet"},
+		"expired":               {with(issue(t, ca, "x", -2*time.Minute).pair), "the client's certificate has expired or is not valid yet"},
 		"from an expired CA":    {with(old.Issue("x").Pair(t)), `the CA certificate \"CN=old ca\" in tls.client-ca-file has expired`},
-		"does not trust us":     {&tls.Config{RootCAs: poolOf(strangers)}, "the client refused the certificate in tls.cert-file"},
-		"no common cipher": {&tls.Config{RootCAs: poolOf(ca), MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}},
+		"does not trust us":     {&tls.Config{RootCAs: strangers.Pool()}, "the client refused the certificate in tls.cert-file"},
+		"no common cipher": {&tls.Config{RootCAs: ca.Pool(), MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}},
 			"the client supports no cipher that coordsvc accepts"},
-		"old TLS": {&tls.Config{RootCAs: poolOf(ca), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, //nolint:gosec // old on purpose
+		"old TLS": {&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, //nolint:gosec // old on purpose
 			"the client supports only TLS versions older than 1.2"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,12 +18,13 @@ import (
 	"google.golang.org/grpc/status"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // TestRESTOverHTTP2 sends requests of every kind over one TLS connection.
 func TestRESTOverHTTP2(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve, func(c *Config) { c.MaxMessageBytes = 1 << 20 })
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, func(c *Config) { c.MaxMessageBytes = 1 << 20 })
 	client := r.connect(t, ca)
 	manyKeys := `{"keys":["` + strings.Repeat("k", 500_000) + `"]}`
 	for _, c := range []struct {
@@ -58,8 +59,8 @@ func TestRESTOverHTTP2(t *testing.T) {
 
 // TestHTTP2ConnectionsHaveAnAge sees the client change its connection without losing a call.
 func TestHTTP2ConnectionsHaveAnAge(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, func(c *Config) { c.MaxConnectionAge = 100 * time.Millisecond })
 	client := r.connect(t, ca)
 	connections := map[string]bool{}
 	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
@@ -76,7 +77,7 @@ func TestHTTP2ConnectionsHaveAnAge(t *testing.T) {
 
 // TestGRPCClientOnTheRESTPort must find out from the log what is wrong, and over TLS from the error.
 func TestGRPCClientOnTheRESTPort(t *testing.T) {
-	ca := newAuthority(t, "ca")
+	ca := kafkatest.NewAuthority(t, "ca")
 	for name, c := range map[string]struct {
 		change      func(*Config)
 		credentials credentials.TransportCredentials
@@ -84,7 +85,7 @@ func TestGRPCClientOnTheRESTPort(t *testing.T) {
 		says        string
 	}{
 		"plaintext": {func(*Config) {}, insecure.NewCredentials(), codes.Unavailable, ""},
-		"TLS": {newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve, credentials.NewTLS(&tls.Config{RootCAs: poolOf(ca), MinVersion: tls.VersionTLS12}),
+		"TLS": {newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, credentials.NewTLS(&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}),
 			codes.Unimplemented, "connect the gRPC client to the gRPC port"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -102,9 +103,9 @@ func TestGRPCClientOnTheRESTPort(t *testing.T) {
 
 // TestStopFinishesHTTP2Calls stops the server while a call is in flight.
 func TestStopFinishesHTTP2Calls(t *testing.T) {
-	ca := newAuthority(t, "ca")
+	ca := kafkatest.NewAuthority(t, "ca")
 	svc, inside, open := stalled(t)
-	r := start(t, svc, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve)
+	r := start(t, svc, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
 	client := r.connect(t, ca)
 	type result struct {
 		answer answer

@@ -2,23 +2,17 @@ package server
 
 import (
 	"bufio"
+	"bytes"
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"io"
-	"math/big"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,47 +21,8 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
-
-// authority is a certificate authority for tests.
-type authority struct {
-	certificate *x509.Certificate
-	key         *ecdsa.PrivateKey
-	pem         []byte
-}
-
-var serials atomic.Int64
-
-func newAuthority(t testing.TB, name string) *authority {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	require.NoError(t, err)
-	return selfSigned(t, name, key)
-}
-
-// renewed is the same authority, with the same key, in a new certificate.
-func (a *authority) renewed(t testing.TB) *authority {
-	t.Helper()
-	return selfSigned(t, a.certificate.Subject.CommonName, a.key)
-}
-
-func selfSigned(t testing.TB, name string, key *ecdsa.PrivateKey) *authority {
-	t.Helper()
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(serials.Add(1)), Subject: pkix.Name{CommonName: name},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	require.NoError(t, err)
-	certificate, err := x509.ParseCertificate(der)
-	require.NoError(t, err)
-	return &authority{certificate, key, pemOf("CERTIFICATE", der)}
-}
-
-func pemOf(kind string, der []byte) []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
-}
 
 // issued is a certificate and its key.
 type issued struct {
@@ -77,33 +32,23 @@ type issued struct {
 
 // issue signs a certificate for 127.0.0.1 with this common name and these DNS
 // names and URIs; good for the time given.
-func (a *authority) issue(t testing.TB, commonName string, good time.Duration, sans ...string) issued {
+func issue(t testing.TB, ca *kafkatest.Authority, commonName string, good time.Duration, sans ...string) issued {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	require.NoError(t, err)
-	template := &x509.Certificate{
-		SerialNumber: big.NewInt(serials.Add(1)), Subject: pkix.Name{CommonName: commonName},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(good),
-		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}
-	for _, san := range sans {
-		if strings.Contains(san, "://") {
-			u, err := url.Parse(san)
-			require.NoError(t, err)
-			template.URIs = append(template.URIs, u)
-		} else {
-			template.DNSNames = append(template.DNSNames, san)
+	made := ca.IssueWith(func(template *x509.Certificate) {
+		template.NotAfter = time.Now().Add(good)
+		for _, san := range sans {
+			if strings.Contains(san, "://") {
+				u, err := url.Parse(san)
+				require.NoError(t, err)
+				template.URIs = append(template.URIs, u)
+			} else {
+				template.DNSNames = append(template.DNSNames, san)
+			}
 		}
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, &key.PublicKey, a.key)
-	require.NoError(t, err)
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	require.NoError(t, err)
-	made := issued{cert: pemOf("CERTIFICATE", der), key: pemOf("PRIVATE KEY", keyDER)}
-	made.pair, err = tls.X509KeyPair(made.cert, made.key)
-	require.NoError(t, err)
-	return made
+	}, commonName, "127.0.0.1")
+
+	made.CertPEM = bytes.TrimSuffix(made.CertPEM, ca.PEM)
+	return issued{cert: made.CertPEM, key: made.KeyPEM, pair: made.Pair(t)}
 }
 
 // tlsFolder is a folder as Kubernetes mounts a Secret: files that are links into
@@ -114,7 +59,7 @@ type tlsFolder struct {
 }
 
 // newTLSFolder begins with a certificate, and with client authorities if given.
-func newTLSFolder(t testing.TB, first issued, clientCAs ...*authority) *tlsFolder {
+func newTLSFolder(t testing.TB, first issued, clientCAs ...*kafkatest.Authority) *tlsFolder {
 	t.Helper()
 	f := &tlsFolder{dir: t.TempDir()}
 	f.swap(t, first.cert, first.key, clientCAs...)
@@ -127,7 +72,7 @@ func newTLSFolder(t testing.TB, first issued, clientCAs ...*authority) *tlsFolde
 func (f *tlsFolder) path(name string) string { return filepath.Join(f.dir, name) }
 
 // swap replaces the version and removes the old one, as the kubelet does.
-func (f *tlsFolder) swap(t testing.TB, cert, key []byte, clientCAs ...*authority) {
+func (f *tlsFolder) swap(t testing.TB, cert, key []byte, clientCAs ...*kafkatest.Authority) {
 	t.Helper()
 	old, _ := os.Readlink(f.path("..data"))
 	f.versions++
@@ -135,7 +80,7 @@ func (f *tlsFolder) swap(t testing.TB, cert, key []byte, clientCAs ...*authority
 	require.NoError(t, os.Mkdir(f.path(version), 0o700))
 	var cas []byte
 	for _, ca := range clientCAs {
-		cas = append(cas, ca.pem...)
+		cas = append(cas, ca.PEM...)
 	}
 	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": cas} {
 		require.NoError(t, os.WriteFile(filepath.Join(f.path(version), name), content, 0o600))
@@ -171,15 +116,9 @@ type client struct {
 
 // connect makes a client that trusts ca and shows the certificates given. Each
 // client has connections of its own.
-func (r *running) connect(t testing.TB, ca *authority, shown ...tls.Certificate) *client {
+func (r *running) connect(t testing.TB, ca *kafkatest.Authority, shown ...tls.Certificate) *client {
 	t.Helper()
-	return r.connectWith(t, &tls.Config{RootCAs: poolOf(ca), Certificates: shown, MinVersion: tls.VersionTLS12})
-}
-
-func poolOf(ca *authority) *x509.CertPool {
-	pool := x509.NewCertPool()
-	pool.AddCert(ca.certificate)
-	return pool
+	return r.connectWith(t, &tls.Config{RootCAs: ca.Pool(), Certificates: shown, MinVersion: tls.VersionTLS12})
 }
 
 func (r *running) connectWith(t testing.TB, cfg *tls.Config) *client {
@@ -216,9 +155,9 @@ func (c *client) get(ctx context.Context, target string, headers ...string) (ans
 }
 
 // raw sends bytes to the REST port over TLS and reads what comes until the end.
-func (r *running) raw(t testing.TB, ca *authority, request string) answer {
+func (r *running) raw(t testing.TB, ca *kafkatest.Authority, request string) answer {
 	t.Helper()
-	c, err := tls.Dial("tcp", r.HTTPAddr().String(), &tls.Config{RootCAs: poolOf(ca), MinVersion: tls.VersionTLS12})
+	c, err := tls.Dial("tcp", r.HTTPAddr().String(), &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12})
 	require.NoError(t, err)
 	defer c.Close()
 	return sendRaw(t, c, request)

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // asked sends messages as they are on one stream, and half-closes it if told to.
@@ -229,7 +230,7 @@ func TestBodyLimitsAreNotMixedUp(t *testing.T) {
 
 // TestReceiveFallback plays a grpc-go whose streams lack the methods that we use.
 func TestReceiveFallback(t *testing.T) {
-	log := new(logBuffer)
+	log := new(testenv.Buffer)
 	limits := newLimiter(DefaultConfig())
 	service := readAfterAuth(&coordsvcv1.CoordinatorService_ServiceDesc, slog.New(slog.NewTextHandler(log, nil)))
 	calls := chain{admission(limits)}

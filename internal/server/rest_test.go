@@ -34,6 +34,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/api/openapi"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const asJSON = "application/json"
@@ -603,7 +604,7 @@ func TestRoutesAreTheOpenAPI(t *testing.T) {
 
 // TestPanicOfTheHandler ends in a JSON error, too.
 func TestPanicOfTheHandler(t *testing.T) {
-	log := new(logBuffer)
+	log := new(testenv.Buffer)
 	h := &restHandler{maxConnectionAge: time.Hour, stopping: new(atomic.Bool), logger: slog.New(slog.NewJSONHandler(log, nil))} // without a gateway
 	w, ok := send(t, h, "GET", "/v1/brokers", "")
 	require.True(t, ok)
@@ -656,7 +657,7 @@ func TestClientThatGoesAmidItsAnswer(t *testing.T) {
 	r := start(t, &fakeService{})
 	for level, lines := range map[slog.Level]int{slog.LevelInfo: 0, slog.LevelDebug: 1} {
 		r.level.Set(level)
-		r.log.reset()
+		r.log.Reset()
 		r.rest.Handler.ServeHTTP(goneWriter{httptest.NewRecorder()}, httptest.NewRequest(http.MethodGet, "/v1/brokers", http.NoBody))
 		require.Equal(t, lines, strings.Count(r.log.String(), `"msg":"a REST response could not be delivered"`), r.log.String())
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"flag"
@@ -21,6 +20,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -92,7 +92,7 @@ func found(key string) *coordsvcv1.CoordinatorResult {
 type running struct {
 	*Server
 	ready *atomic.Bool
-	log   *logBuffer
+	log   *testenv.Buffer
 	level *slog.LevelVar
 	grpc  coordsvcv1.CoordinatorServiceClient
 	conn  *grpc.ClientConn
@@ -111,7 +111,7 @@ func start(t *testing.T, svc coordsvcv1.CoordinatorServiceServer, changes ...fun
 	for _, change := range changes {
 		change(&cfg)
 	}
-	r := &running{ready: new(atomic.Bool), log: new(logBuffer), level: new(slog.LevelVar), stopped: make(chan error, 1)}
+	r := &running{ready: new(atomic.Bool), log: new(testenv.Buffer), level: new(slog.LevelVar), stopped: make(chan error, 1)}
 	r.ready.Store(true)
 	logger := slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: r.level}))
 	var err error
@@ -194,24 +194,6 @@ func (r *running) doAt(t *testing.T, at net.Addr, method, target, body string, h
 	return answer{resp.StatusCode, resp.Header, text}
 }
 
-// logBuffer is a log that tests read.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
-}
-
 func TestConfigIsChecked(t *testing.T) {
 	for name, spoil := range map[string]func(*Config){
 		"MaxTimeout":       func(c *Config) { c.MaxTimeout = 0 },
@@ -262,10 +244,4 @@ func TestFreePortsAreNamed(t *testing.T) {
 		require.NotZero(t, a.(*net.TCPAddr).Port)
 		require.Contains(t, r.log.String(), a.String())
 	}
-}
-
-func (b *logBuffer) reset() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.text.Reset()
 }

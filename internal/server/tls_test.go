@@ -18,12 +18,13 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
 )
 
 // shownSerial is the serial number of the certificate that a port shows.
-func shownSerial(t testing.TB, at net.Addr, ca *authority, protocol string) string {
+func shownSerial(t testing.TB, at net.Addr, ca *kafkatest.Authority, protocol string) string {
 	t.Helper()
-	c, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: poolOf(ca), NextProtos: []string{protocol}, MinVersion: tls.VersionTLS12})
+	c, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: ca.Pool(), NextProtos: []string{protocol}, MinVersion: tls.VersionTLS12})
 	require.NoError(t, err)
 	defer c.Close()
 	require.Equal(t, protocol, c.ConnectionState().NegotiatedProtocol)
@@ -37,8 +38,8 @@ func eventually(t testing.TB, condition func() bool) {
 }
 
 func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	first := ca.issue(t, "server", time.Hour)
+	ca := kafkatest.NewAuthority(t, "ca")
+	first := issue(t, ca, "server", time.Hour)
 	folder := newTLSFolder(t, first)
 	r := start(t, &fakeService{}, folder.serve)
 	serial := func(i issued) string { return i.pair.Leaf.SerialNumber.String() }
@@ -58,7 +59,7 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 	}
 	ask()
 
-	second := ca.issue(t, "server", 2*time.Hour)
+	second := issue(t, ca, "server", 2*time.Hour)
 	folder.swap(t, second.cert, second.key)
 	eventually(t, func() bool { return shows(second) })
 
@@ -69,7 +70,7 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 	require.ErrorAs(t, r.ReloadErrors()["tls.cert-file"], &fault)
 	require.Equal(t, "tls.cert-file", fault.Setting)
 
-	third := ca.issue(t, "server", 3*time.Hour)
+	third := issue(t, ca, "server", 3*time.Hour)
 	folder.swap(t, third.cert, third.key)
 	eventually(t, func() bool { return shows(third) })
 	ask()
@@ -83,8 +84,8 @@ func TestTLSFollowsTheFilesOnBothPorts(t *testing.T) {
 }
 
 func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	good, other := ca.issue(t, "server", time.Hour), ca.issue(t, "other", time.Hour)
+	ca := kafkatest.NewAuthority(t, "ca")
+	good, other := issue(t, ca, "server", time.Hour), issue(t, ca, "other", time.Hour)
 	dir := t.TempDir()
 	file := func(name string, content []byte) string {
 		path := filepath.Join(dir, name)
@@ -129,8 +130,8 @@ func TestTLSThatCannotBeIsAnErrorBeforeAnythingListens(t *testing.T) {
 }
 
 func TestTLSIsNotGoneAround(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve)
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
 
 	t.Run("plaintext gRPC", func(t *testing.T) {
 		_, err := r.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
@@ -153,7 +154,7 @@ func TestTLSIsNotGoneAround(t *testing.T) {
 	})
 	t.Run("old TLS", func(t *testing.T) {
 		for _, at := range []net.Addr{r.GRPCAddr(), r.HTTPAddr()} {
-			_, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: poolOf(ca), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}) //nolint:gosec // old on purpose
+			_, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}) //nolint:gosec // old on purpose
 			require.ErrorContains(t, err, "protocol version")
 		}
 	})
@@ -163,8 +164,8 @@ func TestTLSIsNotGoneAround(t *testing.T) {
 }
 
 func TestErrorsOverTLSAreJSON(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve)
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve)
 	for request, want := range map[string]int{
 		"GET / HTTP/1.1\r\nHost: x\r\nA: " + strings.Repeat("a", maxHeaderBytes+8<<10) + "\r\n\r\n":          431,
 		"GET /nothing HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n":                                      404,
@@ -181,8 +182,8 @@ func TestErrorsOverTLSAreJSON(t *testing.T) {
 // A client that connects and says nothing is not waited for longer than headers are.
 func TestSilentHandshakesEnd(t *testing.T) {
 	t.Parallel()
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour)).serve, shortHeaderTimeout)
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour)).serve, shortHeaderTimeout)
 	for _, at := range []net.Addr{r.GRPCAddr(), r.HTTPAddr()} {
 		c, err := net.Dial("tcp", at.String())
 		require.NoError(t, err)
@@ -197,8 +198,8 @@ func TestSilentHandshakesEnd(t *testing.T) {
 }
 
 func TestCertificateSubjects(t *testing.T) {
-	ca, strangers := newAuthority(t, "ca"), newAuthority(t, "strangers")
-	folder := newTLSFolder(t, ca.issue(t, "server", time.Hour), ca)
+	ca, strangers := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "strangers")
+	folder := newTLSFolder(t, issue(t, ca, "server", time.Hour), ca)
 	r := start(t, &fakeService{}, folder.demandCertificates, func(c *Config) {
 		c.Auth.AllowedSubjects = []string{"orders", "Payments.example", "spiffe://prod.example/ns/*"}
 	})
@@ -208,17 +209,17 @@ func TestCertificateSubjects(t *testing.T) {
 		fails  bool   // in the handshake
 	}{
 		"none":                   {fails: true},
-		"another authority":      {shown: []tls.Certificate{strangers.issue(t, "orders", time.Hour).pair}, fails: true},
-		"expired":                {shown: []tls.Certificate{ca.issue(t, "orders", -time.Minute).pair}, fails: true},
-		"common name":            {shown: []tls.Certificate{ca.issue(t, "orders", time.Hour).pair}, caller: "cert:orders"},
-		"DNS name":               {shown: []tls.Certificate{ca.issue(t, "x", time.Hour, "payments.EXAMPLE").pair}, caller: "cert:payments.example"},
-		"SPIFFE id":              {shown: []tls.Certificate{ca.issue(t, "", time.Hour, "spiffe://prod.example/ns/a").pair}, caller: "cert:spiffe://prod.example/ns/a"},
-		"other SPIFFE id":        {shown: []tls.Certificate{ca.issue(t, "", time.Hour, "spiffe://prod.example/no").pair}},
-		"other trust domain":     {shown: []tls.Certificate{ca.issue(t, "", time.Hour, "spiffe://prod.example.evil/ns/a").pair}},
-		"SPIFFE id as a CN":      {shown: []tls.Certificate{ca.issue(t, "spiffe://prod.example/ns/a", time.Hour).pair}},
-		"the name, and further":  {shown: []tls.Certificate{ca.issue(t, "orders.evil", time.Hour).pair}},
-		"no name":                {shown: []tls.Certificate{ca.issue(t, "", time.Hour).pair}},
-		"a DNS name that is SAN": {shown: []tls.Certificate{ca.issue(t, "", time.Hour, "orders").pair}, caller: "cert:orders"},
+		"another authority":      {shown: []tls.Certificate{issue(t, strangers, "orders", time.Hour).pair}, fails: true},
+		"expired":                {shown: []tls.Certificate{issue(t, ca, "orders", -time.Minute).pair}, fails: true},
+		"common name":            {shown: []tls.Certificate{issue(t, ca, "orders", time.Hour).pair}, caller: "cert:orders"},
+		"DNS name":               {shown: []tls.Certificate{issue(t, ca, "x", time.Hour, "payments.EXAMPLE").pair}, caller: "cert:payments.example"},
+		"SPIFFE id":              {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/ns/a").pair}, caller: "cert:spiffe://prod.example/ns/a"},
+		"other SPIFFE id":        {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example/no").pair}},
+		"other trust domain":     {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "spiffe://prod.example.evil/ns/a").pair}},
+		"SPIFFE id as a CN":      {shown: []tls.Certificate{issue(t, ca, "spiffe://prod.example/ns/a", time.Hour).pair}},
+		"the name, and further":  {shown: []tls.Certificate{issue(t, ca, "orders.evil", time.Hour).pair}},
+		"no name":                {shown: []tls.Certificate{issue(t, ca, "", time.Hour).pair}},
+		"a DNS name that is SAN": {shown: []tls.Certificate{issue(t, ca, "", time.Hour, "orders").pair}, caller: "cert:orders"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from := r.connect(t, ca, c.shown...)
@@ -241,7 +242,7 @@ func TestCertificateSubjects(t *testing.T) {
 				require.Equal(t, 2, strings.Count(r.log.String(), `"caller":"`+c.caller+`"`))
 			}
 			if c.caller == "cert:orders" { // another case has the same
-				r.log.reset()
+				r.log.Reset()
 			}
 		})
 	}
@@ -249,14 +250,14 @@ func TestCertificateSubjects(t *testing.T) {
 
 // A certificate with two SPIFFE ids is not valid, whichever of them may call.
 func TestTwoSPIFFEIDsAreRefused(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour), ca).demandCertificates)
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca).demandCertificates)
 	one, two := "spiffe://prod.example/a", "spiffe://prod.example/b"
-	got, err := r.connect(t, ca, ca.issue(t, "", time.Hour, one, "https://prod.example/a").pair).get(t.Context(), "/v1/coordinators/GROUP/a")
+	got, err := r.connect(t, ca, issue(t, ca, "", time.Hour, one, "https://prod.example/a").pair).get(t.Context(), "/v1/coordinators/GROUP/a")
 	require.NoError(t, err)
 	require.Equal(t, 200, got.status)
 
-	from := r.connect(t, ca, ca.issue(t, "", time.Hour, one, two).pair)
+	from := r.connect(t, ca, issue(t, ca, "", time.Hour, one, two).pair)
 	got, err = from.get(t.Context(), "/v1/coordinators/GROUP/a")
 	require.NoError(t, err)
 	require.Equal(t, 401, got.status)
@@ -267,11 +268,11 @@ func TestTwoSPIFFEIDsAreRefused(t *testing.T) {
 
 // What fails in the handshake is no request: the log and the metrics do not have a 400 that nobody was sent.
 func TestFailedHandshakesAreNoRequests(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	r := start(t, &fakeService{}, newTLSFolder(t, ca.issue(t, "server", time.Hour), ca).demandCertificates)
+	ca := kafkatest.NewAuthority(t, "ca")
+	r := start(t, &fakeService{}, newTLSFolder(t, issue(t, ca, "server", time.Hour), ca).demandCertificates)
 	for name, trusted := range map[string]*x509.CertPool{
-		"without a certificate":               poolOf(ca),
-		"who does not trust the server's one": poolOf(newAuthority(t, "another")),
+		"without a certificate":               ca.Pool(),
+		"who does not trust the server's one": kafkatest.NewAuthority(t, "another").Pool(),
 	} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
 		require.NoError(t, err)
@@ -288,11 +289,11 @@ func TestFailedHandshakesAreNoRequests(t *testing.T) {
 // An authority that is taken away is refused, also on connections that were open.
 func TestClientAuthoritiesFollowTheFile(t *testing.T) {
 	t.Parallel()
-	ca, second := newAuthority(t, "ca"), newAuthority(t, "second")
-	server := ca.issue(t, "server", time.Hour)
+	ca, second := kafkatest.NewAuthority(t, "ca"), kafkatest.NewAuthority(t, "second")
+	server := issue(t, ca, "server", time.Hour)
 	folder := newTLSFolder(t, server, ca)
 	r := start(t, &fakeService{}, folder.demandCertificates)
-	old, fresh := r.connect(t, ca, ca.issue(t, "old", time.Hour).pair), r.connect(t, ca, second.issue(t, "fresh", time.Hour).pair)
+	old, fresh := r.connect(t, ca, issue(t, ca, "old", time.Hour).pair), r.connect(t, ca, issue(t, second, "fresh", time.Hour).pair)
 	ask := func(c *client) (overGRPC error, overREST answer, restErr error) {
 		_, overGRPC = c.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})
 		overREST, restErr = c.get(t.Context(), "/v1/coordinators/GROUP/a")
@@ -314,7 +315,7 @@ func TestClientAuthoritiesFollowTheFile(t *testing.T) {
 	require.NoError(t, err, "the connection is still open")
 	require.Equal(t, 401, overREST.status)
 	require.Equal(t, "CERTIFICATE_NO_LONGER_ACCEPTED", errorInfoOf(requireStatus(t, overREST, "UNAUTHENTICATED")).GetMetadata()["cause"])
-	_, _, err = ask(r.connect(t, ca, ca.issue(t, "old", time.Hour).pair))
+	_, _, err = ask(r.connect(t, ca, issue(t, ca, "old", time.Hour).pair))
 	require.Error(t, err, "a new connection is not let in")
 	overGRPC, overREST, err = ask(fresh)
 	require.NoError(t, overGRPC)
@@ -325,12 +326,12 @@ func TestClientAuthoritiesFollowTheFile(t *testing.T) {
 // An authority that renews its own certificate, and keeps its key, is the same one:
 // connections that were open before go on.
 func TestRenewedClientAuthorityIsTheSame(t *testing.T) {
-	ca := newAuthority(t, "ca")
-	renewed, server := ca.renewed(t), ca.issue(t, "server", time.Hour)
-	require.NotEqual(t, ca.pem, renewed.pem)
+	ca := kafkatest.NewAuthority(t, "ca")
+	renewed, server := ca.Renewed(), issue(t, ca, "server", time.Hour)
+	require.NotEqual(t, ca.PEM, renewed.PEM)
 	folder := newTLSFolder(t, server, ca)
 	r := start(t, &fakeService{}, folder.demandCertificates)
-	open := r.connect(t, ca, ca.issue(t, "open", time.Hour).pair)
+	open := r.connect(t, ca, issue(t, ca, "open", time.Hour).pair)
 	ask := func() {
 		t.Helper()
 		_, err := open.grpc.GetCoordinator(t.Context(), &coordsvcv1.GetCoordinatorRequest{Key: "a"})

@@ -19,6 +19,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 const credential = "s3cr3t"
@@ -27,7 +28,7 @@ const credential = "s3cr3t"
 // error. Neither may contain the credential.
 func deliver(t *testing.T, endpoint string) (log string, err error) {
 	t.Helper()
-	buffer := new(lockedBuffer)
+	buffer := new(testenv.Buffer)
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{
 		Endpoint: endpoint, SampleRatio: 1, Logger: slog.New(slog.NewJSONHandler(buffer, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})

@@ -1,7 +1,6 @@
 package telemetry_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -26,6 +24,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/server"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
 )
@@ -38,7 +37,7 @@ type rig struct {
 	stubs   []*kafkatest.Stub
 	cluster *pool.Cluster
 	metrics *telemetry.Metrics
-	log     *lockedBuffer
+	log     *testenv.Buffer
 	grpc    coordsvcv1.CoordinatorServiceClient
 	conn    *grpc.ClientConn
 	http    *http.Client
@@ -57,7 +56,7 @@ type options struct {
 
 func start(t testing.TB, o options) *rig {
 	t.Helper()
-	r := &rig{stubs: kafkatest.NewStubs(t, max(o.stubs, 2), kafkatest.StubConfig{Release: o.release}), log: new(lockedBuffer)}
+	r := &rig{stubs: kafkatest.NewStubs(t, max(o.stubs, 2), kafkatest.StubConfig{Release: o.release}), log: new(testenv.Buffer)}
 	to := io.Writer(r.log)
 	if o.logTo != nil {
 		to = o.logTo
@@ -184,21 +183,4 @@ func labels(m *dto.Metric) string {
 		return ""
 	}
 	return "{" + strings.Join(pairs, ",") + "}"
-}
-
-type lockedBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }

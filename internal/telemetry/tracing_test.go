@@ -26,6 +26,7 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/telemetry"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -297,7 +298,7 @@ func TestASilentCollectorDelaysNobody(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer silent.Close()
-	log := new(lockedBuffer)
+	log := new(testenv.Buffer)
 	tracing, err := telemetry.NewTracing(telemetry.TracingConfig{
 		Endpoint: "http://" + silent.Addr().String(), SampleRatio: 1, Logger: slog.New(slog.NewTextHandler(log, nil)),
 	})

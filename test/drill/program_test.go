@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // buildProgram returns the path of DRILL_PROGRAM, or else of a new build.
@@ -28,7 +29,7 @@ func buildProgram(t *testing.T) string {
 		return path
 	}
 	path := filepath.Join(t.TempDir(), "coordsvc")
-	out, err := exec.Command("go", "build", "-o", path, "../../cmd/coordsvc").CombinedOutput()
+	out, err := testenv.Tool(t.Context(), "go", "build", "-o", path, "../../cmd/coordsvc").CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return path
 }

@@ -20,6 +20,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // notes are what helm install prints at the end.
@@ -100,7 +101,7 @@ func TestNotesLowPorts(t *testing.T) {
 // forwarded but those of the service itself, Secrets are files.
 func TestNotesCommands(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "coordsvc")
-	build := exec.Command("go", "build", "-o", program, "./cmd/coordsvc")
+	build := testenv.Tool(t.Context(), "go", "build", "-o", program, "./cmd/coordsvc")
 	build.Dir = "../../.."
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)

@@ -34,7 +34,7 @@ func NewAuthority(t testing.TB, name string) *Authority {
 // NewAuthorityUntil is NewAuthority with an end; one in the past gives an expired CA.
 func NewAuthorityUntil(t testing.TB, end time.Time, name string) *Authority {
 	t.Helper()
-	return newAuthority(t, end, name, nil)
+	return newAuthority(t, end, name, newKey(t), nil)
 }
 
 // Subordinate makes a CA that a has signed. What it issues comes with its certificate.
@@ -46,12 +46,18 @@ func (a *Authority) Subordinate(name string) *Authority {
 // SubordinateUntil is Subordinate with an end.
 func (a *Authority) SubordinateUntil(end time.Time, name string) *Authority {
 	a.t.Helper()
-	return newAuthority(a.t, end, name, a)
+	return newAuthority(a.t, end, name, newKey(a.t), a)
 }
 
-func newAuthority(t testing.TB, end time.Time, name string, by *Authority) *Authority {
+// Renewed returns the same root CA, with the same key, in a new certificate.
+func (a *Authority) Renewed() *Authority {
+	a.t.Helper()
+	return newAuthority(a.t, a.cert.NotAfter, a.cert.Subject.CommonName, a.key, nil)
+}
+
+func newAuthority(t testing.TB, end time.Time, name string, key *ecdsa.PrivateKey, by *Authority) *Authority {
 	t.Helper()
-	a := &Authority{t: t, key: newKey(t)}
+	a := &Authority{t: t, key: key}
 	template := &x509.Certificate{
 		SerialNumber: serial(t), Subject: pkix.Name{CommonName: name},
 		NotBefore: end.Add(-48 * time.Hour), NotAfter: end,

@@ -8,28 +8,17 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"strings"
 	"time"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // The AWS keys of every test. A [SASL] with them in Users accepts AWS_MSK_IAM.
 const (
-	AWSAccessKeyID     = "AKIDEXAMPLE"
-	AWSSecretAccessKey = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
+	AWSAccessKeyID     = testenv.AWSAccessKeyID
+	AWSSecretAccessKey = testenv.AWSSecretAccessKey
 )
-
-// init gives every process that tests with brokers the keys, and so the processes that it starts. The AWS SDK then finds
-// credentials at the first place, and it never sends a request to the metadata address of the machine.
-func init() {
-	for name, value := range map[string]string{
-		"AWS_ACCESS_KEY_ID": AWSAccessKeyID, "AWS_SECRET_ACCESS_KEY": AWSSecretAccessKey, "AWS_EC2_METADATA_DISABLED": "true",
-	} {
-		if err := os.Setenv(name, value); err != nil {
-			panic(err) // only for names that no system allows
-		}
-	}
-}
 
 // awsParameters are the signed query parameters, in the order of the signature.
 var awsParameters = []string{"Action", "X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Expires", "X-Amz-Security-Token", "X-Amz-SignedHeaders"}

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
 // Available says in one line what is missing to run real Kafka, or nil.
@@ -40,11 +42,7 @@ func cacheDir() (string, error) {
 	if dir := os.Getenv("KAFKATEST_CACHE"); dir != "" {
 		return filepath.Abs(dir)
 	}
-	dir, err := os.UserCacheDir()
-	if err != nil {
-		return "", fmt.Errorf("no place for Kafka's jars, set KAFKATEST_CACHE: %w", err)
-	}
-	return filepath.Join(dir, "coordsvc", "kafka"), nil
+	return filepath.Join(testenv.CacheDir, "kafka"), nil
 }
 
 // jars returns a folder with the jars of a release, fetched by Maven the first
@@ -95,7 +93,7 @@ func fetchJars(ctx context.Context, project []byte, dir string) error {
 		return err
 	}
 	out := filepath.Join(work, "jars")
-	cmd := exec.CommandContext(ctx, "mvn", "-q", "-B", "-C", "-f", pom,
+	cmd := testenv.Tool(ctx, "mvn", "-q", "-B", "-C", "-f", pom,
 		"dependency:copy-dependencies", "-DincludeScope=runtime", "-DoutputDirectory="+out)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, lastLines(output, 5))

@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"net"
 	"os"
-	"os/exec"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -104,7 +104,7 @@ func TestKafkaBadSettings(t *testing.T) {
 
 // A test binary that is killed takes its brokers along.
 func TestKafkaNothingSurvivesTheTestBinary(t *testing.T) {
-	const role = "COORDSVC_KAFKATEST_LAUNCH_IN"
+	const role = "KAFKATEST_LAUNCH_IN"
 	if dir := os.Getenv(role); dir != "" { // the process to be killed
 		_, err := Launch(t.Context(), Options{Version: "1.1.1", Dir: dir})
 		os.Stdout.WriteString("launched\n")
@@ -113,8 +113,8 @@ func TestKafkaNothingSurvivesTheTestBinary(t *testing.T) {
 	}
 	RequireReal(t, "1.1.1")
 	dir := t.TempDir()
-	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-	cmd.Env = append(os.Environ(), role+"="+dir)
+	cmd := testenv.Tool(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	cmd.Env = append(cmd.Env, role+"="+dir)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())

@@ -1,0 +1,82 @@
+package kafkatest
+
+import (
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A Firewall can forget connections. They stay open, but nothing gets through in either direction.
+type Firewall struct {
+	// Dropped reports that a forgotten connection has lost bytes.
+	Dropped atomic.Bool
+
+	mu    sync.Mutex
+	conns []*firewallConn
+}
+
+// Pass takes the results of a dial or an Accept, and puts the firewall in front of the connection.
+func (f *Firewall) Pass(conn net.Conn, err error) (net.Conn, error) {
+	if err != nil {
+		return nil, err
+	}
+
+	c := &firewallConn{Conn: conn, firewall: f}
+	c.usedAt.Store(time.Now().UnixNano())
+
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	f.conns = append(f.conns, c)
+	return c, nil
+}
+
+// Forget forgets all connections that are open now.
+func (f *Firewall) Forget() { f.ForgetIdle(time.Now()) }
+
+// ForgetIdle forgets the connections that have not been used after the given time.
+func (f *Firewall) ForgetIdle(since time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	for _, c := range f.conns {
+		if c.usedAt.Load() <= since.UnixNano() {
+			c.forgotten.Store(true)
+		}
+	}
+}
+
+type firewallConn struct {
+	net.Conn
+
+	firewall  *Firewall
+	usedAt    atomic.Int64
+	forgotten atomic.Bool
+}
+
+func (c *firewallConn) Write(p []byte) (int, error) {
+	if c.drops() {
+		return len(p), nil
+	}
+
+	return c.Conn.Write(p)
+}
+
+func (c *firewallConn) Read(p []byte) (int, error) {
+	for {
+		if n, err := c.Conn.Read(p); err != nil || !c.drops() {
+			return n, err
+		}
+	}
+}
+
+func (c *firewallConn) drops() bool {
+	if c.forgotten.Load() {
+		c.firewall.Dropped.Store(true)
+		return true
+	}
+
+	c.usedAt.Store(time.Now().UnixNano())
+	return false
+}

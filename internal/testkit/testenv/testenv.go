@@ -1,0 +1,98 @@
+// Package testenv keeps the developer's shell and home directory out of the tests. Importing it replaces the environment
+// of a test binary, and so of every program that the tests start. Package kafkatest imports it.
+package testenv
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The AWS keys of every test. With them, the AWS SDK never asks the machine's metadata address for credentials.
+const (
+	AWSAccessKeyID     = "AKIDEXAMPLE"
+	AWSSecretAccessKey = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
+)
+
+// kept matches the variables that find and run programs, and the tests' own switches. A list of what to remove would
+// miss whatever the next library reads.
+var kept = regexp.MustCompile(`^(PATH|TMPDIR|LD_LIBRARY_PATH|JAVA_HOME|GORACE|GOCOVERDIR|` +
+	`COORDSVC_TEST_.*|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
+
+var (
+	original = os.Environ()
+	// CacheDir is where the tests keep files between runs.
+	CacheDir = findCacheDir()
+)
+
+func findCacheDir() string {
+	dir, err := os.UserCacheDir()
+	if err != nil {
+		dir = os.TempDir()
+	}
+
+	return filepath.Join(dir, "coordsvc")
+}
+
+func init() {
+	if !testing.Testing() { // the benchmarks are a program that uses kafkatest
+		return
+	}
+
+	if err := replaceEnvironment(); err != nil {
+		panic("testenv: " + err.Error())
+	}
+}
+
+func replaceEnvironment() (err error) {
+	for _, variable := range original {
+		if name, _, _ := strings.Cut(variable, "="); !kept.MatchString(name) {
+			err = errors.Join(err, os.Unsetenv(name))
+		}
+	}
+
+	home := filepath.Join(CacheDir, "test-home")
+	for name, value := range map[string]string{
+		"HOME":                      home,
+		"LANG":                      "C.UTF-8",
+		"TZ":                        "UTC",
+		"KRB5_CONFIG":               filepath.Join(home, "krb5.conf"),
+		"KRB5CCNAME":                filepath.Join(home, "no-tickets"),
+		"AWS_ACCESS_KEY_ID":         AWSAccessKeyID,
+		"AWS_SECRET_ACCESS_KEY":     AWSSecretAccessKey,
+		"AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		err = errors.Join(err, os.Setenv(name, value))
+	}
+
+	err = errors.Join(err, os.MkdirAll(home, 0o700))
+	for _, name := range []string{"krb5.conf", ".curlrc"} { // without a .curlrc here, curl finds the real home in /etc/passwd
+		err = errors.Join(err, os.WriteFile(filepath.Join(home, name), nil, 0o600))
+	}
+
+	return err
+}
+
+// Tool returns a command with the developer's own environment. Use it for go and mvn, which need their proxy, settings
+// and caches.
+func Tool(ctx context.Context, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Env = append(cmd.Env, original...)
+
+	return cmd
+}
+
+// Size returns the full size of a test under "make test-full-size", and otherwise a size that keeps "go test" quick. Add
+// a test that calls it to FULL_SIZE in the Makefile.
+func Size[T any](quick, full T) T {
+	if os.Getenv("COORDSVC_TEST_FULL_SIZE") != "" {
+		return full
+	}
+
+	return quick
+}
