@@ -276,10 +276,16 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	if kind == Unreachable && cn.Versions().Assumed {
 		b.dialer.Forget()
 	}
+
+	noted := err
+	if errors.Is(err, context.Canceled) { // other callers get this error, and they have canceled nothing
+		noted = &Error{Kind: Timeout, Addr: b.addr, Err: errors.New("the broker left a request unanswered")}
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
-	b.note(err)
+	b.note(noted)
 	c.noteStall(b, cn.opened, err)
 	b.log.Debug("exchange failed", "error", err.Error())
 	if kind == Unreachable {

@@ -134,6 +134,7 @@ func isAccepted(m mistake, scene string, f fault, got sweepAnswer) bool {
 	isDial := f.request == "dial" || f.request == "ApiVersions"
 	needsZooKeeper := f.request == "DescribeConfigs" && slices.Contains(zooKeeperScenes, scene)
 	isForQuorum := f.request == "DescribeQuorum" || f.request == "ListPartitionReassignments" && slices.Contains(zooKeeperScenes, scene)
+	silencesAllBrokers := isSilent && f.request == "Metadata" && f.broker == 0 && f.times > 2 // so none can ask the quorum
 	warnsOfCommits := strings.Contains(got.message, "could not check whether offset commits work") || strings.Contains(got.message, "commits may stall")
 
 	switch {
@@ -146,6 +147,9 @@ func isAccepted(m mistake, scene string, f fault, got sweepAnswer) bool {
 	case scene == "crashed" && m == falseOutage:
 		// The outage is real. Without the fault, the quorum still hears the broker, so coordsvc isn't sure yet.
 		return isForQuorum
+	case scene == "crashed" && m == remembered:
+		// Only a stub lists a crashed broker forever. The minute after which coordsvc blames its address needs Metadata.
+		return f.request == "Metadata" && f.times == always && strings.HasSuffix(got.facts, "BROKER_SILENT")
 	case m == notRetried && strings.HasPrefix(got.command, "lookup") && f.skip > 0:
 		// A key without a coordinator is retried until the deadline, and the last attempt gives the error.
 		return f.request == "FindCoordinator"
@@ -158,7 +162,7 @@ func isAccepted(m mistake, scene string, f fault, got sweepAnswer) bool {
 	case isSilent && isForQuorum:
 		// If no request of a call gets an answer, the quorum looks lost.
 		return m == falseOutage && f.times > 1
-	case slices.Contains(scenesWithoutQuorum, scene):
+	case slices.Contains(scenesWithoutQuorum, scene), silencesAllBrokers:
 		// A broker looks dead if a dial fails twice, and frozen if a dial or several requests stay silent.
 		looksDown := isDial && (isSilent || f.times > 1) || isSilent && f.times > 1
 		isAlarm := m == falseOutage || m == tooPermanent && got.verdict() == "COMMITS_FAIL"

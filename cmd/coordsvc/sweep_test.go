@@ -179,6 +179,7 @@ func TestKnownFaults(t *testing.T) {
 		{"old-single", service, fault{"DescribeConfigs", closed, 0, always, 0}, ""},
 		{"zookeeper", service, fault{"FindCoordinator", silenced, 0, 1, 0}, ""},
 		{"zookeeper", whole, fault{"dial", closed, 0, 1, 3}, "whole=true"},
+		{"staging", "explain billing-daily", fault{"Metadata", silenced, 2, 4, 0}, ""},
 		{"wrong-address", service, fault{"DescribeConfigs", closed, 0, always, 0}, ""},
 	} {
 		target := sweepTarget{scene: tc.scene, command: tc.command}
@@ -191,5 +192,18 @@ func TestKnownFaults(t *testing.T) {
 			require.Contains(t, got.during[0].facts, tc.facts, got.during[0].message)
 			checkRun(t, target, tc.fault, target.play(t, fault{}), got)
 		})
+	}
+}
+
+// Without a quorum, Kafka lists a dead broker for so long that the pool blames its address.
+func TestUnreadQuorumBlamesNoAddress(t *testing.T) {
+	t.Parallel()
+
+	target := sweepTarget{scene: "no-controllers", age: 2 * time.Minute}
+	got := target.play(t, fault{"DescribeQuorum", closed, 0, always, 0})
+
+	require.NotZero(t, got.hits)
+	for _, answer := range got.during {
+		require.NotContains(t, answer.facts, "WRONG_ADDRESS", answer.command)
 	}
 }

@@ -33,6 +33,13 @@ func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	}
 }
 
+// MayBeDown reports whether the brokers of a problem may have the right address, and be down instead. The pool blames
+// the address of a broker that Kafka keeps listing. But without a quorum, Kafka keeps listing dead brokers too.
+func (view *View) MayBeDown(p *AddressProblem) bool {
+	othersWereReached := len(p.Nodes) < len(view.Brokers)
+	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
+}
+
 // askBehind is like askNode, but has a fallback for an [AddressProblem]. It then asks whichever broker responds at the
 // node's advertised address, or any broker if that address is unreachable.
 func askBehind[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {

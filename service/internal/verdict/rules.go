@@ -252,7 +252,12 @@ func (s *Stop) problemOf(node int32) *inspect.AddressProblem {
 }
 
 func (s *Stop) hasWrongAddress(node int32) bool {
-	return !s.broker(node).Fails() && s.problemOf(node) != nil
+	problem := s.problemOf(node)
+	if problem == nil || s.broker(node).Fails() {
+		return false
+	}
+
+	return !s.facts.MayBeDown(problem)
 }
 
 func wrongAddress(s *Stop) *Reason {
