@@ -160,7 +160,7 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	if err != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		b.dialFailed(err, c.clock.now())
+		c.dialFailed(b, err, c.clock.now())
 		c.noteStall(b, opened, err)
 	}
 	return cn, err

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -179,5 +181,27 @@ func TestOldBrokerIsPinged(t *testing.T) {
 		status := c.Brokers()[0]
 		require.EqualValues(t, 0, *status.FindCoordinator)
 		require.Equal(t, kafkawire.VersionRange{Min: -1, Max: -1}, *status.APIVersions)
+	})
+}
+
+func TestLogAdvisesStartingKafkaOnlyIfNoBrokerWorks(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		first := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		last := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Node: 1})
+		var log testenv.Buffer
+		c := newCluster(t, network, kafkatest.Addrs(first, last), func(cfg *Config) {
+			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		})
+		c.Start()
+		time.Sleep(time.Minute)
+
+		first.Down()
+		time.Sleep(time.Minute)
+		require.Contains(t, log.String(), "nothing is listening")
+		require.NotContains(t, log.String(), "start Kafka")
+
+		last.Down()
+		time.Sleep(time.Minute)
+		require.Contains(t, log.String(), "start Kafka")
 	})
 }

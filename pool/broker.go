@@ -94,7 +94,7 @@ func (b *broker) dialSucceeded(cn *conn) {
 	b.logRecovery()
 }
 
-func (b *broker) dialFailed(err error, now int64) {
+func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 	b.note(err)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		b.refusedAt = now
@@ -107,8 +107,20 @@ func (b *broker) dialFailed(err error, now int64) {
 		kind = Unreachable
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
-	b.logTrouble("cannot connect to the broker", err, now)
+	b.logTrouble("cannot connect to the broker", c.forLog(b, err), now)
 	b.logCertificate(err, now)
+}
+
+// forLog drops the advice to start Kafka while other brokers work, as they do in every rolling restart. The caller holds
+// c.mu.
+func (c *Cluster) forLog(b *broker, err error) error {
+	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
+	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
+		return err
+	}
+
+	cause, _ := kafkaconn.Parts(err)
+	return errors.New(cause)
 }
 
 // released updates the broker's health when a connection comes back to the pool.

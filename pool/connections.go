@@ -73,7 +73,7 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 	case b.removed || c.closed:
 	default:
 		now := c.clock.now()
-		b.dialFailed(err, now)
+		c.dialFailed(b, err, now)
 		c.noteStall(b, opened, err)
 		if b.health.failedDials == 1 {
 			c.discovery.refreshSoon(now)
