@@ -97,7 +97,7 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		"a pattern without a match":        {"consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}, Pattern: "sale.*"}, `subscribe to the pattern "sale.*"`, "exist"},
 		"no subscription":                  {"classic/consumer", "Stable", kafkawire.GroupAssignment{Members: []has{{}}}, "aren't subscribed to any topic", "pattern"},
 		"streams not ready":                {"streams", "NotReady", assigned(idle), "is not ready", `"refunds" and "sales". If they exist, check that joined topics`},
-		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. Kafka doesn't report which member"},
+		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. A dead member holds up the group until its session.timeout.ms ends. Kafka doesn't report which member"},
 		"Connect":                          {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "Kafka Connect worker"},
 		"Schema Registry":                  {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "Schema Registry instance"},
 		"Connect assigns":                  {"classic/connect", "CompletingRebalance", assigned(), "assign the tasks", "failed assignment"},

@@ -3157,7 +3157,10 @@ type OkToStopResponse struct {
 	// Example: `1`.
 	ActiveController *int32 `protobuf:"varint,20,opt,name=active_controller,json=activeController,proto3,oneof" json:"active_controller,omitempty"`
 	// A human-readable summary of the verdict: the cause, the effects, and what to do next.
-	Summary       *Summary `protobuf:"bytes,21,opt,name=summary,proto3" json:"summary,omitempty"`
+	Summary *Summary `protobuf:"bytes,21,opt,name=summary,proto3" json:"summary,omitempty"`
+	// Whether the stop leaves the controller quorum without a majority, which `ignore_quorum` allows.
+	// Don't rely on the fates MOVES and STAYS then, because Kafka can't elect leaders.
+	BreaksQuorum  bool `protobuf:"varint,22,opt,name=breaks_quorum,json=breaksQuorum,proto3" json:"breaks_quorum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3337,6 +3340,13 @@ func (x *OkToStopResponse) GetSummary() *Summary {
 		return x.Summary
 	}
 	return nil
+}
+
+func (x *OkToStopResponse) GetBreaksQuorum() bool {
+	if x != nil {
+		return x.BreaksQuorum
+	}
+	return false
 }
 
 // Summary presents a result in the order in which an operator needs it.
@@ -4195,7 +4205,10 @@ type StopReason struct {
 	// The node ids of the brokers to wait for or to check, if there are any.
 	Brokers []int32 `protobuf:"varint,5,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	// Whether the reason can go away once all brokers are up and have caught up.
-	WaitingHelps  bool `protobuf:"varint,6,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	WaitingHelps bool `protobuf:"varint,6,opt,name=waiting_helps,json=waitingHelps,proto3" json:"waiting_helps,omitempty"`
+	// Whether the reason is a known fact about Kafka, such as a lost quorum. False if coordsvc only
+	// could not check something.
+	Known         bool `protobuf:"varint,7,opt,name=known,proto3" json:"known,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4268,6 +4281,13 @@ func (x *StopReason) GetBrokers() []int32 {
 func (x *StopReason) GetWaitingHelps() bool {
 	if x != nil {
 		return x.WaitingHelps
+	}
+	return false
+}
+
+func (x *StopReason) GetKnown() bool {
+	if x != nil {
+		return x.Known
 	}
 	return false
 }
@@ -4411,7 +4431,8 @@ type Gap struct {
 	// The shell command that grants `missing_acl`, as in Explanation. Empty if there is none. All
 	// gaps that lack an ACL on a topic share one command.
 	Command string `protobuf:"bytes,7,opt,name=command,proto3" json:"command,omitempty"`
-	// Whether `summary` says the same, for example that a broker is down. Don't show both.
+	// Whether `summary` says the same, for example that a broker is down. Don't show both,
+	// except for `command` and a warning about it in `cause`.
 	InSummary     bool `protobuf:"varint,8,opt,name=in_summary,json=inSummary,proto3" json:"in_summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5050,7 +5071,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x16ignore_partition_count\x18\n" +
 	" \x01(\bR\x14ignorePartitionCount\x12\x18\n" +
 	"\acluster\x18\x0f \x01(\tR\acluster\x12'\n" +
-	"\x0fomit_partitions\x18\v \x01(\bR\x0eomitPartitions\"\xc3\a\n" +
+	"\x0fomit_partitions\x18\v \x01(\bR\x0eomitPartitions\"\xe8\a\n" +
 	"\x10OkToStopResponse\x12?\n" +
 	"\averdict\x18\x01 \x01(\x0e2%.coordsvc.v1.OkToStopResponse.VerdictR\averdict\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
@@ -5077,7 +5098,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x13 \x01(\tR\tclusterId\x120\n" +
 	"\x11active_controller\x18\x14 \x01(\x05H\x00R\x10activeController\x88\x01\x01\x12.\n" +
-	"\asummary\x18\x15 \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\"Q\n" +
+	"\asummary\x18\x15 \x01(\v2\x14.coordsvc.v1.SummaryR\asummary\x12#\n" +
+	"\rbreaks_quorum\x18\x16 \x01(\bR\fbreaksQuorum\"Q\n" +
 	"\aVerdict\x12\x17\n" +
 	"\x13VERDICT_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04SAFE\x10\x01\x12\b\n" +
@@ -5161,7 +5183,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\rbroker_health\x18\f \x03(\v2\x19.coordsvc.v1.BrokerHealthR\fbrokerHealth\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\r \x01(\tR\tclusterId\x12\x16\n" +
-	"\x06outage\x18\x0e \x01(\bR\x06outage\"\xd2\x01\n" +
+	"\x06outage\x18\x0e \x01(\bR\x06outage\"\xe8\x01\n" +
 	"\n" +
 	"StopReason\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12?\n" +
@@ -5169,7 +5191,8 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
 	"\x06advice\x18\x04 \x01(\tR\x06advice\x12\x18\n" +
 	"\abrokers\x18\x05 \x03(\x05R\abrokers\x12#\n" +
-	"\rwaiting_helps\x18\x06 \x01(\bR\fwaitingHelps\"\x9c\x02\n" +
+	"\rwaiting_helps\x18\x06 \x01(\bR\fwaitingHelps\x12\x14\n" +
+	"\x05known\x18\a \x01(\bR\x05known\"\x9c\x02\n" +
 	"\vStopOutcome\x12%\n" +
 	"\x04fate\x18\x01 \x01(\x0e2\x11.coordsvc.v1.FateR\x04fate\x12$\n" +
 	"\vnext_leader\x18\x02 \x01(\x05H\x00R\n" +

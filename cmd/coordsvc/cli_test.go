@@ -90,7 +90,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"serve", "extra"}, `coordsvc: unexpected argument extra (see coordsvc serve --help)`},
 		{[]string{"serve", "--kafka-sasl-password=", "hunter2"}, `coordsvc: --kafka-sasl-password= has a space before its value; remove the space (see coordsvc serve --help)`},
 		{[]string{"serve"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092"},
-		{[]string{"lookup", "k"}, "coordsvc: kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, for example kafka-1.example:9092,kafka-2.example:9092; to query a coordsvc service instead, give --server or COORDSVC_SERVER"},
+		{[]string{"lookup", "k"}, "coordsvc: Name a cluster with --kafka-brokers HOST:PORT, or a coordsvc service with --server URL."},
 		{[]string{"lookup", brokers}, "coordsvc: no keys were given; pass them as arguments, or pass - to read them from standard input"},
 		{[]string{"lookup", brokers, "-"}, "coordsvc: standard input has no key; give one key per line"},
 		{[]string{"lookup", brokers, "-", "-"}, `coordsvc: "-" is given twice; standard input can be read only once`},

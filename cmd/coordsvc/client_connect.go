@@ -88,8 +88,7 @@ func (t target) requireSomebody() error {
 	if t.isService() || len(t.Clusters()) > 0 {
 		return nil
 	}
-	return failf(exitUsage, "kafka.brokers: must be set: give --kafka-brokers or COORDSVC_KAFKA_BROKERS or the file's kafka.brokers, "+
-		"for example kafka-1.example:9092,kafka-2.example:9092; to query a coordsvc service instead, give --server or COORDSVC_SERVER")
+	return failf(exitUsage, "Name a cluster with --kafka-brokers HOST:PORT, or a coordsvc service with --server URL.")
 }
 
 // choose returns the settings for the current cluster. A service chooses among its clusters itself.

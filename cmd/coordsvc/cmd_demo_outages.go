@@ -22,7 +22,7 @@ var lastInSync = map[int32][]int32{43: {1, 3}}
 // outageSteps are healthy for longer than the default of --stable-for, so that --wait can succeed.
 var outageSteps = []outageStep{
 	{"Broker 2 has crashed. The others have not noticed yet.", 4 * time.Second, democluster.State{Crashed: []int32{2}, Lagging: lastInSync}},
-	{"Broker 2 is down. The group orders has moved, and billing-daily has no coordinator.", 45 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
+	{"Broker 2 is down, and will return by itself in 45 seconds. The group orders has moved, and billing-daily has no coordinator.", 45 * time.Second, democluster.State{Down: []int32{2}, Lagging: lastInSync}},
 	{"Broker 2 is back. Replicas are catching up.", 6 * time.Second, democluster.State{Lagging: lastInSync}},
 	{"The cluster is healthy.", 65 * time.Second, democluster.State{}},
 }

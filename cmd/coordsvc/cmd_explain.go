@@ -88,24 +88,25 @@ func (c *explainCmd) passes(e *coordsvcv1.Explanation) bool {
 }
 
 func printExplanations(w io.Writer, results []*coordsvcv1.CoordinatorResult) error {
+	printed := once{}
 	for i, result := range results {
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
-		if err := printExplanation(w, result.GetExplanation()); err != nil {
+		if err := printExplanation(w, result.GetExplanation(), printed); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
+func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) error {
 	printf(w, "%s\n", e.GetMessage())
-	if e.GetAdvice() != "" {
+	if printed.first(e.GetAdvice()) != "" {
 		printf(w, "%s\n", e.GetAdvice())
 	}
-	printCommand(w, e.GetCommand())
-	if last := e.GetLastResort(); last != nil {
+	printCommand(w, printed.first(e.GetCommand()))
+	if last := e.GetLastResort(); last != nil && printed.first(lastResortText(last)) != "" {
 		printf(w, "%s\n", lastResortText(last))
 	}
 	if warning := e.GetPartition().GetWarning(); warning != "" {
@@ -114,10 +115,14 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation) error {
 	if err := printDescription(w, e.GetDescription()); err != nil {
 		return err
 	}
-	if len(e.GetGaps()) > 0 {
+
+	isRepeated := func(gap *coordsvcv1.Gap) bool { return printed.first(gapText(gap)) == "" }
+	if gaps := slices.DeleteFunc(slices.Clone(e.GetGaps()), isRepeated); len(gaps) > 0 {
 		fmt.Fprintln(w)
-		printGaps(w, e.GetGaps())
+		printByCause(w, gaps)
+		printGrants(w, gaps, printed)
 	}
+
 	p := e.GetPartition()
 	if p == nil {
 		return nil

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/outcomes"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
@@ -101,16 +102,17 @@ func printAffectedTopics(out io.Writer, topics *coordsvcv1.UserTopics) error {
 }
 
 func printOutcomes(out io.Writer, resp *coordsvcv1.OkToStopResponse) error {
+	shown := outcomes.Shown(resp)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	if nodes := resp.GetNodeIds(); len(resp.GetOutcomes()) > 0 {
+	if nodes := resp.GetNodeIds(); len(shown) > 0 {
 		failing := ""
-		if _, names := outcomeTexts(resp.GetOutcomes()[0]); names != "" { // the worst comes first
+		if _, names := outcomeTexts(shown[0]); names != "" { // the worst comes first
 			failing = "EXAMPLES"
 		}
 		printf(table, "\nIF %s %s %s\tPARTITIONS\tGROUPS\tTRANSACTIONAL IDS\t%s\n",
 			english.Form(len(nodes), "BROKER", "BROKERS"), nodesText(nodes), english.Form(len(nodes), "STOPS", "STOP"), failing)
 	}
-	for _, o := range resp.GetOutcomes() {
+	for _, o := range shown {
 		what, names := outcomeTexts(o)
 		printf(table, "%s\t%d\t%s\t%s\t%s\n", what, len(o.GetPartitions()),
 			keysText(o, coordsvcv1.KeyType_GROUP, o.GetGroups()), keysText(o, coordsvcv1.KeyType_TRANSACTION, o.GetTransactionalIds()), names)

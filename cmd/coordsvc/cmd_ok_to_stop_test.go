@@ -172,7 +172,7 @@ func TestStopTable(t *testing.T) {
 	groups := []coordsvcv1.KeyType{coordsvcv1.KeyType_GROUP}
 	var out bytes.Buffer
 	require.NoError(t, printOutcomes(&out, &coordsvcv1.OkToStopResponse{
-		NodeIds: []int32{2}, Outcomes: []*coordsvcv1.StopOutcome{
+		Verdict: coordsvcv1.OkToStopResponse_SAFE, NodeIds: []int32{2}, Outcomes: []*coordsvcv1.StopOutcome{
 			{Fate: coordsvcv1.Fate_NO_COORDINATOR, Partitions: []string{"__consumer_offsets-1"}, Groups: 51},
 			{Fate: coordsvcv1.Fate_MOVES, NextLeader: &next, Partitions: make([]string, 2), Groups: 15, NotCounted: groups},
 			{Fate: coordsvcv1.Fate_STAYS, Partitions: make([]string, 1), NotCounted: groups},
@@ -191,14 +191,14 @@ func TestStopTable(t *testing.T) {
 	}, lines)
 }
 
-func TestUncheckedFactsAreRepeatedOnlyForTheirWarning(t *testing.T) {
+func TestUncheckedFactsAppearOnceAndKeepTheirWarning(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, n network) {
 		got := n.startStage(t, "no-quorum-api").run(t, "is-whole")
 		require.Equal(t, 1, strings.Count(got.out+got.err, "DescribeQuorum"), got)
 
 		got = n.startStage(t, "hidden-topic").run(t, "ok-to-stop", "2")
-		require.Contains(t, got.out, "1 topic hidden by ACLs")
+		require.Equal(t, 1, strings.Count(got.out+got.err, "1 topic hidden by ACLs"), got)
 		require.Contains(t, got.err, "would then lock out other clients")
 	})
 }

@@ -19,7 +19,7 @@ import (
 type partitionsCmd struct {
 	Type     keyType `short:"t" optional:"" choices:"group,transaction,share" placeholder:"TYPE" help:"List only the coordinator partitions for this key type: group, transaction or share. Default: all."`
 	Broker   []int32 `short:"b" placeholder:"NODE" help:"List only partitions that this broker leads, or that have no leader until it returns. Repeat the flag for more brokers."`
-	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica. The table shows the worst first."`
+	Problems bool    `help:"List only partitions that have a problem, a replica that is not in sync, or only one replica. The table shows the worst first. If any partition fails, a terminal gets one line for those that are only under-replicated."`
 	Output   string  `short:"o" enum:"table,json,name" default:"table" placeholder:"FORMAT" help:"table (the default), json as in REST, or name: one partition per line."`
 
 	lookupSettings
@@ -108,7 +108,7 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 		if c.Problems {
 			slices.SortStableFunc(resp.GetPartitions(), func(a, b *coordsvcv1.KeyPartition) int { return urgency(b) - urgency(a) })
 		}
-		return printPartitions(w, resp.GetPartitions())
+		return printPartitions(w, resp.GetPartitions(), c.Problems && isTerminal(inv.out))
 	})
 	if c.Output != "json" {
 		for _, warning := range resp.GetWarnings() {
@@ -131,15 +131,26 @@ func (c *partitionsCmd) selects(p *coordsvcv1.KeyPartition) bool {
 	return (c.Broker == nil || slices.ContainsFunc(c.Broker, leads)) && (!c.Problems || !healthy)
 }
 
-func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition) error {
+// printPartitions prints the table and its problems. With fold, under-replicated rows don't push failing ones off the screen.
+func printPartitions(w io.Writer, list []*coordsvcv1.KeyPartition, fold bool) error {
+	rows := list
+	if fold && slices.ContainsFunc(list, isFailing) {
+		rows = slices.DeleteFunc(slices.Clone(list), isOnlyUnderReplicated)
+	}
+
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PARTITION\tLEADER\tREPLICAS\tIN SYNC\tOFFLINE\tKEYS\tHEALTH\tIF THE LEADER STOPS")
-	for _, p := range list {
+	for _, p := range rows {
 		notCounted := p.GetKeysNotCounted() || p.Leader == nil || p.GetKeyType() == coordsvcv1.KeyType_SHARE // Kafka lists no share partitions
 		printf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", partitionName(p), leaderText(p),
 			nodesText(p.GetReplicas()), nodesText(p.GetInSync()), offlineText(p), countText(p.GetKeys(), notCounted), partitionHealthText(p), fateText(p))
 	}
 	err := table.Flush()
+
+	if folded := len(list) - len(rows); folded > 0 {
+		printf(w, "and %s; to see every row, add \"| cat\" to the command\n", english.Count(folded, "under-replicated partition"))
+	}
+
 	printPartitionProblems(w, list)
 	return err
 }
@@ -149,11 +160,19 @@ var healthsByUrgency = []string{"HEALTHY", "NOT_CHECKED", "LOADING", "COMMITS_FA
 
 func urgency(p *coordsvcv1.KeyPartition) int { return slices.Index(healthsByUrgency, p.GetHealth()) }
 
+func isFailing(p *coordsvcv1.KeyPartition) bool {
+	return urgency(p) > slices.Index(healthsByUrgency, "NOT_CHECKED")
+}
+
+func isOnlyUnderReplicated(p *coordsvcv1.KeyPartition) bool {
+	return p.GetHealth() == "HEALTHY" && len(p.GetInSync()) < len(p.GetReplicas())
+}
+
 // partitionHealthText uses upper case for a partition that fails.
 func partitionHealthText(p *coordsvcv1.KeyPartition) string {
 	text := strings.ReplaceAll(p.GetHealth(), "_", " ")
 	switch {
-	case p.GetHealth() == "HEALTHY" && len(p.GetInSync()) < len(p.GetReplicas()):
+	case isOnlyUnderReplicated(p):
 		return "under-replicated"
 	case p.GetHealth() == "HEALTHY", p.GetHealth() == "NOT_CHECKED":
 		return strings.ToLower(text)
@@ -165,17 +184,23 @@ func partitionHealthText(p *coordsvcv1.KeyPartition) string {
 // printPartitionProblems prints each problem once, with the first partitions that have it.
 func printPartitionProblems(w io.Writer, list []*coordsvcv1.KeyPartition) {
 	const maxNames = 3
-	var texts []string
-	names := map[string][]string{}
+	type words struct{ problem, advice, warning string }
+
+	var all []words
+	names := map[words][]string{}
 	for _, p := range list {
-		text := strings.TrimSpace(strings.TrimSpace(p.GetProblem()+" "+p.GetAdvice()) + " " + p.GetWarning())
-		if text != "" && names[text] == nil {
-			texts = append(texts, text)
+		said := words{p.GetProblem(), p.GetAdvice(), p.GetWarning()}
+		if said != (words{}) && names[said] == nil {
+			all = append(all, said)
 		}
-		names[text] = append(names[text], partitionName(p))
+		names[said] = append(names[said], partitionName(p))
 	}
-	for _, text := range texts {
-		printf(w, "\n%s: %s\n", english.Some(names[text], maxNames, len(names[text])), text)
+
+	printed := once{}
+	for _, said := range all {
+		text := strings.TrimSpace(said.problem + " " + printed.first(said.advice))
+		text = strings.TrimSpace(text + " " + said.warning)
+		printf(w, "\n%s: %s\n", english.Some(names[said], maxNames, len(names[said])), text)
 	}
 }
 

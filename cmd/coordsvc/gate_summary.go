@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -56,21 +55,4 @@ func lastResortText(last *coordsvcv1.LastResort) string {
 	advice := last.GetAdvice()
 	first := min(1, len(advice))
 	return last.GetCondition() + ", " + strings.ToLower(advice[:first]) + advice[first:]
-}
-
-// notSeenBesidesSummary returns the facts that coordsvc could not check, except for those that the summary has named.
-// It keeps those that need an ACL, because only their text warns of what the ACL can break.
-func notSeenBesidesSummary(a gateAnswer) []string {
-	notSeen := slices.Clone(a.GetNotSeen())
-	for _, gap := range a.GetNotChecked() {
-		if gap.GetMissingAcl() == nil {
-			notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
-		}
-	}
-	for _, gap := range a.GetGaps() {
-		if gap.GetInSummary() {
-			notSeen = slices.DeleteFunc(notSeen, func(what string) bool { return what == gapText(gap) })
-		}
-	}
-	return notSeen
 }

@@ -286,6 +286,10 @@ func consoleTexts(q question, resp proto.Message) (texts []string) {
 	switch resp := resp.(type) {
 	case *coordsvcv1.OkToStopResponse:
 		texts = []string{consoleWords[resp.GetVerdict().String()]}
+		headline := resp.GetSummary().GetHeadline()
+		if resp.GetVerdict() == coordsvcv1.OkToStopResponse_UNKNOWN && strings.HasPrefix(headline, "Do not stop") {
+			texts = []string{"Do not stop"}
+		}
 	case *coordsvcv1.IsWholeResponse:
 		texts = []string{strings.TrimSuffix(resp.GetSummary().GetHeadline(), ".")}
 	case *coordsvcv1.FindCoordinatorsResponse:

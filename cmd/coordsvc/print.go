@@ -90,31 +90,18 @@ func printCommand(w io.Writer, command string) {
 	}
 }
 
-// printNotSeen prints the facts that coordsvc could not see, and then the commands that show them.
-func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
-	for _, what := range notSeen {
-		printf(w, "could not check %s\n", what)
-	}
-	printed := map[string]bool{}
-	for _, gap := range gaps {
-		if !printed[gap.GetCommand()] {
-			printCommand(w, gap.GetCommand())
-		}
-		printed[gap.GetCommand()] = true
-	}
-}
+// A once remembers the texts that a command has printed.
+type once map[string]bool
 
-// printGaps is printNotSeen for responses that have only the gaps.
-func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
-	var notSeen []string
-	for _, gap := range gaps {
-		notSeen = append(notSeen, gapText(gap))
+// first returns text the first time, and "" after that.
+func (printed once) first(text string) string {
+	if printed[text] {
+		return ""
 	}
-	printNotSeen(w, notSeen, gaps)
-}
 
-// gapText returns a gap as the field not_seen has it.
-func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
+	printed[text] = true
+	return text
+}
 
 // printParagraph prints an empty line and the lines, or nothing if there are none.
 func printParagraph(w io.Writer, lines []string) {
@@ -127,8 +114,9 @@ func printParagraph(w io.Writer, lines []string) {
 }
 
 func printProblems(w io.Writer, prefix string, problems []*coordsvcv1.AddressProblem) {
+	printed := once{}
 	for _, problem := range problems {
-		printf(w, "problem: %s\n", strings.TrimSpace(prefix+problem.GetMessage()+" "+problem.GetAdvice()))
+		printf(w, "problem: %s\n", strings.TrimSpace(prefix+problem.GetMessage()+" "+printed.first(problem.GetAdvice())))
 	}
 }
 

@@ -54,6 +54,7 @@ func printBrokers(w io.Writer, resp *coordsvcv1.ListBrokersResponse) error {
 // healthLines says why brokers are not up, and what to do. It leaves out the brokers that a problem describes.
 func healthLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 	subjects := map[string]string{"DOWN": "Broker %d is down", "SILENT": "Broker %d is silent", "NOT_CHECKED": "coordsvc could not check broker %d"}
+	printed := once{}
 	for _, b := range resp.GetBrokerHealth() {
 		describes := func(p *coordsvcv1.AddressProblem) bool { return slices.Contains(p.GetBrokers(), b.GetNodeId()) }
 		if slices.ContainsFunc(resp.GetProblems(), describes) {
@@ -64,10 +65,10 @@ func healthLines(resp *coordsvcv1.ListBrokersResponse) (lines []string) {
 		if b.GetStarting() {
 			subject = "Broker %d is starting or shutting down"
 		}
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf(subject+": %s. %s", b.GetNodeId(), b.GetCause(), b.GetAdvice())))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf(subject+": %s. %s", b.GetNodeId(), b.GetCause(), printed.first(b.GetAdvice()))))
 	}
 
-	if resp.GetAdvice() != "" {
+	if printed.first(resp.GetAdvice()) != "" {
 		lines = append(lines, resp.GetAdvice())
 	}
 	return lines

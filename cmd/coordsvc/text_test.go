@@ -50,7 +50,7 @@ func TestTextStaysText(t *testing.T) {
 		pages := console.New(c.api, console.Config{MaxKeys: 10, DefaultTimeout: time.Minute, MaxTimeout: time.Minute, Logger: slog.Default()})
 		for screen, queries := range consoleQuestions {
 			for _, query := range queries {
-				c.repeat(testenv.Size[uint64](20, 60), func() { c.page(pages, screen+"?"+query) })
+				c.repeat(60, func() { c.page(pages, screen+"?"+query) })
 			}
 		}
 		c.requireShown("Broker.rack", "Broker.release", "Broker.host", "BrokerError.advice", "Cluster.name", "Member.host", "Explanation.command",

@@ -78,7 +78,7 @@ func TestScreens(t *testing.T) {
 			"NOT SAFE to stop broker 2 Replicas on brokers 1 and 3 are not in sync. Writes to 12 partitions of topic \"orders\" would fail. " +
 				"52 groups would have no coordinator. 99 groups would be unable to commit. Checked", "Wait until replicas on brokers 1 and 3 are back in sync. This command",
 			"coordsvc ok-to-stop 2 --cluster prod-eu --strict --wait 10m",
-			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2", "Broker 1 takes over",
+			"__consumer_offsets-43: only broker 2 is in sync 52 0 1", "__consumer_offsets-4, -9: 1 left in sync, 2 needed 99 0 2",
 			"billing-daily Loses its coordinator 43 Stable", "All 151 groups"},
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
 		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is permanently lost", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},

@@ -53,7 +53,6 @@ type stopEffects struct {
 	Flow    *flow
 	AtRisk  []keyAtRisk
 	AllKeys []link
-	Moves   bool
 	// Covered says what the verdict rests on.
 	Covered string
 }
@@ -142,7 +141,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	all := partitions(resp.GetPartitions())
 	showVerdict(a, resp, p.command("ok-to-stop", names, append(flags, "--wait", "10m")...))
 	a.Stop = &stopEffects{
-		Topics: newAffectedTopics(resp.GetTopics()), Flow: newFlow(p, resp), Moves: all.withFate(coordsvcv1.Fate_MOVES) != nil, Covered: covered(resp),
+		Topics: newAffectedTopics(resp.GetTopics()), Flow: newFlow(p, resp), Covered: covered(resp),
 	}
 	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), gaps))
@@ -183,13 +182,32 @@ func showVerdict(a *answer, resp *coordsvcv1.OkToStopResponse, wait string) {
 	case coordsvcv1.OkToStopResponse_NOT_SAFE:
 		a.Tone, a.Verdict = bad, "NOT SAFE"
 	default:
-		a.Tone, a.Verdict, a.Headline = warn, "UNKNOWN", say(" whether "+nameNodes(resp)+" may stop")
-		if cause := resp.GetSummary().GetCause(); cause != "" { // in this cause, "it" can mean coordsvc
-			a.Cause = "coordsvc cannot tell, because " + cause + "."
-		}
+		showUnknown(a, resp)
 	}
 	if a.Fix != nil && resp.GetWaitingHelps() {
 		a.Fix.offerToWait(wait, "it has been safe to stop "+nameNodes(resp))
+	}
+}
+
+// showUnknown is as firm as the command if coordsvc knows of a fault, such as a lost quorum.
+func showUnknown(a *answer, resp *coordsvcv1.OkToStopResponse) {
+	a.Tone = warn
+
+	worst := slices.IndexFunc(resp.GetReasons(), (*coordsvcv1.StopReason).GetKnown)
+	if worst < 0 {
+		a.Verdict = "UNKNOWN"
+		a.Headline = say(" whether " + nameNodes(resp) + " may stop")
+		if cause := resp.GetSummary().GetCause(); cause != "" { // in this cause, "it" can mean coordsvc
+			a.Cause = "coordsvc cannot tell, because " + cause + "."
+		}
+		return
+	}
+
+	a.Alarm = true
+	a.Headline = say(strings.TrimSuffix(resp.GetSummary().GetHeadline(), "."))
+	a.Cause = ""
+	if resp.GetReasons()[worst].GetVerdict() != coordsvcv1.OkToStopResponse_WAIT {
+		a.Tone = bad
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/outcomes"
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
@@ -12,6 +13,7 @@ import (
 type flow struct {
 	Rows                      []flowRow
 	Who, Verb                 string
+	Moves                     bool // another broker takes over in some row
 	Height, BoxTop, BoxHeight int
 }
 
@@ -32,9 +34,10 @@ const (
 	minThickness, maxThickness = 3, 40
 )
 
-// newFlow returns a row for each outcome, or nil if the brokers have no partitions.
+// newFlow returns a row for each outcome, or nil if there is none to show.
 func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
-	if len(resp.GetOutcomes()) == 0 {
+	shown := outcomes.Shown(resp)
+	if len(shown) == 0 {
 		return nil
 	}
 	nodes := without(resp.GetNodeIds(), resp.GetControllers())
@@ -43,7 +46,7 @@ func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 	for _, part := range resp.GetPartitions() {
 		byName[part.GetTopic()+"-"+decimal(part.GetPartition())] = part
 	}
-	for _, o := range resp.GetOutcomes() {
+	for _, o := range shown {
 		var list partitions
 		for _, name := range o.GetPartitions() {
 			list = append(list, byName[name])
@@ -51,6 +54,7 @@ func newFlow(p *page, resp *coordsvcv1.OkToStopResponse) *flow {
 		row := newFlowRow(p, o, list)
 		row.led = list.ledBy(nodes...)
 		f.Rows = append(f.Rows, row)
+		f.Moves = f.Moves || o.GetFate() == coordsvcv1.Fate_MOVES
 	}
 	f.drawRibbons()
 	return f

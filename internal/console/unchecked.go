@@ -23,7 +23,9 @@ func (u *unchecked) NeedsGrant() bool { return u.Tone == locked }
 
 // unchecked has one reason for all gaps that the same change closes. It returns nil without gaps.
 func (p *page) unchecked(gaps []*coordsvcv1.Gap) *unchecked {
-	gaps = slices.DeleteFunc(slices.Clone(gaps), (*coordsvcv1.Gap).GetInSummary)
+	gaps = slices.DeleteFunc(slices.Clone(gaps), func(gap *coordsvcv1.Gap) bool {
+		return gap.GetInSummary() && gap.GetMissingAcl() == nil // the summary has no command that grants a permission
+	})
 	if len(gaps) == 0 {
 		return nil
 	}

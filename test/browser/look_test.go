@@ -117,6 +117,7 @@ func TestOutagesCanBeRead(t *testing.T) {
 	b.open("/console")
 	b.signIn(consoletest.OnCall)
 	outages := map[string]string{"explain-two-down": "explain?cluster=two-down&key=billing-daily"}
+	outages["stop-no-quorum"] = "ok-to-stop?cluster=two-down&nodeIds=1"
 	for _, cluster := range []string{"two-down", "cut-off", "behind", "large", "large-outage"} {
 		outages["start-"+cluster] = "lookup?cluster=" + cluster
 		outages["brokers-"+cluster] = "brokers?cluster=" + cluster

@@ -163,6 +163,7 @@ func topicsNotSeen(s *Stop) *Reason {
 			advice = append(advice, english.Capitalized(d.Cause.Text)+".")
 		}
 	}
+	r.covers = func(gap inspect.Gap) bool { return gap.Cause == deciding[0].Cause && slices.Contains(facts, gap.Fact) }
 	r.action = advice[0]
 	if first := deciding[0].Cause; first.Failed {
 		r.action += " " + first.Advice()

@@ -74,13 +74,12 @@ func (s *Stop) abandoned() partitions.Nodes {
 
 // ignoreWarnings says where a flag doesn't apply, and where it hides a failure that coordsvc knows of.
 func (s *Stop) ignoreWarnings() (list []string) {
-	voters := partitions.NodesOf(s.facts.Quorum.Voters)
-	left := len(voters.Without(s.Nodes).Without(s.LaggingVoters()))
 	switch {
 	case s.IgnoreQuorum && !s.skipsQuorum():
 		list = append(list, "--ignore-quorum doesn't apply while the quorum is down, because no broker could take over.")
-	case s.IgnoreQuorum && slices.ContainsFunc(voters, s.stops) && left <= len(voters)/2:
-		list = append(list, fmt.Sprintf("Only %d of %s would be left, so Kafka could not elect any leader during the stop.", left, english.Count(len(voters), "voter")))
+	case s.IgnoreQuorum && s.BreaksQuorum():
+		voters := english.Count(len(s.facts.Quorum.Voters), "voter")
+		list = append(list, fmt.Sprintf("Only %d of %s would be left, so Kafka could not elect any leader during the stop.", s.votersLeft(), voters))
 	}
 
 	if s.indispensable != nil {

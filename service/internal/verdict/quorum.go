@@ -23,6 +23,16 @@ func (s *Stop) stopsVoter() bool {
 	return !s.IgnoreQuorum && slices.ContainsFunc(s.facts.Quorum.Voters, s.stops)
 }
 
+// BreaksQuorum reports whether voters stop, and the others are no majority.
+func (s *Stop) BreaksQuorum() bool {
+	voters := s.facts.Quorum.Voters
+	return slices.ContainsFunc(voters, s.stops) && s.votersLeft() <= len(voters)/2
+}
+
+func (s *Stop) votersLeft() int {
+	return len(partitions.NodesOf(s.facts.Quorum.Voters).Without(s.Nodes).Without(s.LaggingVoters()))
+}
+
 // skipsQuorum reports whether --ignore-quorum applies. The flag accepts a quorum that is too small or that coordsvc can't
 // read. But while the quorum is down, no broker can take over from another.
 func (s *Stop) skipsQuorum() bool { return s.IgnoreQuorum && s.maySkipQuorum() }
@@ -180,7 +190,7 @@ func quorumNotSeen(s *Stop) *Reason {
 	if s.IgnoreQuorum || !s.Strict || why == (inspect.Cause{}) || why.Failed {
 		return nil
 	}
-	r := &Reason{Message: "it could not check the controller quorum"}
+	r := &Reason{Message: "it could not check the controller quorum", covers: gapsOfKind(inspect.GapQuorum)}
 	if why.MissingACL == (inspect.ACL{}) {
 		r.Advice = "Check the controllers manually, and then rerun with --ignore-quorum."
 		r.effects = []string{why.Text}

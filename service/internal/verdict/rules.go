@@ -133,6 +133,7 @@ func redpanda(s *Stop) *Reason {
 	return &Reason{
 		Message: "this cluster is Redpanda, which chooses coordinators differently from Kafka",
 		Advice:  "Check the cluster with Redpanda's own tools.",
+		covers:  gapsOfKind(inspect.GapPartitions),
 		cause:   "it is a Redpanda cluster",
 		effects: []string{"Redpanda chooses coordinators differently from Kafka"},
 	}
@@ -148,6 +149,7 @@ func noController(s *Stop) *Reason {
 		WaitingHelps: true,
 		isFault:      true,
 		cause:        "the cluster has no active controller",
+		covers:       gapsOfKind(inspect.GapNextLeaders),
 		effects:      []string{"Kafka can't elect leaders"},
 		action:       "Wait until the cluster has elected a controller. If there is still none after a minute, check the controllers or ZooKeeper.",
 	}
@@ -175,6 +177,7 @@ func partitionsNotSeen(s *Stop) *Reason {
 		Advice:       advice,
 		WaitingHelps: waitingHelps,
 		cause:        "it could not check the internal topics",
+		covers:       gapsOfTopics(inspect.GapPartitions, topics),
 	}
 }
 
@@ -191,6 +194,7 @@ func minInSyncNotSeen(s *Stop) *Reason {
 		Advice:       advice,
 		WaitingHelps: waitingHelps,
 		cause:        "it could not check min.insync.replicas",
+		covers:       gapsOfTopics(inspect.GapMinInSync, topics),
 	}
 }
 

@@ -60,7 +60,9 @@ type Reason struct {
 
 	// isFault marks a reason with the verdict Unknown that is a fact about Kafka, and not only a missing fact.
 	isFault bool
-	choice  choice // the parts of Advice, if it offers a choice
+	// covers selects the gaps that a summary with this reason's action explains in full. It may be nil.
+	covers func(inspect.Gap) bool
+	choice choice // the parts of Advice, if it offers a choice
 
 	// outageFirst reports that the steps of the outage come before the rule's own advice, which may be empty.
 	outageFirst bool
@@ -159,10 +161,14 @@ func (s *Stop) report(rules []rule) *Report {
 		r.Cause = r.safeCause()
 	}
 	r.Gaps = s.gaps(r.Reasons)
+	r.markGapsInSummary()
 	r.Warnings = s.warnings(r.Verdict)
 	r.Message = r.answer(s.clusterName()) + r.separator() + r.Cause + "."
 	return r
 }
+
+// IsKnown reports whether the reason is a fact about Kafka, and not only a missing fact.
+func (r Reason) IsKnown() bool { return r.isFault }
 
 // decide derives the verdict and its words from the reasons.
 func (r *Report) decide() {

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+)
+
+// printNotSeen prints the gaps of a response. An older service sends only the sentences of the field not_seen.
+func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
+	if len(gaps) > 0 {
+		printGaps(w, gaps)
+		return
+	}
+
+	for _, what := range notSeen {
+		printf(w, "could not check %s\n", what)
+	}
+}
+
+// printGaps prints the facts that coordsvc could not check, and then the commands that grant the missing permissions.
+func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
+	printByCause(w, gaps)
+	printGrants(w, gaps, once{})
+}
+
+// printByCause prints each cause once, with its facts.
+func printByCause(w io.Writer, gaps []*coordsvcv1.Gap) {
+	var causes []string
+	facts := map[string][]string{}
+	for _, gap := range gaps {
+		cause := gap.GetCause()
+		if facts[cause] == nil {
+			causes = append(causes, cause)
+		}
+		facts[cause] = append(facts[cause], gap.GetFact())
+	}
+
+	for _, cause := range causes {
+		const maxInLine = 2
+		if len(facts[cause]) <= maxInLine {
+			printf(w, "could not check %s: %s\n", strings.Join(facts[cause], ", or "), cause)
+			continue
+		}
+
+		printf(w, "could not check the following: %s\n", cause)
+		for _, fact := range facts[cause] {
+			printf(w, "  - %s\n", fact)
+		}
+	}
+}
+
+func printGrants(w io.Writer, gaps []*coordsvcv1.Gap, printed once) {
+	for _, gap := range gaps {
+		printCommand(w, printed.first(gap.GetCommand()))
+	}
+}
+
+// printGapsBesidesSummary prints what the summary of a verdict hasn't said about its gaps.
+func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
+	if len(a.GetGaps()) == 0 {
+		printNotSeen(w, a.GetNotSeen(), nil)
+		return
+	}
+
+	var said, others []*coordsvcv1.Gap
+	for _, gap := range a.GetGaps() {
+		isSame := func(other *coordsvcv1.Gap) bool { return gapText(other) == gapText(gap) }
+		if gap.GetInSummary() || slices.ContainsFunc(a.GetNotChecked(), isSame) {
+			said = append(said, gap)
+		} else {
+			others = append(others, gap)
+		}
+	}
+
+	for n, gap := range others {
+		hasSameCause := func(other *coordsvcv1.Gap) bool { return other.GetCause() == gap.GetCause() }
+		if gap.GetMissingAcl() != nil && slices.ContainsFunc(said, hasSameCause) {
+			others[n] = &coordsvcv1.Gap{Fact: gap.GetFact(), Cause: "that also needs the permission above"}
+		}
+	}
+	printByCause(w, others)
+
+	if slices.ContainsFunc(said, mayLockOut) && !slices.ContainsFunc(others, mayLockOut) {
+		printWarning(w, "don't grant this if the brokers have allow.everyone.if.no.acl.found=true, because an ACL for * would then lock out other clients")
+	}
+	printGrants(w, a.GetGaps(), once{})
+}
+
+// mayLockOut reports whether the cause of a gap warns about its command. A summary has the cause without that warning.
+func mayLockOut(gap *coordsvcv1.Gap) bool {
+	return gap.GetMissingAcl().GetResourceName() == "*" && gap.GetCommand() != ""
+}
+
+// gapText returns a gap as the field not_seen has it.
+func gapText(gap *coordsvcv1.Gap) string { return gap.GetFact() + ": " + gap.GetCause() }
