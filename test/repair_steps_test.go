@@ -140,6 +140,9 @@ func (in *incident) saveEpochs(s step) {
 		}
 	}
 
+	in.saveStep = s
+	in.saveTooLittle(hosts)
+
 	in.term.write("hosts.txt", hosts)
 	in.term.set("LOG_DIRS", firstDisk+"*")
 	in.term.run(s.commands)
@@ -150,7 +153,9 @@ func (in *incident) findCut(s step) {
 		in.changeLeaderAgain()
 	}
 
+	in.saveAfterElection()
 	in.term.run(s.commands)
+	in.enlargeCut()
 }
 
 func (in *incident) findGroupsAhead(s step) {

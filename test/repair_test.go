@@ -32,6 +32,10 @@ const (
 
 // TestKafkaRepairs damages a cluster, and follows the steps of docs/repairs.md while producers and consumers are running.
 // Afterward, each consumer must have read every record that is in its topic.
+//
+// The page's function streams_offsets names each streams group, because --all-groups omits them, and
+// kafka-streams-groups.sh omits their repartition topics. It adds a made-up group, because the export of a single group
+// lacks its name.
 func TestKafkaRepairs(t *testing.T) {
 	t.Parallel()
 	repairs := []struct {
@@ -139,7 +143,8 @@ type incident struct {
 	// forgetsProducers makes the operator leave all producers running.
 	forgetsProducers bool
 
-	// The operator repeats this step later.
+	// The operator repeats these steps later.
+	saveStep step
 	findStep step
 }
 

@@ -61,10 +61,11 @@ func TestRepairLinksLandOnConditions(t *testing.T) {
 	require.NoError(t, err)
 	links := regexp.MustCompile(`repairs \+ "#([a-z-]+)`).FindAllStringSubmatch(string(source), -1)
 	require.NotEmpty(t, links)
+	require.Contains(t, sectionUnder(t, repairsPage, "before-you-begin"), "(#restore-the-quorum-first)")
 	for _, link := range links {
 		section := sectionUnder(t, repairsPage, link[1])
 		if link[1] != "restore-the-quorum-first" {
-			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#restore-the-quorum-first\)`, section, link[1])
+			assert.Regexp(t, `\*\*Conditions\.\*\* .*\(#before-you-begin\)`, section, link[1])
 		}
 	}
 }

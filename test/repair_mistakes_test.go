@@ -1,0 +1,59 @@
+package test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+)
+
+// saveTooLittle makes the mistakes with which the saved epochs would be incomplete. The election must not follow.
+func (in *incident) saveTooLittle(hosts string) {
+	firstHost, _, _ := strings.Cut(hosts, "\n")
+	for host := range strings.Lines(hosts) {
+		require.NoError(in.t, os.MkdirAll(filepath.Join(strings.TrimSpace(host), "wrong-1", "__cluster_metadata-0"), 0o700))
+	}
+
+	for _, mistake := range []struct{ hosts, logDirs, says string }{
+		{hosts, "wrong-1", firstHost + " has no partition directories"},
+		{firstHost + "\n", firstDisk + "*", "a host for each running broker: [1,2]"},
+		{firstHost + "\n\n" + firstHost + "\n", firstDisk + "*", "a host for each running broker: [1,2]"},
+	} {
+		in.term.write("hosts.txt", mistake.hosts)
+		in.term.set("LOG_DIRS", mistake.logDirs)
+
+		out, err := in.term.try(in.saveStep.commands)
+		require.Error(in.t, err, mistake)
+		require.Contains(in.t, out, mistake.says)
+
+		_, err = in.term.try(blockWith(in.t, repairsPage, "elect elect.json"))
+		require.Error(in.t, err, "the election must not run")
+	}
+
+	in.term.write("before.json", "{}") // the next try must replace what an earlier one has saved
+}
+
+func (in *incident) saveAfterElection() {
+	saved := in.term.read("before.json")
+	require.Contains(in.t, saved, "orders-0")
+
+	in.term.run(in.saveStep.commands)
+	require.Equal(in.t, saved, in.term.read("before.json"))
+}
+
+// enlargeCut adds so many partitions to cut.json that it no longer fits into one argument of a command.
+func (in *incident) enlargeCut() {
+	var cut map[string]int64
+	require.NoError(in.t, json.Unmarshal([]byte(in.term.read("cut.json")), &cut))
+
+	for n := range 3000 {
+		cut["an-application-with-a-long-name-store-changelog-"+strconv.Itoa(n)] = 1
+	}
+
+	text, err := json.Marshal(cut)
+	require.NoError(in.t, err)
+	in.term.write("cut.json", string(text))
+}
