@@ -368,6 +368,10 @@ func requireUnit(t *testing.T, root string) {
 		require.Greater(t, stop, drain+3*time.Second, "the last traces need three seconds")
 	})
 
+	t.Run("systemd restarts it after a clean exit, as on SIGHUP", func(t *testing.T) {
+		require.Equal(t, "always", directive(t, string(text), "Restart"))
+	})
+
 	t.Run("without brokers, systemd does not restart it", func(t *testing.T) {
 		code, out := jailed(t, root, nil, command...)
 		require.Equal(t, directive(t, string(text), "RestartPreventExitStatus"), strconv.Itoa(code), out)

@@ -109,7 +109,7 @@ networkPolicy: {egress: {enabled: true, brokerPorts: [9095]}}`, check: func(t *t
 		} {
 			require.Contains(t, settings, line)
 		}
-		require.Equal(t, []string{"clusters"}, one[*corev1.Pod](t, objects).Spec.Containers[0].Args)
+		require.Equal(t, []string{"clusters", "--timeout", "30s"}, one[*corev1.Pod](t, objects).Spec.Containers[0].Args)
 	}},
 	{name: "Kerberos with a krb5.conf as text", base: "kerberos", check: func(t *testing.T, objects []object) {
 		kerberos := settingsOf(t, objects, one[*appsv1.Deployment](t, objects)).Kafka.SASL.Kerberos

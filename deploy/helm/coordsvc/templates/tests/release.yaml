@@ -32,7 +32,7 @@ spec:
   {{- end }}
   containers:
     {{- $host := printf "%s-headless.%s.svc" (include "coordsvc.fullname" .) .Release.Namespace }}
-    {{- $commands := dict "brokers" (list (empty (.Values.config | default dict).clusters | ternary "brokers" "clusters")) }}
+    {{- $commands := dict "brokers" (list (empty (.Values.config | default dict).clusters | ternary "brokers" "clusters") "--timeout" "30s") }}
     {{- if .Values.service.headless.enabled }}
     {{- $_ := set $commands "ready" (list "healthcheck" "--ready" "--admin-address" (printf "%s:%s" $host (include "coordsvc.adminPort" .))) }}
     {{- end }}
