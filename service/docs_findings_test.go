@@ -101,6 +101,7 @@ func findingRows(t *testing.T) string {
 func addressRows(t *testing.T) string {
 	t.Helper()
 	_, rows := contractRows(t, "AddressProblem")
+	rows, _, _ = strings.Cut(rows, "| `DISK_FAILED`") // the kinds from here on are about the broker, not its address
 	return rows
 }
 

@@ -28,7 +28,6 @@ func restartRecipes(t *testing.T) map[string]string {
 	t.Helper()
 	const page = "../docs/rolling-restart.md"
 	recipes := map[string]string{
-		"README":         blockWith(t, "../README.md", "ok-to-stop"),
 		"plain machines": blockWith(t, page, "systemctl"),
 		"Kubernetes":     blockWith(t, page, "kubectl"),
 		"repairs":        blockWith(t, repairsPage, "BROKER=") + blockWith(t, repairsPage, "is-whole"),

@@ -44,7 +44,7 @@ func TestKafkaWholeCluster(t *testing.T) {
 			require.Empty(t, o.expect("SAFE", "2").GetNotChecked())
 
 			t.Run("only a URL and a token", func(t *testing.T) { onlyAURLAndAToken(t, newOperator(t, cluster), cluster) })
-			t.Run("the loop of the README breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
+			t.Run("the loop of the guide breaks nothing", func(t *testing.T) { loopBreaksNothing(t, newOperator(t, cluster)) })
 			t.Run("each state has its verdict", func(t *testing.T) { eachStateHasItsVerdict(t, newOperator(t, cluster)) })
 			t.Run("the loop breaks writes if it ignores topics", func(t *testing.T) { loopBreaksWrites(t, newOperator(t, cluster)) })
 		})
@@ -71,8 +71,8 @@ func loopBreaksWrites(t *testing.T, o operator) {
 	require.NotZero(t, code, "a failed restart must fail the loop")
 }
 
-// runLoop runs the loop of the README as it is printed, while the workload runs. Only the programs that it
-// calls are ours: coordsvc gets more flags, and restart leaves each broker a megabyte behind.
+// runLoop runs the loop for plain machines as it is printed, while the workload runs. Only the programs that it
+// calls are ours: coordsvc gets more flags, and a restart over ssh leaves each broker a megabyte behind.
 func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int32, output string) {
 	t.Helper()
 	restarts := httptest.NewServer(http.HandlerFunc(func(reply http.ResponseWriter, r *http.Request) {
@@ -89,11 +89,11 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 	dir := t.TempDir()
 	for name, line := range map[string]string{
 		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s %s`, program, flags),
-		"restart":  fmt.Sprintf(`exec curl -fsS --noproxy '*' "%s?$1"`, restarts.URL),
+		"ssh":      fmt.Sprintf(`[ "$2" != sudo ] || exec curl -fsS --noproxy '*' "%s?$(echo "$1" | tr -cd 0-9)"`, restarts.URL),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
 	}
-	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../README.md", "ok-to-stop"), strings.Join(w.o.cluster.Bootstrap(), ","))
+	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../docs/rolling-restart.md", "systemctl"), strings.Join(w.o.cluster.Bootstrap(), ","))
 	loop := exec.CommandContext(t.Context(), "sh", "-c", recipe)
 	loop.Dir, loop.Env = dir, slices.Concat(command().Env, []string{"PATH=" + dir + ":" + os.Getenv("PATH")})
 	defer w.run()()

@@ -15,7 +15,8 @@ import (
 
 // The sweep fails each kind of request in turn, as SQLite's tests fail each I/O, and compares the answer with that of an
 // undisturbed run. sweep_rules_test.go says which differences are wrong. coordsvc chooses brokers at random, so to
-// repeat a failure, add it to TestKnownFaults and run that test with -count.
+// repeat a failure, add it to TestKnownFaults and run that test with -count. If you add a fact that only one broker may
+// know, give it a scene in sweep_scenes_test.go.
 var (
 	sweepRuns = flag.Int("sweep", 25, "how many faults the sweep tries")
 	sweepSeed = flag.Uint64("sweep-seed", 1, "chooses the faults of the sweep")

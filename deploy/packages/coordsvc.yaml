@@ -38,7 +38,8 @@ kafka:
   #max-list-bytes: 64MiB
 
   # Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each
-  # ApiVersions or SASL request.
+  # ApiVersions or SASL request. DNS gets up to a minute more, except for AWS endpoints. Raise it if
+  # a SOCKS proxy resolves names slowly.
   #dial-timeout: 5s
 
   # How long to wait for a response before closing the connection.

@@ -143,7 +143,7 @@ var table = []*Setting{
 	{
 		Path:    "kafka.dial-timeout",
 		Default: "5s",
-		Doc:     "Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each ApiVersions or SASL request.",
+		Doc:     "Timeout for each step of opening a connection: the TCP dial, the TLS handshake, and each ApiVersions or SASL request. DNS gets up to a minute more, except for AWS endpoints. Raise it if a SOCKS proxy resolves names slowly.",
 		Limit:   between(10*time.Millisecond, 5*time.Minute),
 		field:   func(s *Settings) any { return &s.Kafka.DialTimeout },
 	},

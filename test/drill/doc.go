@@ -2,7 +2,23 @@
 // from a seed, builds it on real Kafka, and compares the answers with what a Kafka client,
 // the witness, can do. It has only tests. Run it with "make drill".
 //
+// # Running the drill
+//
+// The drill starts at SEED, and stops after STATES seeds or about MINUTES minutes. "make drill SEEDS=7,12" repeats single
+// states. CLUSTERS=2 runs two clusters side by side, and DRILL_PROGRAM=/path/to/coordsvc tests another build. If the drill
+// finds a wrong answer or can't build a state, it fails and keeps the logs. "make test-kafka" runs a few fixed seeds.
+//
+// Timing matters in the states with a transient fault, so REPEATS sets how many faults each of them has. For example,
+// "make drill SEEDS=24 REPEATS=20" restarts a broker 20 times. These seeds have such a fault:
+//
+//	fault                               4.4.0  3.9.2  2.8.2 (ZooKeeper)
+//	kill -9 and an immediate restart    24     4      14
+//	a pause until the session expires   18     28     8
+//
 // # States
+//
+// Each seed selects a Kafka version, replication factors, values of min.insync.replicas and faults. In the description
+// of a state, A is the active controller (or broker 1, if the controller is dedicated), and B and C are the other brokers.
 //
 // Out of ten seeds:
 //
