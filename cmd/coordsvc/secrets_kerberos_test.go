@@ -37,7 +37,7 @@ func TestDamagedFilesPrintNoSecretOfKerberos(t *testing.T) {
 	const secret, prefix = secretStart + secretEnd, "COORDSVC_KAFKA_SASL_KERBEROS_"
 	dir := t.TempDir()
 	path, conf := filepath.Join(dir, "file"), filepath.Join(dir, "krb5.conf")
-	confText := "[libdefaults]\ndefault_realm = A.TEST\ndns_lookup_kdc = false\n[domain_realm]\n.test = A.TEST\n"
+	confText := "[libdefaults]\ndefault_realm = A.TEST\ndns_lookup_kdc = false\ndns_canonicalize_hostname = false\n[domain_realm]\n.test = A.TEST\n"
 	require.NoError(t, os.WriteFile(conf, []byte(confText), 0o600))
 	key := kafkatest.KeytabEntry{Principal: "app/host@A.TEST", Key: secret}
 	files := map[string][]byte{
