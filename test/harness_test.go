@@ -57,10 +57,10 @@ func buildProgram(path string, flags ...string) ([]byte, error) {
 	return testenv.Tool(context.Background(), "go", args...).CombinedOutput()
 }
 
-// command runs the program. Tests may add to its Env.
+// command runs the program without the tests' own switches, which it would reject as unknown settings.
 func command(args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	cmd.Env = os.Environ()
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
 	return cmd
 }
 
