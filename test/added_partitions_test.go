@@ -43,7 +43,7 @@ func TestKafkaAddedPartitions(t *testing.T) {
 				return r.GetExplanation().GetFinding() == "PARTITIONS_CHANGED"
 			})
 			require.GreaterOrEqual(t, n, 0)
-			require.Contains(t, explained[n].GetExplanation().GetAdvice(), "save the offsets")
+			require.Contains(t, explained[n].GetExplanation().GetAdvice(), "repairs.md#partitions-were-added-to-an-internal-topic")
 
 			term := newTerminal(o)
 			term.run(blockWith(t, repairsPage, ">offsets.csv"))
