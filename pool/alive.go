@@ -145,7 +145,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 		return nil
 	}
 
-	cn, _ := c.dialNow(ctx, b) // the broker keeps the error
+	cn, _ := c.dialNow(ctx, b) // dialNow has recorded the error
 	return cn
 }
 

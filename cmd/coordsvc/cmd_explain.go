@@ -116,8 +116,14 @@ func printExplanation(w io.Writer, e *coordsvcv1.Explanation, printed once) erro
 		return err
 	}
 
-	isRepeated := func(gap *coordsvcv1.Gap) bool { return printed.first(gapText(gap)) == "" }
-	if gaps := slices.DeleteFunc(slices.Clone(e.GetGaps()), isRepeated); len(gaps) > 0 {
+	var gaps []*coordsvcv1.Gap
+	for _, gap := range e.GetGaps() {
+		if printed.first(gapText(gap)) != "" {
+			gaps = append(gaps, gap)
+		}
+	}
+
+	if gaps != nil {
 		fmt.Fprintln(w)
 		printByCause(w, gaps)
 		printGrants(w, gaps, printed)

@@ -25,7 +25,7 @@ func (f *Facts) IsBroker(node int32) bool {
 
 // lacksListener reports whether a broker works although Metadata does not list it.
 func (f *Facts) lacksListener(node int32) bool {
-	if f.Quorum.NotSeen.Failed { // a failed request must not turn the broker into one that is down
+	if f.Quorum.NotSeen.Failed { // a failed DescribeQuorum doesn't show that the broker is down
 		return f.Evidence.Broker(node).State == partitions.BrokerNotChecked
 	}
 
