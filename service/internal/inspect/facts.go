@@ -174,16 +174,16 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 		}
 	}
 	present := f.names(Present)
-	all := slices.Concat(names, present)
-	settings := i.settings(ctx, f, all)
+	names = append(names, present...)
+	settings := i.settings(ctx, f, names)
 	for _, topic := range f.Topics { // the view has read these configs already, so it doesn't matter if this read has failed
 		if n := slices.Index(present, topic.Name); n >= 0 && topic.inherited {
-			settings[len(names)+n].inherited = true
+			settings[len(hosted)+n].inherited = true
 		}
 	}
 
 	f.Moves = i.moves(ctx, f) // before the defaults, for which a silent broker uses up the time
-	f.DefaultsNotSeen = i.raiseToDefault(ctx, f, all, settings, defaults)
+	f.DefaultsNotSeen = i.raiseToDefault(ctx, f, names, settings, defaults)
 	if f.DefaultsNotSeen.ZooKeeper {
 		f.ZooKeeper = f.DefaultsNotSeen
 	}
@@ -196,7 +196,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	f.UserTopics = slices.DeleteFunc(f.UserTopics, func(t UserTopic) bool { return t.deleted })
 	for _, topic := range f.Topics {
 		if n := slices.Index(present, topic.Name); n >= 0 && topic.MinInSync > 0 {
-			topic.MinInSync = max(topic.MinInSync, settings[len(names)+n].MinInSync)
+			topic.MinInSync = max(topic.MinInSync, settings[len(hosted)+n].MinInSync)
 		}
 		internal = append(internal, topic.MinInSync)
 	}

@@ -17,8 +17,13 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 		return
 	}
 
-	for _, node := range NodesOf(p.Lagging()).Without(adding).Without(p.Offline) {
-		if e.Broker(node).State == BrokerUp {
+	for _, node := range p.Replicas { // a verdict calls Add for every partition, so this loop builds no lists
+		hasLeft := !slices.Contains(p.InSync, node) && !slices.Contains(adding, node)
+		if !hasLeft || l[node].Has(p.Leader) {
+			continue
+		}
+
+		if !slices.Contains(p.Offline, node) && e.Broker(node).State == BrokerUp {
 			l[node] = l[node].With(p.Leader)
 		}
 	}
