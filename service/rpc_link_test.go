@@ -136,10 +136,10 @@ func (l *link) requestCount() int {
 }
 
 func (l *link) dial(ctx context.Context, network, addr string) (net.Conn, error) {
-	select {
-	case <-time.After(time.Duration(1+l.loginTrips) * l.roundTrip):
-	case <-ctx.Done():
-	}
+	login, cancel := context.WithTimeout(ctx, time.Duration(1+l.loginTrips)*l.roundTrip)
+	defer cancel()
+	<-login.Done()
+
 	l.mu.Lock()
 	dropped := l.dropped[addr]
 	l.mu.Unlock()
@@ -183,14 +183,20 @@ func (c *linkConn) Write(p []byte) (int, error) {
 	before := c.last
 	arrived := make(chan struct{})
 	c.last = arrived
-	time.AfterFunc(c.link.roundTrip, func() {
+	delay := c.link.roundTrip
+
+	// In simulated time, a timer with no delay can crash the race detector (Go issue 78156).
+	go func() {
 		defer close(arrived)
+
+		time.Sleep(delay)
 		if before != nil {
 			<-before
 		}
 		_ = c.SetWriteDeadline(time.Time{}) // the bytes have left the writer
 		_, _ = c.Conn.Write(data)
-	})
+	}()
+
 	return len(p), nil
 }
 
