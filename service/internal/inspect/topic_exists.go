@@ -92,20 +92,18 @@ const minConfirmWait = 500 * time.Millisecond
 // checkMissing finds out whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
 // some vendors do. Every cluster that has never used transactions gets this check, so a late broker must not hold it up:
 // after the first answer, the others get only a few round trips.
-func (i *Inspector) checkMissing(ctx context.Context, view *View) (results []keySearch) {
-	wait := max(minConfirmWait, 3*view.pace().request)
-	for _, topic := range view.topics() {
-		if topic.State != Missing {
-			continue
-		}
+func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
+	nodes := view.quickerThan(max(minConfirmWait, 3*view.pace().request))
+	wait := max(minConfirmWait, 6*view.pace().request) // a probe may have to wait for the call's other requests
+	unknown := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.State != Missing })
 
+	return each(unknown, func(topic *Topic) keySearch {
 		ctx, cancel := context.WithCancel(ctx)
-		endSoon := sync.OnceFunc(func() { time.AfterFunc(wait, cancel) })
-		results = append(results, i.anyServes(ctx, view, topic, view.quickerThan(wait), []string{probeKey}, endSoon))
-		cancel()
-	}
+		defer cancel()
 
-	return results
+		endSoon := sync.OnceFunc(func() { time.AfterFunc(wait, cancel) })
+		return i.anyServes(ctx, view, topic, nodes, []string{probeKey}, endSoon)
+	})
 }
 
 // correctMissing marks a topic as Unlisted if the brokers serve its keys, and as Hidden if no broker has answered.
@@ -143,7 +141,10 @@ type keySearch struct {
 const probesPerRound = 100
 
 // anyServes finds out whether one of the nodes serves or is loading one of the keys, or lists any key. It probes every key
-// rather than a sample, because ACLs and leaders differ by key. It calls the function answered after each answer.
+// rather than a sample, because ACLs and leaders differ by key.
+//
+// It calls the function answered once it has a served key, one broker's list, or a refusal from all nodes. A single refusal
+// is no answer, because every broker but the coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -151,37 +152,40 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	}
 
 	ctx = reads.WithoutLinger(ctx)
-	var serves atomic.Bool
+	var serves, hasList atomic.Bool
+	var probed atomic.Int32
 	var mu sync.Mutex
-	results := each(nodes, func(node int32) error {
+	failures := each(nodes, func(node int32) error {
 		denials, err := askBehind(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
 		mu.Lock()
 		maps.Copy(search.denied, denials)
 		mu.Unlock()
 
-		canNeverAsk := isFinal(err) || errors.Is(err, pool.ErrUnknownBroker)
-		if err == nil || canNeverAsk {
+		if canNeverAsk := isFinal(err) || errors.Is(err, pool.ErrUnknownBroker); canNeverAsk {
 			err = nil
+		}
+		if err == nil && int(probed.Add(1)) == len(nodes) {
 			answered()
 		}
-		if serves.Load() {
-			return nil
+
+		if !serves.Load() {
+			listed := i.Keys(ctx, view, topic, []int32{node})[0]
+			if len(listed.List) > 0 {
+				serves.Store(true)
+			} else if !listed.cut() || listed.Incomplete.unlisted {
+				hasList.Store(true)
+			}
+		}
+		if serves.Load() || hasList.Load() {
+			answered()
 		}
 
-		listed := i.Keys(ctx, view, topic, []int32{node})[0]
-		if len(listed.List) > 0 {
-			serves.Store(true)
-		} else if listed.cut() {
-			return err
-		}
-
-		answered()
-		return nil
+		return err
 	})
 
 	search.serves = serves.Load()
-	if !slices.Contains(results, nil) {
-		search.err = cmp.Or(results...)
+	if !search.serves && !hasList.Load() {
+		search.err = cmp.Or(failures...)
 	}
 
 	return search
