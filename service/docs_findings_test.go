@@ -41,7 +41,7 @@ var ruleMeanings = map[string]string{
 	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](zookeeper.md#if-zookeeper-is-down).",
 	"QUORUM_SILENT":        "The controller quorum is not responding, or coordsvc could not check it. The message says which.",
 	"PARTITIONS_NOT_SEEN":  "coordsvc can't see an internal topic, because an ACL or the vendor's Kafka implementation hides it, or because a request failed.",
-	"TOPICS_NOT_SEEN":      "A request for topics, configs or a partition count failed. With `--strict`, this reason also applies if ACLs hide topics or their configs.",
+	"TOPICS_NOT_SEEN":      "A request for topics, configs, share state or a partition count failed. With `--strict`, this reason also applies if ACLs hide topics or their configs.",
 	"QUORUM_NOT_SEEN":      "An ACL hides the controller quorum, or the brokers don't support DescribeQuorum. This reason applies only with `--strict`.",
 	"FACT_NOT_SEEN":        "coordsvc could not check something that no other reason covers. The message says what it was.",
 	"WRONG_ADDRESS":        "coordsvc cannot reach a broker, because its [address is wrong](#wrong-addresses).",

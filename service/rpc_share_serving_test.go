@@ -1,6 +1,7 @@
 package service
 
 import (
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -65,22 +66,23 @@ func withWaitingCommits(resp kafkawire.Response) {
 	}
 }
 
-func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
+func TestShareLeadersThatDoNotTell(t *testing.T) {
 	type changes []func(kafkawire.Response)
 	const calls, brokers = 3, 3
 	for name, c := range map[string]struct {
 		changes   changes
 		cause     string // of the gap
 		maxProbes int32  // or -1
+		verdict   string
 	}{
-		"they serve":        {nil, "", -1},
-		"no permission":     {changes{withoutClusterAction}, "only to brokers", 0},
-		"denied after all":  {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1},
-		"Kafka 4.1":         {changes{withKafka41}, "doesn't report it", 0},
-		"commits wait":      {changes{withWaitingCommits}, "waiting for a commit", 2 * calls * brokers},
-		"a write timed out": {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1},
-		"a new topic":       {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1},
-		"a new topic loads": {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1},
+		"they serve":        {nil, "", -1, "SAFE"},
+		"no permission":     {changes{withoutClusterAction}, "only to brokers", 0, "SAFE"},
+		"denied after all":  {changes{withShareCode(kafkawire.ErrClusterAuthorizationFailed)}, "only to brokers", -1, "SAFE"},
+		"Kafka 4.1":         {changes{withKafka41}, "doesn't report it", 0, "SAFE"},
+		"commits wait":      {changes{withWaitingCommits}, "waiting for a commit", 2 * calls * brokers, "UNKNOWN"},
+		"a write timed out": {changes{withShareCode(kafkawire.ErrCoordinatorNotAvailable)}, "COORDINATOR_NOT_AVAILABLE", -1, "SAFE"},
+		"a new topic":       {changes{withFirstEpochs, withShareCode(kafkawire.ErrNotCoordinator)}, "still creating", -1, "SAFE"},
+		"a new topic loads": {changes{withFirstEpochs, withShareCode(kafkawire.ErrCoordinatorLoadInProgress)}, "still creating", -1, "SAFE"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -99,7 +101,8 @@ func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
 					began := time.Now()
 					resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}, Strict: true}, (*CoordinatorService).OkToStop)
 					require.NoError(t, err)
-					require.Equal(t, "SAFE", resp.GetVerdict().String(), resp.GetMessage())
+					require.Equal(t, c.verdict, resp.GetVerdict().String(), resp.GetMessage())
+					require.Equal(t, c.verdict == "UNKNOWN", resp.GetWaitingHelps())
 					require.Less(t, time.Since(began), 3*time.Second)
 
 					list, err := Call(t.Context(), s, &coordsvcv1.ListPartitionsRequest{KeyType: coordsvcv1.KeyType_SHARE}, (*CoordinatorService).ListPartitions)
@@ -121,6 +124,20 @@ func TestShareLeadersThatDoNotTellRefuseNoStop(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDeadFollowerExplainsASilentShareProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		layout := democluster.Scene("crashed")
+		layout.Alter = func(_ int32, resp kafkawire.Response) { withWaitingCommits(resp) }
+
+		resp, err := Call(t.Context(), farService(t, layout), &coordsvcv1.IsWholeRequest{Strict: true}, (*CoordinatorService).IsWhole)
+
+		require.NoError(t, err)
+		require.Contains(t, fmt.Sprint(resp.GetGaps()), "waiting for a commit")
+		require.Contains(t, fmt.Sprint(resp.GetReasons()), "BROKER_SILENT")
+		require.NotContains(t, fmt.Sprint(resp.GetReasons()), "TOPICS_NOT_SEEN")
+	})
 }
 
 func TestTheWatchNoticesADamagedSharePartition(t *testing.T) {

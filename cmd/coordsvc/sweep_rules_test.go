@@ -142,8 +142,10 @@ func isAccepted(m mistake, scene string, f fault, got sweepAnswer) bool {
 		// explain keeps its exit code if it says what it could not check. Only a closed lane may make that last.
 		return m != remembered || needsZooKeeper && isSilent
 	case m == tooGood:
-		// A share coordinator refuses a key at once, so a silent probe looks like a served key that waits for a commit.
-		return isSilent && f.request == "ReadShareGroupStateSummary"
+		return false
+	case m == remembered && isSilent && strings.Contains(got.message, "has not responded to an earlier request ("+f.request+")"):
+		// Before Kafka 4.0, a request for a real group may be blocking a thread, so its lane stays closed.
+		return slices.Contains([]string{"OffsetFetch", "DescribeGroups"}, f.request)
 	case scene == "crashed" && m == falseOutage:
 		// The outage is real. Without the fault, the quorum still hears the broker, so coordsvc isn't sure yet.
 		return isForQuorum

@@ -71,7 +71,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	if err == nil && len(serving) > 0 {
 		_, err = askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 			if !Listable(t) {
-				return nil, i.askShareCoordinator(ctx, lease, node, all)
+				return nil, i.askShareCoordinator(ctx, lease, view, node, all)
 			}
 			return nil, describe(ctx, lease, t, serving, how)
 		})
@@ -90,7 +90,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 // askShareCoordinator checks whether a share coordinator serves the partitions of the keys. That needs CLUSTER_ACTION,
 // which the successful lookup has just proven. It sends made-up keys from the same partitions, because the topics that
 // the real keys name may not exist.
-func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, node int32, all []*Explanation) error {
+func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, view *View, node int32, all []*Explanation) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(e *Explanation) bool { return e.Partition == nil })
 	if len(all) == 0 {
 		return nil
@@ -102,7 +102,7 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	slices.Sort(indexes)
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
-	if _, err := i.askLeaderOn(ctx, lease, topic, node, indexes); err != nil {
+	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
 		return err // the keys stay OnlyPinged
 	}
 

@@ -50,6 +50,21 @@ func (t *Topic) ledWith(node int32, r partitions.Response) (indexes []int32) {
 	return indexes
 }
 
+// hasFailedFollower reports whether commits on a partition that node leads may be waiting for a failed broker.
+func (t *Topic) hasFailedFollower(node int32) bool {
+	evidence := cmp.Or(t.Evidence, new(partitions.Evidence))
+	hasFailed := func(follower int32) bool {
+		b := evidence.Broker(follower)
+		mayHaveJustDied := b.State == partitions.BrokerNotChecked && !b.OutOfTime
+
+		return follower != node && (b.Fails() || mayHaveJustDied)
+	}
+
+	return slices.ContainsFunc(t.Partitions, func(p partitions.Partition) bool {
+		return p.Leader == node && slices.ContainsFunc(p.InSync, hasFailed)
+	})
+}
+
 // Names returns the names of partitions, such as "__consumer_offsets-3".
 func (t *Topic) Names(indexes []int32) string {
 	const maxNamed = 3
@@ -104,9 +119,7 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	patience, cancel := halfOf(ctx)
 	defer cancel()
 	for open := led; ; late = true {
-		why, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (Cause, error) {
-			return i.askLeaderOn(ctx, lease, topic, node, open)
-		})
+		why, err := i.probeLeader(ctx, view, topic, node, open)
 		if err != nil {
 			b := i.note(view, node, err)
 			topic.Responses.set(open, responseAfter(b))
@@ -127,6 +140,19 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	}
 }
 
+// probeLeader runs askLeaderOn. It doesn't repeat a late share probe, which would only wait for the same commit.
+func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
+	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
+		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
+	}
+
+	if topic.KeyType == kafkawire.KeyTypeShare {
+		return askNode(ctx, i.cluster, node, ask)
+	}
+
+	return askTwice(ctx, i.cluster, view, node, ask)
+}
+
 // responseAfter returns what a failed request means for the partitions of a leader in that state.
 func responseAfter(leader partitions.Broker) partitions.Response {
 	if leader.Fails() {
@@ -136,16 +162,21 @@ func responseAfter(leader partitions.Broker) partitions.Response {
 }
 
 // askLeaderOn probes some partitions once, and records the responses in the topic.
-func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, topic *Topic, node int32, indexes []int32) (Cause, error) {
+func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	keys := topic.madeUpKeys(indexes)
-	codes, err := i.probeIfAllowed(ctx, lease, topic.KeyType, keys)
+	codes, err := i.probeIfAllowed(ctx, lease, view, topic, node, keys)
 	switch {
 	case pool.KindOf(err) == pool.Unreachable:
 		return Cause{}, err
 	case pool.KindOf(err) == pool.Unsupported:
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return cannotTell, nil
-	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see shareTimeout
+	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
+		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
+		if gotNoResponse && !topic.hasFailedFollower(node) { // a refusal may have been lost
+			view.noteUnread(Gap{Kind: GapServing, Fact: "the partitions of " + topic.Name, Topic: topic}, node, err)
+		}
+
 		topic.Responses.set(indexes, partitions.CannotTell)
 		return Cause{Text: "broker " + decimal(node) + " did not answer, perhaps because it is waiting for a commit: " + reason(err)}, nil
 	case err != nil:
@@ -196,9 +227,10 @@ func (t *Topic) allowForCreation(node int32) Cause {
 
 // probeIfAllowed probes the keys. Kafka logs each key that it denies, so probeIfAllowed tries a single key first, unless
 // Kafka allowed the last probe.
-func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
+func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view *View, topic *Topic, node int32, keys []string) ([]kafkawire.ErrorCode, error) {
+	t := topic.KeyType
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
-		codes, err := probeShares(ctx, lease, keys)
+		codes, err := probeShares(ctx, lease, keys, shareTimeout(ctx, view, topic, node))
 		if slices.Contains(codes, kafkawire.ErrClusterAuthorizationFailed) {
 			i.mayProbe[t].Store(false)
 		}

@@ -22,14 +22,22 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout limits the wait for a share coordinator. A coordinator refuses a key immediately. But for a key that it
-// serves, it first waits for earlier writes to the partition, which may be stuck on a dead replica.
-const shareTimeout = time.Second
+// shareTimeout returns how long to wait for a share coordinator. That grows with the link and the call's timeout, but
+// leaves time for the call's other requests.
+func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
+	enough := view.pace().enoughForRequest()
+	if topic.hasFailedFollower(node) { // probably only a refusal would arrive
+		return enough / 2
+	}
+
+	deadline, _ := ctx.Deadline()
+	return max(enough*3/2, time.Until(deadline)/3)
+}
 
 // probeShares is like [pool.Lease.Probe] for share partitions, which must all belong to one existing topic. An error
-// doesn't mean that the broker is unhealthy (see shareTimeout). A waiting request blocks no broker thread, and the
-// pool's lane keeps such requests from piling up.
-func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafkawire.ErrorCode, error) {
+// doesn't mean that the broker is unhealthy. A coordinator refuses a key immediately, but for a key that it serves, it
+// first waits for earlier writes to the partition. A waiting request blocks no broker thread.
+func probeShares(ctx context.Context, lease *pool.Lease, keys []string, timeout time.Duration) ([]kafkawire.ErrorCode, error) {
 	v, err := lease.Version(kafkawire.APIKeyReadShareGroupStateSummary)
 	if err != nil {
 		return nil, err
@@ -51,10 +59,10 @@ func probeShares(ctx context.Context, lease *pool.Lease, keys []string) ([]kafka
 		req := reqs[byGroup[group]].(*kafkawire.ReadShareGroupStateSummaryRequest)
 		req.Partitions = append(req.Partitions, shares[n].Partition)
 	}
-	half, cancelHalf := halfOf(ctx)
-	defer cancelHalf()
-	ctx, cancel := context.WithTimeout(half, shareTimeout)
+
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	if _, err := lease.Exchange(ctx, reqs, resps, v, len(reqs)); err != nil {
 		return nil, err
 	}

@@ -73,6 +73,8 @@ func (s *Stop) missesFact(gap inspect.Gap) bool {
 	switch {
 	case !s.broker(node).Responds(), isSlowBystander:
 		return false
+	case gap.Kind == inspect.GapServing:
+		return s.readsTopics() && !s.ignored[gap.Topic.Name]
 	case gap.Kind == inspect.GapPartitionCount:
 		return s.resizes() != nil
 	default:
@@ -227,7 +229,12 @@ func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	for _, d := range s.doubts() {
 		gaps = append(gaps, d.Gap)
 	}
-	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt), s.facts.Survey.Gaps)
+
+	isNew := func(gap inspect.Gap) bool {
+		return !slices.ContainsFunc(gaps, func(known inspect.Gap) bool { return known.Kind == gap.Kind && known.Topic == gap.Topic })
+	}
+	gaps = slices.Concat(gaps, slices.DeleteFunc(s.resizeGaps(), isDoubt), filter(s.facts.Survey.Gaps, isNew))
+
 	if why := s.facts.Moves.NotSeen; why != (inspect.Cause{}) && s.lagging != nil {
 		gaps = append(gaps, inspect.Gap{Kind: inspect.GapReassignments, Fact: "whether the lagging replicas belong to a reassignment", Cause: why})
 	}
