@@ -39,10 +39,11 @@ test: ## Run the tests that need nothing but Go
 	go test ./...
 
 FULL_SIZE := TextStaysText|DamagedFilesPrintNoSecret.*|ReadersTakeLinearTime|ClusterChangesDuringACall
-FULL_SIZE := $(FULL_SIZE)|HostileAnswersCostLittle|OddBrokersOnSockets|FailedDialsCostNothing
+FULL_SIZE := $(FULL_SIZE)|HostileAnswersCostLittle|OddBrokersOnSockets|FailedDialsCostNothing|HungBrokerRaisesTheAlert
+FULL_SIZE := $(FULL_SIZE)|GroupWithoutCoordinatorShunsNoBroker|MemoryOfLargeCalls|NoVariableRedirectsARestartRecipe|NoLabelIsChosenFromOutside
 .PHONY: test-full-size
 test-full-size: ## Run the tests that go test keeps small with all their seeds and their largest inputs
-	COORDSVC_TEST_FULL_SIZE=1 go test $(GOTESTFLAGS) -count=1 -run '^Test($(FULL_SIZE))$$' ./cmd/coordsvc ./internal/app ./service
+	COORDSVC_TEST_FULL_SIZE=1 go test $(GOTESTFLAGS) -count=1 -run '^Test($(FULL_SIZE))$$' ./cmd/coordsvc ./internal/app ./internal/telemetry ./service ./test
 
 # These tests measure memory or CPU time, or try many inputs one by one. The race detector would add minutes and no insight.
 WITHOUT_RACE := ReadersTakeLinearTime|HostileAnswersCostLittle|FailedDialsCostNothing|MemoryOfLargeCalls|OddBrokerAlone|.*AllocatesLittle

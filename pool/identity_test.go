@@ -91,6 +91,7 @@ func TestBrokerThatNamesOnlyItself(t *testing.T) {
 
 // An address moves to another cluster while connections to the old one are open. The next connection shows it.
 func TestAddressThatMovesUnderLoad(t *testing.T) {
+	t.Parallel()
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
 		stubs := kafkatest.NewStubs(t, 3, kafkatest.StubConfig{Network: network})
 		for _, s := range stubs {

@@ -179,6 +179,7 @@ func TestOverdueRequestLeavesItsPlaceToLookups(t *testing.T) {
 }
 
 func TestLostRequestsAreRepeatedLessAndLess(t *testing.T) {
+	t.Parallel()
 	inOutage(t, func(t *testing.T, o *outage) {
 		for range 24 * 60 / 10 { // a day in which brokers close the connections every ten minutes
 			requireOverdue(t, o.settings(t.Context(), 0), "ZooKeeper is probably down")

@@ -108,6 +108,7 @@ func TestTLSSilence(t *testing.T) {
 
 // The pool calls TLS for each new connection.
 func TestTLSIsAskedForEachConnection(t *testing.T) {
+	t.Parallel()
 	authority := kafkatest.NewAuthority(t, "ca")
 	stub := kafkatest.NewStub(t, kafkatest.StubConfig{TLS: &tls.Config{
 		Certificates: []tls.Certificate{authority.Issue("b", "127.0.0.1").Pair(t)}, ClientCAs: authority.Pool(), ClientAuth: tls.RequireAndVerifyClientCert,

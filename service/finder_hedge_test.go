@@ -14,6 +14,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
 	"github.com/coordsvc/coordsvc/service"
@@ -370,7 +371,7 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 				*row = kafkawire.Coordinator{Key: row.Key, NodeID: kafkawire.NoNode, Port: -1, ErrorCode: kafkawire.ErrCoordinatorNotAvailable}
 			}
 		})))
-		until := time.Now().Add(10 * time.Second)
+		until := time.Now().Add(testenv.Size(3*time.Second, 10*time.Second))
 		var callers sync.WaitGroup
 		for i := range 17 {
 			key := fmt.Sprint("key", i)
@@ -393,6 +394,7 @@ func TestGroupWithoutCoordinatorShunsNoBroker(t *testing.T) {
 
 // A coordinator that is only just elected says nothing against the broker that was asked too early.
 func TestBrokersThatWereAskedTooEarlyAreUsed(t *testing.T) {
+	t.Parallel()
 	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		var mu sync.Mutex
 		elected := map[string]time.Time{}

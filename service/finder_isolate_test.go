@@ -28,6 +28,7 @@ var badKeys = []struct {
 
 // A key that brokers cannot stand fails alone, and holds up the others for moments.
 func TestKeyThatBrokersCannotStand(t *testing.T) {
+	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		for _, bad := range badKeys {
 			t.Run(release+", "+bad.name, func(t *testing.T) {
@@ -80,6 +81,7 @@ func TestKeysThatBrokersCannotStand(t *testing.T) {
 
 // Callers who repeat a key that brokers cannot stand do not have the brokers taken for down.
 func TestKeyThatBrokersCannotStandAskedOverAndOver(t *testing.T) {
+	t.Parallel()
 	inSim(t, 3, "4.4.0", service.FinderConfig{}, func(r *rig) {
 		r.on(kafkatest.After(time.Millisecond, kafkatest.At("poison", kafkatest.Hangup)))
 		var callers sync.WaitGroup
@@ -104,6 +106,7 @@ func TestKeyThatBrokersCannotStandAskedOverAndOver(t *testing.T) {
 
 // Calls have a thousand keys each that brokers cannot stand: the others' keys are found all the same.
 func TestCallsOfBadKeysBesideOthers(t *testing.T) {
+	t.Parallel()
 	for _, release := range []string{"2.8.2", "4.4.0"} {
 		t.Run(release, func(t *testing.T) {
 			inSim(t, 3, release, service.FinderConfig{}, func(r *rig) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -45,10 +46,10 @@ func TestHungBrokerRaisesTheAlert(t *testing.T) {
 		roundTrip time.Duration
 		hang      func(*link, int32)
 	}{
-		"plaintext":   {3, time.Millisecond, (*link).freeze},
-		"SASL":        {3, time.Millisecond, (*link).stickHandlers},
-		"a slow link": {3, 250 * time.Millisecond, (*link).stickHandlers},
-		"150 brokers": {150, time.Millisecond, (*link).freeze},
+		"plaintext":    {3, time.Millisecond, (*link).freeze},
+		"SASL":         {3, time.Millisecond, (*link).stickHandlers},
+		"a slow link":  {3, 250 * time.Millisecond, (*link).stickHandlers},
+		"many brokers": {testenv.Size[int32](30, 150), time.Millisecond, (*link).freeze},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -207,6 +208,7 @@ func TestSlowBrokerIsRestartedLast(t *testing.T) {
 
 // The calls wait for each other's connections to the slow broker, and some of these waits end during a dial.
 func TestBusyConnectionsAreNotBlamedOnTheBroker(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))

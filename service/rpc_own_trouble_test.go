@@ -105,6 +105,7 @@ func TestSlowLinkIsNoOutage(t *testing.T) {
 
 // Which request gets which connection is random. So a wait that is too short fails only one verdict in 40.
 func TestFirstVerdictOutlastsItsDials(t *testing.T) {
+	t.Parallel()
 	for range 150 {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLink(t, democluster.Scene("staging"), 250*time.Millisecond)
@@ -134,6 +135,7 @@ func TestCommandThatRunsOutOfTimeSaysSo(t *testing.T) {
 }
 
 func TestLostResponsesAreForgotten(t *testing.T) {
+	t.Parallel()
 	for _, api := range []kafkawire.APIKey{
 		kafkawire.APIKeyMetadata, kafkawire.APIKeyOffsetFetch, kafkawire.APIKeyDescribeQuorum, kafkawire.APIKeyDescribeConfigs,
 		kafkawire.APIKeyListGroups, kafkawire.APIKeyDescribeTransactions, kafkawire.APIKeyFindCoordinator,

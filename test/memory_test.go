@@ -21,6 +21,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -71,7 +72,7 @@ func TestMemoryOfLargeCalls(t *testing.T) {
 	}
 	var mu sync.Mutex
 	outcomes := map[codes.Code]int{}
-	for range 5 {
+	for range testenv.Size(2, 5) {
 		var asking sync.WaitGroup
 		for caller := range callers {
 			asking.Go(func() {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coordsvc/coordsvc/internal/console/consoletest"
 	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -85,7 +86,7 @@ func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 		recipe = exampleBrokers.ReplaceAllString(recipe, prod)
 		recipe = strings.ReplaceAll(recipe, "https://coordsvc.example", url)
 
-		for _, misleading := range environments {
+		for _, misleading := range testenv.Size(environments[:2], environments) {
 			cmd := exec.CommandContext(t.Context(), "sh", "-ec", standIns+recipe)
 			cmd.Dir = t.TempDir()
 			cmd.Env = slices.Concat(command().Env, misleading, []string{"PROGRAM=" + program})

@@ -15,6 +15,7 @@ import (
 )
 
 func TestGateRejectsAForgottenDemo(t *testing.T) {
+	t.Parallel()
 	const (
 		demo    = "COORDSVC_SERVER=$url "
 		brokers = "COORDSVC_KAFKA_BROKERS="

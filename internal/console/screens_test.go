@@ -18,6 +18,7 @@ import (
 func keys(list string) string { return "&keys=" + strings.ReplaceAll(list, " ", "&keys=") }
 
 func TestScreens(t *testing.T) {
+	t.Parallel()
 	c := onCall(t)
 	for path, want := range map[string][]string{
 		"/console": {"token:oncall", "0 of 500", "Find in prod-eu", "is not healthy, because replicas on brokers 1 and 3 are not in sync",
@@ -99,6 +100,7 @@ func TestScreens(t *testing.T) {
 }
 
 func TestOutages(t *testing.T) {
+	t.Parallel()
 	c := client{t: t, site: consoletest.StartOutages(t)}.as(consoletest.OnCall)
 	for path, want := range map[string][]string{
 		"lookup?cluster=two-down":                    {"Then start brokers 2 and 3", "Broker 1 Up", "Broker 2 Down", "Broker 3 Down", "Could not check:"},
@@ -157,6 +159,7 @@ func TestNoAnswer(t *testing.T) {
 }
 
 func TestBrokersHasTheVerdictsOfOkToStop(t *testing.T) {
+	t.Parallel()
 	c := onCall(t)
 	seen := map[string]bool{}
 	for _, cluster := range []string{"prod-eu", "prod-us", "outage", "healing", "empty", "retired"} {

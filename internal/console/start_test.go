@@ -100,6 +100,7 @@ func TestFormArrivesWhileKafkaHangs(t *testing.T) {
 }
 
 func TestStartPageStaysCheap(t *testing.T) {
+	t.Parallel()
 	var calls []string
 	note := func(_ context.Context, rpc string) error {
 		calls = append(calls, rpc)

@@ -25,6 +25,7 @@ import (
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/service"
 )
@@ -180,7 +181,8 @@ func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	before = settled()
 	require.Greater(t, len(before), 100)
 
-	const calls, callers = 10_000, 8
+	const callers = 8
+	calls := testenv.Size(2_000, 10_000)
 	var wg sync.WaitGroup
 	for c := range callers {
 		wg.Go(func() {
@@ -195,7 +197,7 @@ func TestNoLabelIsChosenFromOutside(t *testing.T) {
 	maps.DeleteFunc(after, func(name string, _ bool) bool { return before[name] })
 	require.Empty(t, slices.Collect(maps.Keys(after)), "series that were not there before")
 	got := r.scrape(t)
-	require.GreaterOrEqual(t, got[`coordsvc_keys_total{key_type="GROUP",outcome="other"}`], calls/4.0)
+	require.GreaterOrEqual(t, got[`coordsvc_keys_total{key_type="GROUP",outcome="other"}`], float64(calls)/4)
 	require.Positive(t, got[`coordsvc_rest_refusals_total{status="404"}`])
 	require.Positive(t, got[`coordsvc_rest_refusals_total{status="405"}`])
 	require.Positive(t, got[`coordsvc_calls_total{code="NOT_FOUND",method="other",protocol="gRPC"}`])
