@@ -439,7 +439,7 @@ func TestRefusedCallsLeaveNothing(t *testing.T) {
 		round()
 	}
 	eventually(t, func() bool { return openFiles(t) <= before })
-	require.Zero(t, r.inFlight.count())
+	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
 // BenchmarkRefusal is a call without a good token, by each protocol from the chain

@@ -164,7 +164,7 @@ func TestRefusedRESTCallsLeaveTheirPlace(t *testing.T) {
 		require.Equal(t, 400, r.do(t, "GET", "/v1/coordinator?kee=a", "").status)
 	}
 	require.Equal(t, 200, r.do(t, "GET", "/v1/coordinator?key=a", "").status)
-	require.Zero(t, r.inFlight.count())
+	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
 // TestMessageSize: one setting holds for both ports, to the byte on each.

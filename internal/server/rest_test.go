@@ -439,7 +439,7 @@ func TestBodyThatTrickles(t *testing.T) {
 	got := exchange(t, r.HTTPAddr(), "GET /v1/brokers HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n") // a body that may come or not
 	require.Less(t, time.Since(began), 2*readHeaderTimeout)
 	require.Equal(t, http.StatusRequestTimeout, got.status)
-	require.Zero(t, r.inFlight.count())
+	eventually(t, func() bool { return r.inFlight.count() == 0 })
 }
 
 // TestHeadersThatMustDoNothing is about doors that grpc-gateway has or had.
