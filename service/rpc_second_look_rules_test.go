@@ -125,3 +125,33 @@ func TestSlowLinkLooksAgainAfterAMissedRollCall(t *testing.T) {
 		require.NotEmpty(t, c.stopOne(t).GetReasons())
 	})
 }
+
+// If only a broker with stale metadata answers the roll call, nobody contradicts it, however quick the call is.
+func TestQuickCallLooksAgainAfterAFailedRollCall(t *testing.T) {
+	for verdict, oneIsStale := range map[string]bool{"NOT_SAFE": true, "SAFE": false} {
+		synctest.Test(t, func(t *testing.T) {
+			var rollCallFails atomic.Bool
+			layout := democluster.Layout{Brokers: 3, Unused: true, Topics: []democluster.Topic{democluster.Orders}, Voters: []int32{7, 8, 9}}
+			layout.Alter = func(node int32, resp kafkawire.Response) {
+				m, isMetadata := resp.(*kafkawire.MetadataResponse)
+				switch {
+				case resp.APIKey() == kafkawire.APIKeyDescribeQuorum:
+					rollCallFails.Store(false)
+				case !isMetadata, node == 1:
+				case rollCallFails.Load():
+					m.Brokers = nil
+				case oneIsStale:
+					m.Brokers = m.Brokers[1:]
+					editOrders(m, func(p *kafkawire.MetadataPartition) { p.ISR = []int32{2, 3} })
+				}
+			}
+
+			rollCallFails.Store(true)
+			s := newLink(t, layout, time.Millisecond).service(t)
+
+			resp, err := Call(t.Context(), s, &coordsvcv1.OkToStopRequest{NodeIds: []int32{2}}, (*CoordinatorService).OkToStop)
+			require.NoError(t, err)
+			require.Equal(t, verdict, resp.GetVerdict().String(), resp.GetMessage())
+		})
+	}
+}

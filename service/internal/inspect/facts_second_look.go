@@ -16,15 +16,22 @@ import (
 // from memory or forwards to the controller, so it can't block a broker's thread.
 
 // A call is slow after slowTrips round trips, but not before slowAtEarliest and not after slowAtLatest. A verdict on a
-// healthy cluster takes about half as many round trips. docs/rolling-restart.md states these numbers.
+// healthy cluster takes about half as many round trips. docs/adr/0013 states these numbers.
 const (
 	slowTrips      = 30
 	slowAtEarliest = time.Second
 	slowAtLatest   = 5 * time.Second
 )
 
-// HaveAged reports whether the facts are too old for a good answer.
+// HaveAged reports whether the facts may be too old for a good answer.
 func (f *Facts) HaveAged() bool {
+	// A broker that responded only after the roll call has not yet said whether the source of the facts is cut off.
+	for node, reply := range f.roll.replies {
+		if reply.err != nil && f.Evidence.Broker(node).Responds() {
+			return true
+		}
+	}
+
 	// The quickest broker shows the speed of the link. The others may be slow for reasons of their own.
 	var roundTrip time.Duration
 	for _, reply := range f.roll.replies {
