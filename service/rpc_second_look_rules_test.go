@@ -155,3 +155,22 @@ func TestQuickCallLooksAgainAfterAFailedRollCall(t *testing.T) {
 		})
 	}
 }
+
+// A restarted broker leaves the ISRs only a moment before it answers again.
+func TestQuickCallLooksAgainAfterWaitingForABroker(t *testing.T) {
+	for wait, wantReads := range map[time.Duration]int{100 * time.Millisecond: 1, 250 * time.Millisecond: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newChangingCluster(t, threeBrokers, time.Millisecond)
+			returns := time.Now().Add(wait)
+			c.setDelay(func(node int32, kind string) time.Duration {
+				if node == 2 && kind == brokerList {
+					return time.Until(returns)
+				}
+				return 0
+			})
+
+			require.Empty(t, c.stopOne(t).GetReasons())
+			require.Equal(t, wantReads, c.responses()[allTopics], wait)
+		})
+	}
+}

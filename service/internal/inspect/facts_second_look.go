@@ -25,11 +25,8 @@ const (
 
 // HaveAged reports whether the facts may be too old for a good answer.
 func (f *Facts) HaveAged() bool {
-	// A broker that responded only after the roll call has not yet said whether the source of the facts is cut off.
-	for node, reply := range f.roll.replies {
-		if reply.err != nil && f.Evidence.Broker(node).Responds() {
-			return true
-		}
+	if slices.ContainsFunc(f.Brokers, f.cameLate) {
+		return true
 	}
 
 	// The quickest broker shows the speed of the link. The others may be slow for reasons of their own.
@@ -45,6 +42,22 @@ func (f *Facts) HaveAged() bool {
 	}
 
 	return time.Since(f.askedAt) >= min(max(slowAtEarliest, slowTrips*roundTrip), slowAtLatest)
+}
+
+// cameLate reports whether a broker responded only after the roll call, or long after the others. It may have just
+// restarted and left its ISRs, or it may know that the source of the facts is cut off.
+func (f *Facts) cameLate(node int32) bool {
+	const (
+		minDelay  = 150 * time.Millisecond // Kafka takes about twice as long from fencing a broker to letting it serve again
+		dialTrips = 12                     // the broker may be the only one that needs a new connection and a login
+	)
+
+	reply := f.roll.replies[node]
+	if reply.err != nil {
+		return f.Evidence.Broker(node).Responds()
+	}
+
+	return reply.ask > max(minDelay, 3*f.pace().ask, dialTrips*f.pace().request)
 }
 
 // LookAgain reads the brokers, the quorum and the ISRs once more, and updates f with whatever has become worse. If it
