@@ -162,7 +162,7 @@ func (i *Inspector) readUserTopics(ctx context.Context, f *Facts, brokers []int3
 	}
 	wait.Go(func() { f.Visibility = i.visibility(ctx, f, brokers) })
 
-	reader := &partitions.Reader{Release: s.release, Running: s.running}
+	reader := &partitions.Reader{Release: s.release, Running: partitions.NodesOf(s.running).Where(f.keepsRunning)}
 	f.UserTopics = make([]UserTopic, 0, len(s.Topics))
 	names, hosted := make([]string, 0, len(s.Topics)), make([]int, 0, len(s.Topics)) // the slice hosted has indexes of f.UserTopics
 	for n := range s.Topics {

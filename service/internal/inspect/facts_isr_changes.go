@@ -53,7 +53,7 @@ func (i *Inspector) updatePartitions(ctx context.Context, f *Facts, sources []in
 	}
 
 	// An offline replica of a running broker means a failed disk, so a broker must have been running both times.
-	reader := &partitions.Reader{Release: now.release, Running: now.running.Where(f.Brokers.Has)}
+	reader := &partitions.Reader{Release: now.release, Running: now.running.Where(f.keepsRunning)}
 	var replaced []kafkawire.MetadataTopic
 	for _, topic := range f.topics() {
 		if list := topic.replaceShrunk(now.internal[topic.Name], reader, f.Survey.Counts[topic.KeyType]); list != nil {

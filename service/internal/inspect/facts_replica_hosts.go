@@ -57,6 +57,17 @@ func hostsOf(m *metadata) (h Hosts) {
 	return h
 }
 
+// internalHosts returns the nodes with replicas of the view's topics.
+func (view *View) internalHosts() (h Hosts) {
+	for _, t := range view.Topics {
+		for n := range t.Partitions {
+			h.add(&t.Partitions[n])
+		}
+	}
+
+	return h
+}
+
 // beginSnapshot starts to read all topics from the broker that responded first, and does not wait for the result. That
 // broker may turn out to be cut off, so currentSnapshot checks it later.
 func (i *Inspector) beginSnapshot(ctx context.Context, first firstResponse, began time.Time) {
@@ -95,7 +106,11 @@ func (i *Inspector) ReadHosts(ctx context.Context, f *Facts) error {
 		}
 		f.snapshot = s
 	}
+
 	f.Hosts = f.snapshot.hosts
+	i.findRestarting(ctx, f.View, f.Hosts)
+	f.Hosts.FailedDisks = f.Hosts.FailedDisks.Where(f.keepsRunning)
+
 	i.addMissing(f.View, f.Hosts)
 	return nil
 }

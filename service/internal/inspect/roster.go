@@ -204,7 +204,11 @@ func (r *Roster) FailedDisks() []int32 {
 	if m == nil {
 		return nil
 	}
-	return m.offline.Where(m.running.Has)
+
+	return m.offline.Where(func(node int32) bool {
+		isShuttingDown := !m.working.Has(node) && r.cluster.Contact(node).Unanswered // see view_disks.go
+		return m.running.Has(node) && !isShuttingDown
+	})
 }
 
 // eachTopic is a Metadata response that does not keep its topics.

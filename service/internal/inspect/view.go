@@ -41,6 +41,8 @@ type View struct {
 	noted      *notedFailures
 	version    kafkawire.Version // the API version of the Metadata response
 	began      time.Time         // when the call for this view began
+	restarting partitions.Nodes  // brokers that did not confirm a failed disk; see view_disks.go
+	lostDisks  partitions.Nodes  // brokers that did
 	addresses  []kafkawire.MetadataBroker
 	controller int32 // with KRaft, Metadata names an arbitrary broker
 	noConfigs  Cause // why the request for topic configs failed

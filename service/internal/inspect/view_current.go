@@ -78,6 +78,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	}
 	i.addQuorum(view, quorum)
 	i.addRollCall(view)
+	i.confirmDisks(ctx, view)
 	return view, nil
 }
 

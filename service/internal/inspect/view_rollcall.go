@@ -278,13 +278,7 @@ func (i *Inspector) addRollCall(view *View) {
 	for node, reply := range r.replies {
 		view.Evidence.Set(node, i.observe(view, node, reply.err).Broker())
 	}
-	var hosts Hosts
-	for _, t := range view.Topics {
-		for n := range t.Partitions {
-			hosts.add(&t.Partitions[n])
-		}
-	}
-	i.addMissing(view, hosts)
+	i.addMissing(view, view.internalHosts())
 	if len(r.sources) == 0 && r.responded() != nil {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapMetadata, Fact: "current Metadata", Cause: Cause{
 			Text: "all brokers that respond are lagging behind the controllers or are missing from another broker's Metadata", Failed: true,

@@ -1,0 +1,69 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/partitions"
+)
+
+// This file keeps a restart from looking like a failed disk. With ZooKeeper, Metadata lists a broker together with its
+// offline replicas while it shuts down, and again for a moment when it starts. So if a broker is in sync nowhere, its
+// disk counts as failed only if the broker says so itself.
+
+// confirmDisks takes back the failed disks of the view's partitions whose brokers seem to be restarting.
+func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
+	i.findRestarting(ctx, view, view.internalHosts())
+	if view.restarting == nil {
+		return
+	}
+
+	for _, topic := range view.topics() {
+		topic.Partitions = slices.Clone(topic.Partitions) // other calls may share them
+		for n := range topic.Partitions {
+			p := &topic.Partitions[n]
+			p.OnFailedDisk = partitions.NodesOf(p.OnFailedDisk).Where(view.keepsRunning)
+		}
+	}
+}
+
+// findRestarting adds the hosts that don't confirm their failed disks to view.restarting. It asks no broker twice.
+func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
+	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
+	if suspects == nil || i.kraft.Load() {
+		return
+	}
+
+	ctx, cancel := halfOf(ctx)
+	defer cancel()
+
+	responded := view.roll.responded()
+	confirmed := each(suspects, func(node int32) bool {
+		// Without a response, the replicas still count as offline, so no verdict gets better.
+		return responded.Has(node) && hint(askNode(ctx, i.cluster, node, readOffline)).Has(node)
+	})
+
+	for n, node := range suspects {
+		if confirmed[n] {
+			view.lostDisks = view.lostDisks.With(node)
+		} else {
+			view.restarting = view.restarting.With(node)
+		}
+	}
+}
+
+// readOffline returns the brokers that have an offline replica of any topic.
+func readOffline(ctx context.Context, lease *pool.Lease) (partitions.Nodes, error) {
+	m := &members{all: map[int32]kafkawire.MetadataBroker{}}
+	err := lease.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &eachTopic{visit: m.add})
+
+	return m.offline, err
+}
+
+// keepsRunning reports whether a broker is listed, and doesn't seem to be starting or shutting down. Only then does an
+// offline replica mean a failed disk.
+func (view *View) keepsRunning(node int32) bool {
+	return view.Brokers.Has(node) && !view.restarting.Has(node)
+}
