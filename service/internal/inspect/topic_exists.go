@@ -168,7 +168,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			answered()
 		}
 
-		if !serves.Load() {
+		if hasTime := pause(ctx, 0) == nil; hasTime && !serves.Load() {
 			listed := i.Keys(ctx, view, topic, []int32{node})[0]
 			if len(listed.List) > 0 {
 				serves.Store(true)
