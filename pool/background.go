@@ -46,16 +46,8 @@ func (c *Cluster) Ready() bool {
 
 func (c *Cluster) maintain() {
 	defer c.work.Done()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	sweepDue := int64(0)
 	for {
-		select {
-		case <-c.base.Done():
-			return
-		case <-c.wakeup:
-		case <-timer.C:
-		}
 		now := c.clock.now()
 		renew, _ := c.renewalsDue(now)
 		if renew || now >= sweepDue {
@@ -66,7 +58,13 @@ func (c *Cluster) maintain() {
 		if _, at := c.renewalsDue(0); at != 0 {
 			next = min(next, at)
 		}
-		timer.Reset(max(minRound, time.Duration(next-c.clock.now())))
+
+		select {
+		case <-c.base.Done():
+			return
+		case <-c.wakeup:
+		case <-time.After(max(minRound, time.Duration(next-c.clock.now()))):
+		}
 	}
 }
 

@@ -117,15 +117,27 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, once
 // startTimer makes the open request overdue when it is old enough. The caller holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
-	ln.timer = time.AfterFunc(time.Until(sent.Add(overdueAfter+ln.work+ln.allowance)), func() {
+	left := time.Until(sent.Add(overdueAfter + ln.work + ln.allowance))
+	if left <= 0 { // in simulated time, a timer with no delay can crash the race detector (Go issue 78156)
+		ln.markOverdue(b)
+		return
+	}
+
+	ln.timer = time.AfterFunc(left, func() {
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
+
 		if ln.sent.Equal(sent) {
-			b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck+ln.wayOut)
-			ln.isOverdue = true
-			close(ln.overdue)
+			ln.markOverdue(b)
 		}
 	})
+}
+
+// markOverdue turns away the callers behind the open request. The caller holds ln.mu.
+func (ln *lane) markOverdue(b *broker) {
+	b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck+ln.wayOut)
+	ln.isOverdue = true
+	close(ln.overdue)
 }
 
 // refusal returns an error if a lost request keeps the lane closed. The caller holds ln.mu.

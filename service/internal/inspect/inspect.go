@@ -92,6 +92,10 @@ func pause(ctx context.Context, d time.Duration) error {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= d {
 		return context.DeadlineExceeded
 	}
+	if d <= 0 { // a select could prefer the timer to a context that has ended
+		return ctx.Err()
+	}
+
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
