@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -185,6 +186,7 @@ func (l *memListener) Close() error {
 type memConn struct {
 	local, remote memAddr
 	in, out       *stream
+	closed        atomic.Bool // set before either stream ends
 }
 
 func newConnPair(client, server memAddr) (*memConn, *memConn) {
@@ -198,6 +200,9 @@ func (c *memConn) RemoteAddr() net.Addr { return c.remote }
 
 func (c *memConn) Read(p []byte) (int, error) {
 	n, err := c.in.read(p)
+	if err != nil && c.closed.Load() { // as on a socket, even if the other end has already hung up in return
+		err = net.ErrClosed
+	}
 	if err != nil && err != io.EOF {
 		err = opError("read", c.remote.String(), err)
 	}
@@ -215,6 +220,7 @@ func (c *memConn) Write(p []byte) (int, error) {
 // Close ends the connection as TCP does: the other end reads what was written
 // before, then the end of the stream; what it writes fails.
 func (c *memConn) Close() error {
+	c.closed.Store(true)
 	c.out.closeWrite(io.EOF)
 	c.in.closeRead(os.NewSyscallError("write", syscall.EPIPE))
 	return nil
