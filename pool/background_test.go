@@ -186,21 +186,20 @@ func TestOldBrokerIsPinged(t *testing.T) {
 
 func TestLogAdvisesStartingKafkaOnlyIfNoBrokerWorks(t *testing.T) {
 	simulated(t, func(t *testing.T, network *kafkatest.Network) {
-		first := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
-		last := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Node: 1})
+		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
 		var log testenv.Buffer
-		c := newCluster(t, network, kafkatest.Addrs(first, last), func(cfg *Config) {
+		c := newCluster(t, network, kafkatest.Addrs(stubs...), func(cfg *Config) {
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		})
 		c.Start()
 		time.Sleep(time.Minute)
 
-		first.Down()
+		stubs[0].Down()
 		time.Sleep(time.Minute)
 		require.Contains(t, log.String(), "nothing is listening")
 		require.NotContains(t, log.String(), "start Kafka")
 
-		last.Down()
+		stubs[1].Down()
 		time.Sleep(time.Minute)
 		require.Contains(t, log.String(), "start Kafka")
 	})

@@ -38,7 +38,7 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 				l := newLink(t, democluster.Scene("staging"), time.Millisecond)
 				s := l.service(t)
 				time.Sleep(time.Second)
-				require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+				require.Empty(t, lookUpKey(t, s).GetResult().GetWarning())
 
 				c.fault(l, 2)
 				time.Sleep(8 * time.Second)
@@ -58,7 +58,7 @@ func TestLookupWarnsOfALostCoordinator(t *testing.T) {
 
 				l.repair()
 				time.Sleep(7 * time.Second) // a dial whose request was lost must time out first
-				require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+				require.Empty(t, lookUpKey(t, s).GetResult().GetWarning())
 			})
 		})
 	}
@@ -71,7 +71,7 @@ func TestNoWarningForAnAddressThatNeverWorked(t *testing.T) {
 		l.kill(2)
 		s := l.service(t)
 		time.Sleep(time.Minute)
-		require.Nil(t, lookUpKey(t, s).GetResult().Warning)
+		require.Empty(t, lookUpKey(t, s).GetResult().GetWarning())
 	})
 }
 
@@ -113,7 +113,7 @@ func TestFirstLookupIgnoresACutOffBroker(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					resp := lookUpKey(t, newLink(t, fenceTwo(&fenced), 50*time.Millisecond).service(t, choice))
 					require.EqualValues(t, 3, resp.GetResult().GetCoordinator().GetNodeId())
-					require.Nil(t, resp.Warning)
+					require.Empty(t, resp.GetWarning())
 				})
 			}
 		})
@@ -130,10 +130,18 @@ func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
 				sources := func() map[string]bool {
 					seen := map[string]bool{}
 					for n := range 170 {
+						mayLearnMeanwhile := fenced.Load() && s.cluster.CutOff() == nil
 						resp := lookUpKey(t, s)
-						require.Nil(t, resp.Warning)
+						source := resp.GetResult().GetAnsweredBy()
+
+						// A lookup that is on its way to broker 2 when the pool learns of the cut-off rightly gets a warning.
+						isFromTwo := source == brokerAddr(2) || source == "b:1"
+						if !mayLearnMeanwhile || !isFromTwo {
+							require.Empty(t, resp.GetWarning(), "lookup %d, answered by %s", n, source)
+						}
+
 						if n >= 70 {
-							seen[resp.GetResult().GetAnsweredBy()] = true
+							seen[source] = true
 						}
 						time.Sleep(100 * time.Millisecond)
 					}
