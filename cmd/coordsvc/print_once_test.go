@@ -1,9 +1,12 @@
 package main
 
 import (
+	"io"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/creack/pty"
 	"github.com/stretchr/testify/require"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
@@ -29,6 +32,39 @@ func TestUnderReplicatedRowsAreFolded(t *testing.T) {
 
 	require.Equal(t, 2, strings.Count(table(true, "NOT_CHECKED", "HEALTHY"), "topic-0"), "no row fails")
 	require.Equal(t, 2, strings.Count(table(false, "NO_LEADER", "HEALTHY"), "topic-0"), "a pipe")
+}
+
+// runOnTerminal runs a command in a scene, and returns what it writes to a pseudoterminal.
+func runOnTerminal(t *testing.T, scene string, words ...string) string {
+	screen, terminal, err := pty.Open()
+	require.NoError(t, err)
+	defer screen.Close()
+
+	shown := make(chan []byte, 1)
+	go func() {
+		text, _ := io.ReadAll(screen) // Linux ends the stream with an error
+		shown <- text
+	}()
+
+	simulate(t, func(t *testing.T, n network) {
+		args := slices.Concat([]string{"coordsvc"}, words, []string{n.startStage(t, scene).brokers})
+		run(t.Context(), args, streams{strings.NewReader(""), terminal, terminal}, nil, n.Network)
+	})
+	require.NoError(t, terminal.Close())
+
+	return string(<-shown)
+}
+
+func TestOnlyProblemsOnATerminalAreFolded(t *testing.T) {
+	t.Parallel()
+
+	const folded = "under-replicated partitions; to see every row"
+	require.Contains(t, runOnTerminal(t, "outage", "partitions", "--problems"), folded)
+	require.NotContains(t, runOnTerminal(t, "outage", "partitions"), folded)
+
+	simulate(t, func(t *testing.T, n network) {
+		require.NotContains(t, n.startStage(t, "outage").run(t, "partitions", "--problems").out, folded)
+	})
 }
 
 func TestKeysShareTheirAdvice(t *testing.T) {

@@ -112,6 +112,24 @@ func TestExplainScreenShowsWhatTheServiceSends(t *testing.T) {
 	})
 }
 
+func TestExplainScreenIsGreenOnlyIfTheKeyWorks(t *testing.T) {
+	t.Parallel()
+
+	for _, tc := range []struct{ scene, key, icon string }{
+		{"staging", "billing-daily", "good"},
+		{"prod-eu", "billing-daily", "warn"},
+		{"outage", "billing-daily", "bad"},
+		{"outage", "audit-trail", "locked"},
+	} {
+		simulate(t, func(t *testing.T, n network) {
+			s := n.serveLayout(t, democluster.Scene(tc.scene))
+			_, page := n.get(t, s.url+"/console/explain?key="+tc.key)
+
+			require.Regexp(t, `<div class="head">\s*<svg class="icon `+tc.icon+`"`, page, tc)
+		})
+	}
+}
+
 // A dead address refuses at once, while the other brokers take a moment. That is no outage of the whole cluster.
 func TestConsoleWaitsForBrokersThatAreStillConnecting(t *testing.T) {
 	t.Parallel()

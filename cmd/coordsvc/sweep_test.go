@@ -128,7 +128,18 @@ func TestSweep(t *testing.T) {
 	var runs, services, disturbed atomic.Int32
 	t.Cleanup(func() {
 		t.Logf("%d runs, %d of them of a service; requests failed in %d", runs.Load(), services.Load(), disturbed.Load())
+
+		const enoughToJudge = 20 // -run may select only a few
+		if runs.Load() >= enoughToJudge {
+			require.Greater(t, disturbed.Load(), runs.Load()/4, "most faults missed their request")
+		}
 	})
+
+	// A drawn fault can miss its request or do no harm, but these must break the call.
+	for _, how := range []faultKind{closed, silenced, cutShort} {
+		got := playCommand(t, "staging", "lookup billing-daily", fault{"FindCoordinator", how, 0, always, 0})
+		require.NotEqual(t, exitOK, got.during[0].code, "the link did not inject the fault %q", how)
+	}
 
 	for target, draws := range drawTargets() {
 		t.Run(target.String(), func(t *testing.T) {
