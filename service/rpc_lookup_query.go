@@ -20,6 +20,9 @@ type query struct {
 	readOnly bool
 	began    time.Time
 	deadline time.Time
+	// staleSource is the result of cutOffSource for the final results. It is kept, because the pool may learn of a cut-off
+	// at any moment, and a lookup should get a warning only if asking again hasn't helped.
+	staleSource string
 }
 
 // A lookupRequest has the fields that FindCoordinators and GetCoordinator share.

@@ -7,7 +7,7 @@ import (
 // respond builds the response of every kind of lookup, with its warnings.
 func (s *CoordinatorService) respond(q *query, results []Result) *coordsvcv1.FindCoordinatorsResponse {
 	resp := resultsToProto(results, s.errorWriter(q))
-	resp.Warning = s.warning(results)
+	resp.Warning = s.warning(q)
 	s.warnOfLostCoordinators(resp.Results)
 	return resp
 }

@@ -12,13 +12,13 @@ import (
 // The warnings of lookups come from what the pool already knows, so they cost no request.
 
 // warning returns a problem that puts all results in doubt, or nil.
-func (s *CoordinatorService) warning(results []Result) *string {
+func (s *CoordinatorService) warning(q *query) *string {
 	if mixed := s.inspector.Mixed(); mixed != nil {
 		return new(english.Capitalized(mixed.Error()))
 	}
-	if addr := s.cutOffSource(results); addr != "" {
+	if q.staleSource != "" {
 		return new(fmt.Sprintf("The results may be out of date, because they come from the broker at %s, which another broker no longer lists. "+
-			"Check the network between the brokers and the controllers.", addr))
+			"Check the network between the brokers and the controllers.", q.staleSource))
 	}
 	return nil
 }

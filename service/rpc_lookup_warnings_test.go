@@ -130,18 +130,10 @@ func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
 				sources := func() map[string]bool {
 					seen := map[string]bool{}
 					for n := range 170 {
-						mayLearnMeanwhile := fenced.Load() && s.cluster.CutOff() == nil
 						resp := lookUpKey(t, s)
-						source := resp.GetResult().GetAnsweredBy()
-
-						// A lookup that is on its way to broker 2 when the pool learns of the cut-off rightly gets a warning.
-						isFromTwo := source == brokerAddr(2) || source == "b:1"
-						if !mayLearnMeanwhile || !isFromTwo {
-							require.Empty(t, resp.GetWarning(), "lookup %d, answered by %s", n, source)
-						}
-
+						require.Empty(t, resp.GetWarning(), "lookup %d", n)
 						if n >= 70 {
-							seen[source] = true
+							seen[resp.GetResult().GetAnsweredBy()] = true
 						}
 						time.Sleep(100 * time.Millisecond)
 					}
@@ -157,6 +149,21 @@ func TestBusyServiceAvoidsACutOffBroker(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The pool learns of the cut-off between the two steps of a lookup, when it is too late to ask another broker.
+func TestLookupChecksItsSourceOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var fenced atomic.Bool
+		s := newLink(t, fenceTwo(&fenced), time.Millisecond).service(t, addressChoices["no discovery"])
+		q := new(query)
+		results := s.replaceIfStale(t.Context(), q, []Result{{Key: keyOfTwo, AnsweredBy: brokerAddr(2)}})
+
+		fenced.Store(true)
+		require.Eventually(t, func() bool { return s.cluster.CutOff() != nil }, time.Minute, time.Second)
+
+		require.Empty(t, s.respond(q, results).GetWarning())
+	})
 }
 
 // This is what watch does with the address of the broker that is cut off.
