@@ -233,7 +233,7 @@ func TestClusterChangesDuringACall(t *testing.T) {
 		{"ok-to-stop", time.Millisecond, time.Second, nil, nil},
 		{"is-whole", time.Millisecond, time.Second, nil, testenv.Size([]string{"ListGroups"}, nil)},
 		{"partitions", time.Millisecond, time.Second, nil, []string{allTopics, "ListGroups"}},
-		{"ok-to-stop", farAway, 30 * farAway, nil, []string{allTopics, "ListGroups"}},
+		{"ok-to-stop", farAway, 3 * farAway, nil, []string{allTopics, "ListGroups"}},
 		{"ok-to-stop", time.Millisecond, time.Second, []func(kafkawire.Response){withZooKeeper(9)}, testenv.Size([]string{"ListGroups"}, nil)},
 	} {
 		ask := func(t *testing.T, c *changingCluster) []*coordsvcv1.StopReason {

@@ -17,14 +17,17 @@ func endOfOvertime(timeout time.Duration) time.Time {
 	return time.Now().Add(timeout + overtime(timeout))
 }
 
-// withOvertime returns a context that lasts until the given time, or until shortly before the caller's own deadline.
+// withOvertime returns the context for the second look, which lasts until the given time, or until shortly before the
+// caller's own deadline. Call it when the call begins: the second look then gets half of the margin that the first leaves.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
-	left := time.Until(end)
+	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
-		const minMargin = 50 * time.Millisecond // the first look may have left only its own margin
-		left = min(left, withMargin(time.Until(deadline)), time.Until(deadline)-minMargin)
+		left := time.Until(deadline)
+		margin := left - withMargin(left)
+		limit = min(limit, left-margin/2)
 	}
-	return context.WithTimeout(caller, left)
+
+	return context.WithTimeout(caller, limit)
 }
 
 // interruption returns a function for long computations. The function returns a status once the caller

@@ -2963,7 +2963,7 @@ type OkToStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node ids of brokers, or of dedicated KRaft controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. A slow call looks at the cluster
+	// How long coordsvc may take, as in FindCoordinatorsRequest. The call looks at the cluster
 	// again before it gives a good result. That may take a fifth of the timeout more, or one second
 	// if that is longer, but ends before the call's deadline. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`

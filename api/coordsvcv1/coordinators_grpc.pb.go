@@ -81,6 +81,10 @@ type CoordinatorServiceClient interface {
 	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
 	// succeeds if the stop is not safe, so check `verdict`.
 	//
+	// One SAFE isn't enough in a rolling restart, because Kafka takes a few seconds to report a node
+	// that has just stopped. Repeat the call every 3 seconds until it has returned SAFE for 30
+	// seconds without a break.
+	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
 	// already down, or if no other broker would remain. The message lists the valid choices. If no
 	// broker would remain, `cause` in the ErrorInfo metadata is NO_BROKER_REMAINS.
@@ -91,6 +95,10 @@ type CoordinatorServiceClient interface {
 	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
 	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
 	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
+	//
+	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
+	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
+	// 30 seconds without a break.
 	IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.
@@ -239,6 +247,10 @@ type CoordinatorServiceServer interface {
 	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
 	// succeeds if the stop is not safe, so check `verdict`.
 	//
+	// One SAFE isn't enough in a rolling restart, because Kafka takes a few seconds to report a node
+	// that has just stopped. Repeat the call every 3 seconds until it has returned SAFE for 30
+	// seconds without a break.
+	//
 	// The call fails with INVALID_ARGUMENT if a broker, host or rack is unknown, if a broker is
 	// already down, or if no other broker would remain. The message lists the valid choices. If no
 	// broker would remain, `cause` in the ErrorInfo metadata is NO_BROKER_REMAINS.
@@ -249,6 +261,10 @@ type CoordinatorServiceServer interface {
 	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
 	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
 	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
+	//
+	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
+	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
+	// 30 seconds without a break.
 	IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
 	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.

@@ -56,7 +56,7 @@
 //
 // During a transient fault, the witness keeps reading the ISRs from both other brokers. SAFE is wrong if the broker has
 // the only in-sync replica of a partition, and healthy is wrong if that partition is under-replicated. Both brokers
-// must have reported this for longer than a second (or 30 round trips, if that is more), plus one second for coordsvc to
-// finish the call. A fault counts only if each question had a good answer before and after it, and a call that began
-// before the ISR shrank and ended late enough to be wrong.
+// must have reported this for longer than the second that coordsvc gets to finish the call. A fault counts only if each
+// question had a good answer before and after it, and a call that began before the ISR shrank and ended late enough to be
+// wrong.
 package drill

@@ -45,11 +45,9 @@ func (r *run) watchISR(follower *kafkatest.Broker) (*isrWatch, error) {
 }
 
 func (w *isrWatch) sample(ctx context.Context) {
-	s := isrSample{sent: time.Now(), roundTrip: requestTimeout, shrunk: true}
+	s := isrSample{sent: time.Now(), shrunk: true}
 	for _, b := range w.client.SeedBrokers() {
-		sent := time.Now()
 		inSync := w.read(ctx, b)
-		s.roundTrip = min(s.roundTrip, time.Since(sent))
 		s.shrunk = s.shrunk && slices.Equal(inSync, []int32{w.leader})
 	}
 	s.received = time.Now()

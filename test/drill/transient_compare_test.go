@@ -31,10 +31,10 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 
 		good++
 		oldest = max(oldest, age)
-		if history.forbidsGoodAnswer(c.began, c.ended) {
+		if history.forbidsGoodAnswer(c.ended) {
 			answer := fmt.Sprintf("%s, %s %s: %q after %.1f s", f.name, label, c.gate, c.answer, c.ended.Sub(c.began).Seconds())
 			truth := fmt.Sprintf("only broker %d had been in sync for %v for %.1f s", f.watch.leader, f.watch.place, age.Seconds())
-			f.wrong = append(f.wrong, fmt.Sprintf("%s, but %s (%.1f s are allowed)", answer, truth, history.allowedAge(c.began).Seconds()))
+			f.wrong = append(f.wrong, fmt.Sprintf("%s, but %s (%.1f s are allowed)", answer, truth, finishTime.Seconds()))
 		}
 	}
 
@@ -49,7 +49,7 @@ func (f *transientFault) compareWithISR(label string, calls []call) string {
 // notes why.
 func (f *transientFault) isConclusive() bool {
 	history := f.watch.history()
-	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.began, c.ended) })
+	err := f.held.checkEachGate(func(c call) bool { return history.forbidsGoodAnswer(c.ended) })
 	if err != nil {
 		f.observed = append(f.observed, fmt.Sprintf("%s doesn't count, because a held call ended too early to be wrong: %v", f.name, err))
 	}

@@ -168,7 +168,7 @@ func (f *transientFault) interruptDuringHeldCalls() error {
 			return nil
 		case !latest.shrunk:
 			return fmt.Errorf("the witness does not see the ISR of %v shrink", f.watch.place)
-		case holding.Err() == nil && !history.forbidsGoodAnswer(began, latest.sent):
+		case holding.Err() == nil && !history.forbidsGoodAnswer(latest.sent):
 			return errors.New("the ISR has only just shrunk")
 		default:
 			return nil

@@ -1,0 +1,147 @@
+package service
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/api/coordsvcv1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
+)
+
+// newClusterWithBystander returns a cluster whose broker 4 shares only the fourth topic, and only with broker 3. The first
+// look of the next call takes a second. The given delay applies from just before its end.
+func newClusterWithBystander(t *testing.T, delay func(node int32, kind string) time.Duration) *changingCluster {
+	aside := democluster.Topic{Name: "aside", Replicas: []int32{4, 3}, MinInSync: 1}
+	c := newChangingCluster(t, democluster.Layout{Brokers: 4, Unused: true, Topics: []democluster.Topic{aside}}, time.Millisecond)
+
+	c.slowDown("ListGroups", time.Second)
+	time.AfterFunc(changeAfter, func() { c.setDelay(delay) })
+
+	return c
+}
+
+func fourHangs(node int32, _ string) time.Duration {
+	if node == 4 {
+		return 20 * time.Second
+	}
+
+	return 0
+}
+
+// fourHangsAfterTheRollCall makes broker 4 the quickest source, which gets the request for the ISRs.
+func fourHangsAfterTheRollCall(node int32, kind string) time.Duration {
+	switch {
+	case node != 4:
+		return 50 * time.Millisecond
+	case kind == allTopics:
+		return fourHangs(node, kind)
+	default:
+		return 0
+	}
+}
+
+func TestHungBrokerSpoilsOnlyTheRowsThatRelyOnIt(t *testing.T) {
+	for name, tc := range map[string]struct {
+		delay func(int32, string) time.Duration
+		want  []string
+	}{
+		"before the roll call": {fourHangs, []string{"SAFE", "SAFE", "UNKNOWN", "UNKNOWN"}},
+		"after the roll call":  {fourHangsAfterTheRollCall, []string{"SAFE", "SAFE", "SAFE", "SAFE"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newClusterWithBystander(t, tc.delay)
+
+			resp, err := Call(t.Context(), c.service, new(coordsvcv1.ListPartitionsRequest), (*CoordinatorService).ListPartitions)
+			require.NoError(t, err)
+
+			for n, want := range tc.want {
+				row := resp.GetBrokers()[n]
+				require.Equal(t, want, row.GetVerdict().String(), "%s: %v", name, row)
+			}
+		})
+	}
+}
+
+func TestSecondLookWaitsForABrokerThatBecomesNeeded(t *testing.T) {
+	for want, follower := range map[string]int32{"SAFE": 3, "UNKNOWN": 4} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newClusterWithBystander(t, fourHangs)
+			reassign := reports(func(l *democluster.Layout) { l.Topics[0].Replicas = []int32{1, follower} })
+			time.AfterFunc(changeAfter, func() { reassign(c.link) })
+
+			resp := c.stopOne(t)
+			require.Equal(t, want, resp.GetVerdict().String(), resp.GetMessage())
+		})
+	}
+}
+
+// Both calls share their first look. One reads the ISRs again while the other still waits for broker 4, which restarts.
+func TestOverlappingCallSharesNoEarlierRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newClusterWithBystander(t, func(node int32, kind string) time.Duration {
+			if node == 4 && kind == brokerList {
+				return time.Second
+			}
+
+			return 0
+		})
+		fourLeavesISR := reports(func(l *democluster.Layout) { l.Topics[3].Lagging = []int32{4} })
+
+		var other sync.WaitGroup
+		defer other.Wait()
+		other.Go(func() {
+			reasons, err := verdictCalls["is-whole"](t.Context(), c.service, nil)
+			assert.NoError(t, err)
+			assert.NotEmpty(t, reasons)
+			assert.Equal(t, 3, c.responses()[allTopics], "one shared read, and one more for each call")
+		})
+
+		require.Empty(t, c.stopOne(t).GetReasons())
+		fourLeavesISR(c.link)
+	})
+}
+
+func TestSecondLookUnderAShortDeadline(t *testing.T) {
+	const (
+		deadline  = 200 * time.Millisecond
+		firstRead = 100 * time.Millisecond // with the wait for other calls, this leaves about 40 ms
+	)
+
+	for command, call := range verdictCalls {
+		for secondRead, isGood := range map[time.Duration]bool{10 * time.Millisecond: true, deadline / 2: false} {
+			synctest.Test(t, func(t *testing.T) {
+				c := newChangingCluster(t, threeBrokers, time.Millisecond)
+				requireWhole(t, c.service)
+				time.Sleep(deadline) // so that the next call shares nothing with this one
+
+				next := firstRead
+				c.setDelay(func(_ int32, kind string) (delay time.Duration) {
+					if kind == allTopics {
+						delay = next
+						next = secondRead
+					}
+
+					return delay
+				})
+
+				ctx, cancel := context.WithTimeout(t.Context(), deadline)
+				defer cancel()
+				began := time.Now()
+				reasons, err := call(ctx, c.service, nil)
+
+				require.NoError(t, err, command)
+				require.Less(t, time.Since(began), deadline, command)
+				require.Equal(t, isGood, reasons == nil, "%s: %v", command, reasons)
+				for _, reason := range reasons {
+					require.Equal(t, "NOT_CONFIRMED", reason.GetName(), command)
+				}
+			})
+		}
+	}
+}
