@@ -112,8 +112,9 @@ simulation: ## Play SEEDS (2000) simulated plans, or replay one: SEED=N
 	go test ./internal/testkit/simulation -run TestSimulation $(if $(SEED),-seed=$(SEED) -v,-simulation.seeds=$(or $(SEEDS),2000)) -count=1 -timeout $(BESIDE_TIMEOUT)
 
 .PHONY: sweep
-sweep: ## Fail one kind of request in each of RUNS (2000) simulated runs, and check the answers; SEED (1) chooses the faults
-	go test ./cmd/coordsvc -run '^TestSweep$$' -count=1 -timeout 0 $(GOTESTFLAGS) -sweep=$(or $(RUNS),2000) -sweep-seed=$(or $(SEED),1)
+sweep: ## Check the answers in RUNS (2000) simulated faults, and in CHANGES (100) percent of the changes during a call; SEED (1) chooses them
+	go test ./cmd/coordsvc -run '^TestSweep(OfChanges)?$$' -count=1 -timeout 0 $(GOTESTFLAGS) \
+	  -sweep=$(or $(RUNS),2000) -sweep-changes=$(or $(CHANGES),100) -sweep-seed=$(or $(SEED),1)
 
 .PHONY: test-alerts
 test-alerts: ## Test the Prometheus alerts and the dashboard (promtool, of Debian's package prometheus)

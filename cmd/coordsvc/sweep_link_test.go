@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
@@ -44,7 +45,7 @@ type traffic map[string]map[int]int
 
 // faults returns the faults that can hit the counted requests, in a fixed order.
 func (sent traffic) faults() (all []fault) {
-	const maxSkipped = 8
+	const maxSkipped = 8 // later requests, such as those of the second look, get only single faults
 
 	for _, request := range slices.Sorted(maps.Keys(sent)) {
 		kinds := []faultKind{closed, silenced, cutShort}
@@ -55,9 +56,14 @@ func (sent traffic) faults() (all []fault) {
 		counts := maps.Clone(sent[request])
 		counts[0] = slices.Max(slices.Collect(maps.Values(counts)))
 		for _, broker := range slices.Sorted(maps.Keys(counts)) {
-			for skip := range min(maxSkipped, counts[broker]) {
+			for skip := range counts[broker] {
+				lengths := []int{1, 2, 3, 4, always}
+				if skip >= maxSkipped {
+					lengths = lengths[:1]
+				}
+
 				for _, how := range kinds {
-					for _, times := range []int{1, 2, 3, 4, always} {
+					for _, times := range lengths {
 						all = append(all, fault{request, how, skip, times, broker})
 					}
 				}
@@ -74,6 +80,8 @@ type faultyLink struct {
 	fault fault
 	sent  traffic
 	hits  int
+
+	hitTopicConfigs atomic.Bool // of all DescribeConfigs requests, only these can wait for ZooKeeper
 }
 
 // insertLink puts a link without a fault in front of the brokers. If misrouted is not 0, the address of that broker
@@ -159,10 +167,15 @@ type faultyConn struct {
 func (c *faultyConn) Read(p []byte) (int, error) { return c.in.Read(p) }
 
 func (c *faultyConn) Write(request []byte) (int, error) {
-	const sizeBytes, headerAndTwoBytes = 4, 10
+	const headerAndTwoBytes = 10
 
-	api := kafkawire.APIKey(binary.BigEndian.Uint16(request[sizeBytes:]))
-	switch c.link.fate(api.String(), c.broker) {
+	api, readsTopicConfigs := kindOfRequest(request)
+	how := c.link.fate(api.String(), c.broker)
+	if how != "" && readsTopicConfigs {
+		c.link.hitTopicConfigs.Store(true)
+	}
+
+	switch how {
 	case closed:
 		c.in = io.LimitReader(c.Conn, 0)
 	case cutShort:
@@ -172,4 +185,17 @@ func (c *faultyConn) Write(request []byte) (int, error) {
 	}
 
 	return c.out.Write(request)
+}
+
+// kindOfRequest describes the first request of a write.
+func kindOfRequest(written []byte) (api kafkawire.APIKey, readsTopicConfigs bool) {
+	const sizeBytes = 4
+
+	frame := written[sizeBytes:][:binary.BigEndian.Uint32(written)]
+	api, header, body, _ := kafkawire.DecodeRequestHeader(frame)
+
+	var configs kafkawire.DescribeConfigsRequest
+	readsConfigs := api == kafkawire.APIKeyDescribeConfigs && configs.Decode(body, header.Version) == nil
+
+	return api, readsConfigs && configs.Resources[0].Type == kafkawire.ConfigResourceTopic
 }

@@ -31,6 +31,8 @@ type sweepRun struct {
 	after  []sweepAnswer // of a service, a minute after the fault
 	sent   traffic
 	hits   int
+
+	hitTopicConfigs bool
 }
 
 func commandsIn(scene string) []string {
@@ -44,6 +46,7 @@ func playCommand(t *testing.T, scene, command string, f fault) (r sweepRun) {
 
 		r.during = answersTo(t, s.run, command)
 		r.sent, r.hits = link.set(fault{})
+		r.hitTopicConfigs = link.hitTopicConfigs.Load()
 	})
 
 	return r
@@ -70,6 +73,7 @@ func playService(t *testing.T, scene string, age time.Duration, f fault) (r swee
 		r.during = answersTo(t, s.ask, commandsIn(scene)...)
 		<-end
 		r.sent, r.hits = link.set(fault{})
+		r.hitTopicConfigs = link.hitTopicConfigs.Load()
 
 		time.Sleep(time.Minute)
 		r.after = answersTo(t, s.ask, commandsIn(scene)...)
