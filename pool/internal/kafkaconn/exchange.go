@@ -81,7 +81,11 @@ func (c *Conn) end(stop func() bool) {
 		c.observer.End()
 	}
 	c.ctx = nil
-	c.in.shrink()
+
+	// The pool remembers a broker's newest connection even if it has broken in the middle of a large response.
+	if c.in.buffered() == 0 || c.broken != nil {
+		c.in.shrink()
+	}
 	if cap(c.out) > keptBuffer {
 		c.out = nil
 	}
