@@ -70,7 +70,7 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	s := f.snapshot
 	soon, cancel := halfOf(ctx)
 	defer cancel()
-	stored, err := askShared(soon, i.cluster, node, i.stored, node, f.began, readStored)
+	stored, err := i.storedBeyond(soon, s, node)
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return Visibility{Unlisted: s.view.refusal("list its log directories")}
@@ -80,32 +80,12 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 		return Visibility{Unlisted: failed(err)}
 	}
 	// Metadata also omits a topic that was just created or deleted, so we ask by name to see which topics are denied.
-	omitted := slices.DeleteFunc(slices.Clone(stored), func(topic string) bool { return s.has(topic) || IsInternal(topic) || topic == "__cluster_metadata" })
+	omitted := slices.DeleteFunc(slices.Clone(stored), s.has)
 	hidden, err := i.deniedTopics(ctx, f.View, omitted)
 	if err != nil {
 		return Visibility{Unlisted: failed(err)}
 	}
 	return Visibility{Hidden: hidden}
-}
-
-// readStored returns the names of the topics in the log directories of a broker.
-func readStored(ctx context.Context, lease *pool.Lease) (topics []string, err error) {
-	var resp kafkawire.DescribeLogDirsResponse
-	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), &resp); {
-	case err != nil:
-		return nil, err
-	case resp.ErrorCode != kafkawire.ErrNone:
-		return nil, codeError(resp.ErrorCode)
-	case len(resp.Dirs) == 0: // below v3 there is no error code, and a denial looks like an empty response
-		return nil, codeError(kafkawire.ErrClusterAuthorizationFailed)
-	}
-	for _, dir := range resp.Dirs {
-		for _, topic := range dir.Topics {
-			topics = append(topics, topic.Name)
-		}
-	}
-	slices.Sort(topics)
-	return slices.Compact(topics), nil
 }
 
 // deniedTopics returns the topics that coordsvc may not describe. It creates none of them.

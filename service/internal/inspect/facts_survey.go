@@ -123,7 +123,7 @@ func (s *Survey) discount(topic *Topic) {
 // askLoading checks whether a broker is still loading groups, and returns a keyList without keys. It uses ListGroups,
 // which returns an error as long as any partition is loading.
 func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
-	var resp kafkawire.ListGroupsResponse
+	var resp unusedGroups
 	if v, err := lease.Version(kafkawire.APIKeyListGroups); err == nil { // Kafka 0.9 and later
 		req := new(kafkawire.ListGroupsRequest)
 		if v >= 4 {
@@ -135,3 +135,9 @@ func askLoading(ctx context.Context, lease *pool.Lease) (*keyList, error) {
 	}
 	return &keyList{loading: resp.ErrorCode == kafkawire.ErrCoordinatorLoadInProgress || resp.ErrorCode == kafkawire.ErrCoordinatorNotAvailable}, nil
 }
+
+// unusedGroups is a ListGroups response of which only the error code matters. An old broker lists all groups anyway.
+type unusedGroups struct{ kafkawire.ListGroupsResponse }
+
+// Transient tells package reads that the response needs memory only while it is decoded.
+func (*unusedGroups) Transient() {}

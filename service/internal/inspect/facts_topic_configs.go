@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -70,7 +71,8 @@ func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (
 		all[topic] = Settings{NotSeen: absent}
 	}
 	for i := range resp.Resources {
-		all[resp.Resources[i].Name] = readSettings(&resp.Resources[i])
+		name := strings.Clone(resp.Resources[i].Name) // or the map would keep the whole response in memory
+		all[name] = readSettings(&resp.Resources[i])
 	}
 	return all, nil
 }

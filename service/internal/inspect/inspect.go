@@ -58,7 +58,7 @@ type Inspector struct {
 	lists     *reads.Shared[listID, *keyList]
 	snapshots *reads.Shared[struct{}, *snapshot]
 	quorums   *reads.Shared[struct{}, *Quorum]
-	stored    *reads.Shared[int32, []string] // names of topics, by broker
+	stored    *reads.Shared[int32, storedTopics] // by broker
 }
 
 // New returns an Inspector. The caller still owns the cluster, and must close it.
@@ -72,7 +72,7 @@ func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 		lists:     reads.NewShared[listID, *keyList](m),
 		snapshots: reads.NewShared[struct{}, *snapshot](m),
 		quorums:   reads.NewShared[struct{}, *Quorum](m),
-		stored:    reads.NewShared[int32, []string](m),
+		stored:    reads.NewShared[int32, storedTopics](m),
 	}
 }
 

@@ -99,9 +99,17 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	if c.refusal != nil {
 		return
 	}
-	c.refusal = &MemoryError{Need: more.Need + c.size(), Max: more.Max}
+
+	own := c.size()
 	for _, u := range c.held {
-		c.refusal.Need += u.size()
+		own += u.size()
 	}
+
+	// Other calls change the order of this call's reads, and thus its peak. So the sum counts only if the call is alone.
+	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
+	if own >= more.held {
+		c.refusal.Need += own
+	}
+
 	c.cancel()
 }

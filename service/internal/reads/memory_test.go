@@ -27,3 +27,21 @@ func TestSingleCallMayReserveAllMemory(t *testing.T) {
 		require.Nil(t, end())
 	}
 }
+
+// Alone, the call may get its large response first, and then everything fits.
+func TestRefusalIsFinalOnlyIfNoOtherCallCausedIt(t *testing.T) {
+	for _, tc := range []struct {
+		others, more int64
+		isFinal      bool
+	}{{0, 75, true}, {30, 75, false}, {30, 81, true}} {
+		m := NewMemory(80)
+		require.Nil(t, m.NewAccount().take(t.Context(), tc.others, 0))
+
+		ctx, end := m.BeginCall(t.Context())
+		require.NoError(t, Reserve(ctx, 10))
+		require.Error(t, Reserve(ctx, tc.more))
+
+		refusal := end()
+		require.Equal(t, tc.isFinal, refusal.Need > refusal.Max, tc)
+	}
+}

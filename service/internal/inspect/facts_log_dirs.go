@@ -1,0 +1,85 @@
+package inspect
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
+	"github.com/coordsvc/coordsvc/pool"
+	"github.com/coordsvc/coordsvc/service/internal/reads"
+)
+
+// storedTopics are the user topics in the log directories of a broker that a snapshot lacks. The names of all topics on
+// all brokers would take more memory than the snapshot itself.
+type storedTopics struct {
+	names      []string
+	snapshotAt time.Time
+}
+
+// storedBeyond returns the user topics that a broker stores, without those that s or a newer snapshot shows. Calls with
+// different snapshots share the read, but an older snapshot doesn't count, because an ACL may have hidden a topic since.
+func (i *Inspector) storedBeyond(ctx context.Context, s *snapshot, node int32) ([]string, error) {
+	read := func(ctx context.Context, a *reads.Account) (storedTopics, error) {
+		names, err := askNode(ctx, i.cluster, node, s.readStored)
+		if err == nil {
+			err = a.KeepNames(ctx, names)
+		}
+
+		return storedTopics{names, s.readAt}, err
+	}
+
+	for since := s.readAt; ; since = time.Now() {
+		stored, err := i.stored.Get(ctx, node, since, read)
+		if err != nil {
+			return nil, i.cluster.NameQuota(err, pool.Want{Node: &node})
+		}
+
+		if !stored.snapshotAt.Before(s.readAt) {
+			return stored.names, nil
+		}
+	}
+}
+
+// readStored returns the user topics in the log directories of a broker that s lacks.
+func (s *snapshot) readStored(ctx context.Context, lease *pool.Lease) ([]string, error) {
+	resp := &logDirs{known: s}
+	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {
+	case err != nil:
+		return nil, err
+	case resp.ErrorCode != kafkawire.ErrNone:
+		return nil, codeError(resp.ErrorCode)
+	case len(resp.Dirs) == 0: // below v3 there is no error code, and a denial looks like an empty response
+		return nil, codeError(kafkawire.ErrClusterAuthorizationFailed)
+	}
+
+	slices.Sort(resp.unknown)
+	return slices.Compact(resp.unknown), nil
+}
+
+// logDirs is a DescribeLogDirs response that picks out the unknown topics while its memory still counts.
+type logDirs struct {
+	kafkawire.DescribeLogDirsResponse
+
+	known   *snapshot
+	unknown []string
+}
+
+func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
+	err := r.DescribeLogDirsResponse.Decode(src, v)
+
+	for _, dir := range r.Dirs {
+		for _, topic := range dir.Topics {
+			if !r.known.has(topic.Name) && !IsInternal(topic.Name) && topic.Name != "__cluster_metadata" {
+				r.unknown = append(r.unknown, strings.Clone(topic.Name))
+			}
+		}
+	}
+	clear(r.Dirs)
+
+	return err
+}
+
+// Transient tells package reads that the response needs memory only while it is decoded.
+func (*logDirs) Transient() {}
