@@ -40,6 +40,17 @@ func hideLeaders(_ int32, resp kafkawire.Response) {
 	}
 }
 
+// reportMissing adds the error that Kafka returns for a group's topic that doesn't exist.
+func reportMissing(topic string, highest kafkawire.Version) func(int32, kafkawire.Response) {
+	return func(node int32, resp kafkawire.Response) {
+		offerMetadata(highest)(node, resp)
+
+		if m, ok := resp.(*kafkawire.MetadataResponse); ok {
+			m.Topics = append(m.Topics, kafkawire.MetadataTopic{Name: topic, ErrorCode: kafkawire.ErrUnknownTopicOrPartition})
+		}
+	}
+}
+
 func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 	const (
 		classic    = "classic/consumer"
@@ -77,6 +88,12 @@ func TestExplainNamesTheTopicsThatAGroupIsNotReading(t *testing.T) {
 		"a new topic":                 {classic, "Stable", assigned(busy, idle), healthy, nil, `has 2 partitions of topic "refunds"` + unowned},
 		"new partitions":              {classic, "Stable", assigned(busy), topics{grown}, nil, `has 3 partitions of topic "sales"` + unowned},
 		"joined before its topic":     {classic, "Stable", assigned(idle), healthy[:1], nil, `has 2 partitions of topic "sales"` + unowned},
+
+		"its topic was deleted":       {classic, "Stable", assigned(busy), nil, reportMissing("sales", 12), `still has partitions of topic "sales", which does not exist`},
+		"a misspelled topic":          {classic, "Stable", assigned(idle), healthy[:1], reportMissing("refunds", 12), `has no assigned partitions, and subscribes to topic "refunds", which does not exist`},
+		"it waits for a second topic": {classic, "Stable", assigned(busy), healthy[:1], reportMissing("refunds", 12), ""},
+		"an ACL hides its topic":      {classic, "Stable", assigned(busy), topics{{Name: "sales", Replicas: []int32{1}, Hidden: true}}, nil, ""},
+		"Kafka 0.11 may be hiding it": {classic, "Stable", assigned(busy), nil, reportMissing("sales", 4), ""},
 
 		"Kafka does the assigning":         {"consumer", "Stable", assigned(busy), topics{grown}, nil, ""},
 		"an idle member":                   {classic, "Stable", assigned(busy, idle), healthy[:1], nil, ""},

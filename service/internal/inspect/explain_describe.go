@@ -30,6 +30,8 @@ type Description struct {
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
+	// Missing are the topics that the group needs, but that don't exist. Each counts as one partition.
+	Missing SomePartitions
 	// Leaderless are the partitions of the group's topics that have no working leader.
 	Leaderless SomePartitions
 	Unowned    Unowned

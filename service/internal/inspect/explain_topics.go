@@ -36,6 +36,7 @@ func (s *SomePartitions) add(topic string, count int, how detail) {
 type subscription struct {
 	topics []string // sorted
 	isCut  bool     // the group has more topics
+	inUse  []string // the topics of which a member has partitions
 	// owned is nil unless a client does the assigning. See [kafkawire.GroupAssignment].
 	owned map[string][]int32
 
@@ -54,6 +55,9 @@ func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 		if _, isSubscribed := a.Owned[topic.Name]; isSubscribed || a.Owned == nil {
 			s.topics = append(s.topics, topic.Name)
 		}
+		if topic.Partitions > 0 {
+			s.inUse = append(s.inUse, topic.Name)
+		}
 	}
 
 	slices.Sort(s.topics)
@@ -62,7 +66,10 @@ func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 }
 
 // topicSizes counts the partitions of some topics. A topic that doesn't exist, or that coordsvc may not describe, has none.
-type topicSizes map[string]struct{ all, leaderless int }
+type topicSizes map[string]struct {
+	all, leaderless int
+	isMissing       bool // Kafka says that the topic doesn't exist
+}
 
 func readingGap(why Cause) *Gap {
 	return &Gap{Kind: GapDescription, Fact: "whether the group reads all of its topics", Cause: why}
@@ -103,6 +110,12 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 
 		for _, topic := range d.subscription.topics {
 			d.Leaderless.add(topic, sizes[topic].leaderless, how)
+
+			// A group that reads other topics may just be waiting for this one.
+			isNeeded := d.Unassigned || slices.Contains(d.subscription.inUse, topic)
+			if sizes[topic].isMissing && isNeeded {
+				d.Missing.add(topic, 1, how)
+			}
 		}
 		if d.subscription.isCut {
 			e.ReadingNotSeen = cmp.Or(e.ReadingNotSeen, tooManyTopics)
@@ -121,11 +134,14 @@ func (i *Inspector) readSizes(ctx context.Context, view *View, names []string) (
 		return nil, err
 	}
 
+	const reportsDenials kafkawire.Version = 5 // before Kafka 1.0, a topic that an ACL hides looks missing
+
 	sizes := topicSizes{}
 	reader := partitions.Reader{Release: m.release, Running: m.running}
 	for _, topic := range m.Topics {
 		size := sizes[topic.Name]
 		size.all = len(topic.Partitions)
+		size.isMissing = topic.ErrorCode == kafkawire.ErrUnknownTopicOrPartition && m.release.Metadata >= reportsDenials
 		for n := range topic.Partitions {
 			if p := reader.Read(&topic.Partitions[n]); p.LacksLeader(view.Evidence) {
 				size.leaderless++

@@ -9,6 +9,23 @@ import (
 
 // This file has the words for the partitions that a stable group isn't reading.
 
+func missingProblem(d *inspect.Description) keyProblem {
+	topics := topicsOf(d.Missing) + ", which " + english.Form(d.Missing.Topics, "does", "do") + " not exist"
+	create := "Create the " + english.Form(d.Missing.Topics, "topic", "topics")
+
+	if d.Unassigned {
+		return keyProblem{
+			text:   "has no assigned " + workOf(d) + "s, and subscribes to " + topics,
+			advice: create + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing.",
+		}
+	}
+
+	return keyProblem{
+		text:   "still has partitions of " + topics,
+		advice: create + " again if the deletion was a mistake. Otherwise update the members' subscriptions.",
+	}
+}
+
 func leaderlessProblem(d *inspect.Description) keyProblem {
 	effect := "gets no records from"
 	if d.Type == "streams" { // it also writes to its repartition and changelog topics
@@ -59,12 +76,15 @@ func unownedProblem(u inspect.Unowned) keyProblem {
 	}
 }
 
-// partitionsText returns words such as `5 partitions of topics "orders" and "refunds"`. It only counts the topics that
-// the policy hides.
+// partitionsText returns words such as `5 partitions of topics "orders" and "refunds"`.
 func partitionsText(some inspect.SomePartitions) string {
-	prefix := english.Count(some.Count, "partition") + " of "
+	return english.Count(some.Count, "partition") + " of " + topicsOf(some)
+}
+
+// topicsOf names the topics of some partitions. It only counts the topics that the policy hides.
+func topicsOf(some inspect.SomePartitions) string {
 	if some.Names == nil {
-		return prefix + english.Count(some.Topics, "topic")
+		return english.Count(some.Topics, "topic")
 	}
 
 	var names []string
@@ -72,5 +92,5 @@ func partitionsText(some inspect.SomePartitions) string {
 		names = append(names, fmt.Sprintf("%q", topic))
 	}
 
-	return prefix + english.Form(some.Topics, "topic ", "topics ") + english.Some(names, len(names), some.Topics)
+	return english.Form(some.Topics, "topic ", "topics ") + english.Some(names, len(names), some.Topics)
 }
