@@ -124,3 +124,32 @@ func TestTLSIsAskedForEachConnection(t *testing.T) {
 		return err == nil
 	}, 5*time.Second, 20*time.Millisecond)
 }
+
+func TestOneLostHandshakeIsRetried(t *testing.T) {
+	for name, tc := range map[string]struct {
+		certifiedFor string
+		lost         int
+		kind         ErrorKind
+		dials        int
+	}{
+		"one is lost":         {"broker-0", 1, 0, 2},
+		"all are lost":        {"broker-0", 100, TLSFailed, 2},
+		"a wrong certificate": {"elsewhere", 0, TLSFailed, 1},
+	} {
+		simulated(t, func(t *testing.T, network *kafkatest.Network) {
+			authority := kafkatest.NewAuthority(t, "ca")
+			stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, TLS: authority.Server(t, tc.certifiedFor)})
+			stub.OnConnect(func(c *kafkatest.Conn) {
+				if network.Dials(stub.Addr()) <= tc.lost {
+					c.Close()
+				}
+			})
+
+			c := newCluster(t, network, kafkatest.Addrs(stub), secured(&tls.Config{RootCAs: authority.Pool()}))
+			_, err := use(t.Context(), c, "group")
+
+			require.Equal(t, tc.kind, KindOf(err), "%s: %v", name, err)
+			require.Equal(t, tc.dials, network.Dials(stub.Addr()), name)
+		})
+	}
+}

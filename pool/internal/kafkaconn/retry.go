@@ -17,7 +17,7 @@ import (
 func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 	c, err := n.openOnce(ctx)
 	wasTurnedAway := KindOf(err) == Unreachable && (isRefusal(err) || isHangUp(err))
-	if wasTurnedAway && n.takeRetry() {
+	if (wasTurnedAway || errors.Is(err, errHandshakeClosed)) && n.takeRetry() {
 		return n.openOnce(ctx)
 	}
 	return c, err

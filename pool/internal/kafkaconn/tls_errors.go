@@ -124,12 +124,14 @@ func (h *handshake) explain(err error, d *Dialer) error {
 		if h.replacesHost() {
 			advice += "; remove kafka.tls.server-name if " + routesBySNI
 		}
-		return Advise(errors.New("the server closed the connection during the TLS handshake; likely causes: "+
-			limitThatCloses+", a plaintext listener, or a load balancer without a backend"), advice)
+		return Advise(errHandshakeClosed, advice)
 	default:
 		return err
 	}
 }
+
+var errHandshakeClosed = errors.New("the server closed the connection during the TLS handshake; likely causes: " +
+	limitThatCloses + ", a plaintext listener, or a load balancer without a backend")
 
 // A diagnosis explains an error of package tls in our words. The advice may be empty.
 type diagnosis struct{ cause, advice string }
