@@ -95,9 +95,8 @@ func (c *Cluster) compareBootstrap(k *check) {
 	c.forEach(k, c.brokersWith((*broker).isUnchecked), c.checkCluster)
 	k.end()
 
-	// A refused login is not repeated, because that could lock the account.
 	wasUnreachable := func(b *broker) bool {
-		mayPass := b.lastError == nil || b.lastError.Kind == Unreachable || b.lastError.Kind == Timeout
+		mayPass := b.lastError == nil || b.lastError.mayPass()
 		return b.isUnchecked() && mayPass && c.bootstrapCheck == k
 	}
 	for len(c.brokersWith(wasUnreachable)) > 0 {

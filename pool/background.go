@@ -19,6 +19,8 @@ const (
 	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
 	// paced because Metadata may list thousands of brokers that refuse connections.
 	backgroundDialEvery = 5 * time.Millisecond
+	// redialAfter is the pause before the pool tries a failed bootstrap address that it doesn't need at the moment.
+	redialAfter = 15 * time.Second
 	// minRound is the minimum time between two scheduled runs of [Cluster.round].
 	minRound = 20 * time.Millisecond
 )
@@ -97,7 +99,9 @@ func (c *Cluster) round() int64 {
 	next = min(next, c.reach(now))
 	for _, b := range c.brokers {
 		b.noteState(now)
-		if c.keepsWarm(b) && (b.open()+b.dialing == 0 || c.lacksSpare(b, now)) {
+		isUnconnected := b.open()+b.dialing == 0
+		needsWarming := c.keepsWarm(b) && (isUnconnected || c.lacksSpare(b, now))
+		if needsWarming || isUnconnected && b.isDueForRedial() {
 			switch paced := c.warmAt - maxBackgroundDials*int64(backgroundDialEvery); {
 			case now < b.health.noDialUntil || now < paced || c.dialing >= maxBackgroundDials:
 				next = min(next, max(b.health.noDialUntil, paced))
@@ -148,6 +152,12 @@ func (c *Cluster) reach(now int64) int64 {
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
+}
+
+// isDueForRedial reports whether to find out if a failed address works again, so that it isn't shown as down forever.
+func (b *broker) isDueForRedial() bool {
+	e := b.lastError
+	return e != nil && !b.recovered && time.Since(e.Time) >= redialAfter && e.mayPass()
 }
 
 // onBootstrap reports whether the pool uses the bootstrap addresses, because it cannot discover brokers or cannot

@@ -204,3 +204,17 @@ func TestLogAdvisesStartingKafkaOnlyIfNoBrokerWorks(t *testing.T) {
 		require.Contains(t, log.String(), "start Kafka")
 	})
 }
+
+func TestRefusedLoginAtABootstrapAddressIsNotRepeated(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		member := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		member.RequireSASL(&kafkatest.SASL{Users: testUsers()})
+		refusing := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network, Node: 1})
+		refusing.RequireSASL(new(kafkatest.SASL))
+
+		newCluster(t, network, kafkatest.Addrs(member, refusing), good("PLAIN")).Start()
+		time.Sleep(2 * time.Minute)
+
+		require.Equal(t, 1, network.Dials(refusing.Addr()))
+	})
+}

@@ -207,3 +207,12 @@ type BrokerError struct {
 
 // Err returns the error itself.
 func (e *BrokerError) Err() error { return e.err }
+
+// mayPass reports whether another dial may succeed and can do no harm. Repeating a refused login could lock the account.
+func (e *BrokerError) mayPass() bool {
+	if errors.Is(e.err, kafkaconn.ErrLoginClosed) || errors.Is(e.err, errOtherCluster) {
+		return false
+	}
+
+	return e.Kind == Unreachable || e.Kind == Timeout || e.Kind == TLSFailed || IsLoginOutage(e.err)
+}

@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -31,6 +32,8 @@ func (i *identity) learn(resp *kafkawire.MetadataResponse) {
 // forget drops the id when the pool starts over, because the cluster may have been recreated with a new one.
 func (i *identity) forget() { i.id.Store(nil) }
 
+var errOtherCluster = errors.New("the broker belongs to another cluster")
+
 // verify breaks the connection if its Metadata response comes from another cluster.
 func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	i.saw(c.Addr(), resp)
@@ -39,7 +42,7 @@ func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) e
 		return nil
 	}
 	return c.Break(Unreachable, "Metadata",
-		fmt.Errorf("the broker belongs to another cluster, %q and not %q; check whether another cluster has taken over this address", Excerpt(resp.ClusterID), Excerpt(*known)))
+		fmt.Errorf("%w, %q and not %q; check whether another cluster has taken over this address", errOtherCluster, Excerpt(resp.ClusterID), Excerpt(*known)))
 }
 
 // check verifies that a new connection leads to our cluster. Every connection needs this, because the server at an

@@ -193,13 +193,15 @@ func (c *Cluster) Connections() int { return c.Known() * c.cfg.MaxConnectionsPer
 
 // noteState updates the state. The background calls it, too, so that the time of a change does not depend on who asks.
 func (b *broker) noteState(now int64) {
+	isOnlyUnused := !b.discovered && b.recovered && b.health.connected // the pool lets a bootstrap address idle out
+
 	var state BrokerState
 	switch open := b.open() > 0; {
 	case open && b.health.accepted && b.health.connected && !b.health.unhealthy(now):
 		state = BrokerUp
 	case open && b.health.accepted:
 		state = BrokerSuspect
-	case b.lastError != nil:
+	case b.lastError != nil && !isOnlyUnused:
 		state = BrokerDown
 	default:
 		state = BrokerUntried

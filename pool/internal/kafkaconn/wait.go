@@ -111,8 +111,7 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 	case errors.Is(err, net.ErrClosed):
 		return c.fail(Closed, key, v, errClosed)
 	case isHangUp(err) && key == kafkawire.APIKeySaslAuthenticate:
-		return c.fail(Unreachable, key, v, Advise(errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong"),
-			"check kafka.sasl.*"))
+		return c.fail(Unreachable, key, v, Advise(ErrLoginClosed, "check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
 		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("%w (%s)", errMayRequireSASL, key),
 			c.cfg.switchSASL()))
@@ -122,6 +121,9 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(Unreachable, key, v, ioCause(c.addr, err))
 	}
 }
+
+// ErrLoginClosed says that a broker may have refused a login, although it didn't say so.
+var ErrLoginClosed = errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong")
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
 
