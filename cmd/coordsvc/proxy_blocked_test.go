@@ -59,6 +59,9 @@ func TestProxyBlocksOneAPI(t *testing.T) {
 		{kafkawire.APIKeyListGroups, "staging", "keys", exitFailed, "answering ListGroups"},
 		{kafkawire.APIKeyListGroups, "staging", "is-whole", exitFailed, "cannot tell.*answering ListGroups"},
 		{kafkawire.APIKeyListTransactions, "staging", "keys --type=transaction", exitFailed, "answering ListTransactions"},
+		{kafkawire.APIKeyReadShareGroupStateSummary, "staging", "is-whole", exitFailed, "cannot tell.*partitions of __share_group_state.*answering ReadShareGroupStateSummary"},
+		{kafkawire.APIKeyReadShareGroupStateSummary, "staging", "is-whole --ignore-topic=__share_group_state", exitOK, "is healthy"},
+		{kafkawire.APIKeyReadShareGroupStateSummary, "crashed", "is-whole --ignore-topic=__share_group_state", exitFailed, "could not check broker 2"},
 		{kafkawire.APIKeyDescribeACLs, "staging", "ok-to-stop 2", exitFailed, "cannot tell.*answering DescribeAcls"},
 	} {
 		t.Run(tc.api.String()+" "+tc.scene+" "+tc.command, func(t *testing.T) {

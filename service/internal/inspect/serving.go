@@ -146,11 +146,25 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
 	}
 
-	if topic.KeyType == kafkawire.KeyTypeShare {
-		return askNode(ctx, i.cluster, node, ask)
+	if topic.KeyType != kafkawire.KeyTypeShare {
+		return askTwice(ctx, i.cluster, view, node, ask)
 	}
 
-	return askTwice(ctx, i.cluster, view, node, ask)
+	why, err := askNode(ctx, i.cluster, node, ask)
+	if api, closed := pool.ClosedOn(err); !closed || api != kafkawire.APIKeyReadShareGroupStateSummary {
+		return why, err
+	}
+
+	// Only brokers send this request otherwise, so a proxy may block it although the broker is healthy.
+	view.noteUnread(topic.unprobedGap(), node, err)
+	topic.Responses.set(indexes, partitions.CannotTell)
+
+	return Cause{Text: reason(err)}, nil
+}
+
+// unprobedGap returns the gap for a leader whose probe got no response.
+func (t *Topic) unprobedGap() Gap {
+	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
 
 // responseAfter returns what a failed request means for the partitions of a leader in that state.
@@ -174,7 +188,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
 		if gotNoResponse && !topic.hasFailedFollower(node) { // a refusal may have been lost
-			view.noteUnread(Gap{Kind: GapServing, Fact: "the partitions of " + topic.Name, Topic: topic}, node, err)
+			view.noteUnread(topic.unprobedGap(), node, err)
 		}
 
 		topic.Responses.set(indexes, partitions.CannotTell)
