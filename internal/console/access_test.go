@@ -168,10 +168,11 @@ func TestBehindAProxy(t *testing.T) {
 
 	for prefix, want := range map[string]string{
 		"/coordsvc": "/coordsvc/console", "/tools/kafka/": "/tools/kafka/console", "": "console", "/": "console",
+		"/tools /coordsvc": "/tools/coordsvc/console", "/tools/,/coordsvc": "/tools/coordsvc/console", "/ //other.example": "console",
 		"//other.example": "console", `/\other.example`: "console", "/\t/other.example": "console", "https://other.example": "console",
 	} {
 		browser := c.with("Accept", "text/html")
-		browser.header.Set("X-Forwarded-Prefix", prefix)
+		browser.header["X-Forwarded-Prefix"] = strings.Split(prefix, " ")
 
 		require.Equal(t, want, browser.get("/").header.Get("Location"), prefix)
 	}

@@ -70,7 +70,7 @@ func (p *page) serviceURL() string {
 	if p.encrypted() {
 		scheme = "https://"
 	}
-	return scheme + p.r.Host + strings.TrimSuffix(p.r.Header.Get("X-Forwarded-Prefix"), "/")
+	return scheme + p.r.Host + forwardedPrefix(p.r)
 }
 
 // flags returns the flag for this type of keys, and more.

@@ -95,10 +95,20 @@ func reads(r *http.Request) bool { return r.Method == http.MethodGet || r.Method
 // plainPath matches only paths that a browser can't take for another host.
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
+// forwardedPrefix returns the path that proxies have removed. Each adds its part, as a header of its own or after a comma.
+func forwardedPrefix(r *http.Request) string {
+	var prefix strings.Builder
+	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
+		prefix.WriteString(strings.TrimSuffix(strings.TrimSpace(part), "/"))
+	}
+
+	return prefix.String()
+}
+
 // startLink returns the link from / to the console. A relative link would leave a proxy's prefix if the browser's URL has
 // no final slash.
 func startLink(r *http.Request) string {
-	if prefix := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/"); plainPath.MatchString(prefix) {
+	if prefix := forwardedPrefix(r); plainPath.MatchString(prefix) {
 		return prefix + root
 	}
 
