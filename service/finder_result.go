@@ -43,7 +43,10 @@ type LookupError struct {
 
 // Error returns the reason, its meaning, and the detail.
 func (e *LookupError) Error() string {
-	text := string(e.Reason) + ": " + strings.NewReplacer("%[1]s", "the internal topic", "%[2]s", "the key").Replace(e.Happened)
+	text := string(e.Reason)
+	if e.Happened != "" {
+		text += ": " + strings.NewReplacer("%[1]s", "the internal topic", "%[2]s", "the key").Replace(e.Happened)
+	}
 	if e.Detail != "" {
 		text += ": " + e.Detail
 	}

@@ -18,7 +18,7 @@ const waysToConnect = `Connect in one of three ways (more in "coordsvc help sett
   --server=URL             Query a coordsvc service, using COORDSVC_TOKEN.
   --kafka-brokers=LIST     Connect to Kafka at host:port,host:port.
   --command-config=FILE    Connect to Kafka with a client properties file.
-If the service or your settings have several clusters, add --cluster=NAME.
+Add --cluster=NAME if the service or your settings have several clusters.
 `
 
 const settingsHelp = `These flags work with every command that connects to Kafka or to a service. A flag overrides the environment, and the environment overrides the settings file. The file is --config, COORDSVC_CONFIG or ~/.config/coordsvc/config.yaml. In it, --server is "server:", and --kafka-brokers is "brokers:" under "kafka:". "coordsvc config --terminal" shows the effective settings.`

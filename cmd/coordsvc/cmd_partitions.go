@@ -87,11 +87,16 @@ func (c *partitionsCmd) checkBrokers(ctx context.Context, api client, all []*coo
 
 // print removes the partitions that the flags do not select from resp, and prints the rest.
 func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsResponse) error {
-	empty := "No partition matches. This command lists only the internal topics, and is-whole checks all topics."
+	empty := "No partition matches."
+	if c.Problems {
+		empty = "coordsvc found no problem in the partitions that it could check."
+	}
+	empty += " This command lists only the internal topics, and is-whole checks all topics."
+
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
 		if len(resp.GetGaps()) == 0 && len(resp.GetWarnings()) == 0 {
-			empty += " Kafka creates each internal topic when a client first needs it."
+			empty += " Kafka tries to create each internal topic when a client first needs it. If a client is already waiting, run coordsvc explain for its id to find out why."
 		}
 	}
 	resp.Partitions = slices.DeleteFunc(resp.GetPartitions(), func(p *coordsvcv1.KeyPartition) bool { return !c.selects(p) })

@@ -74,7 +74,7 @@ func TestAdviceNamesTheLeaderThatFollowersHaveLost(t *testing.T) {
 
 				for _, command := range []string{"is-whole", "ok-to-stop 2", "explain billing-daily"} {
 					got := s.run(t, wordsOf(command)...)
-					require.Equal(t, tc.names, strings.Contains(got.out, "unable to connect to broker 2"), got)
+					require.Equal(t, tc.names, strings.Contains(got.out, "they can connect to broker 2"), got)
 				}
 			})
 		})

@@ -36,7 +36,7 @@ func TestListsAndFilters(t *testing.T) {
 			"brokers":                          `STATE +RACK .*\n1 +\S+ +up +a `,
 			"brokers -o name":                  `^1\n2\n3\n$`,
 			"partitions --problems -o name":    `^__consumer_offsets-0\n$`,
-			"partitions --problems -b 2":       `^No partition matches`,
+			"partitions --problems -b 2":       `^coordsvc found no problem`,
 			"partitions -t group -b 2 -o name": `^__consumer_offsets-1\n__consumer_offsets-4\n`,
 			"partitions -t share":              `__share_group_state-0 .* - +- +healthy +broker 2 would take over`,
 			"keys --broker 2147483645":         `means broker 2`,

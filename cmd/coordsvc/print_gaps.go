@@ -22,8 +22,22 @@ func printNotSeen(w io.Writer, notSeen []string, gaps []*coordsvcv1.Gap) {
 
 // printGaps prints the facts that coordsvc could not check, and then the commands that grant the missing permissions.
 func printGaps(w io.Writer, gaps []*coordsvcv1.Gap) {
-	printByCause(w, gaps)
+	denied, rest := splitByACL(gaps)
+	printByCause(w, slices.Concat(rest, denied))
 	printGrants(w, gaps, once{})
+}
+
+// splitByACL separates the gaps that a permission would close, so that its command can follow them directly.
+func splitByACL(gaps []*coordsvcv1.Gap) (denied, rest []*coordsvcv1.Gap) {
+	for _, gap := range gaps {
+		if gap.GetMissingAcl() != nil {
+			denied = append(denied, gap)
+		} else {
+			rest = append(rest, gap)
+		}
+	}
+
+	return denied, rest
 }
 
 // printByCause prints each cause once, with its facts.
@@ -75,9 +89,10 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 		}
 	}
 
+	others, rest := splitByACL(others)
 	for n, gap := range others {
 		hasSameCause := func(other *coordsvcv1.Gap) bool { return other.GetCause() == gap.GetCause() }
-		if gap.GetMissingAcl() != nil && slices.ContainsFunc(said, hasSameCause) {
+		if slices.ContainsFunc(said, hasSameCause) {
 			others[n] = &coordsvcv1.Gap{Fact: gap.GetFact(), Cause: "that also needs the permission above"}
 		}
 	}
@@ -87,6 +102,12 @@ func printGapsBesidesSummary(w io.Writer, a gateAnswer) {
 		printWarning(w, "don't grant this if the brokers have allow.everyone.if.no.acl.found=true, because an ACL for * would then lock out other clients")
 	}
 	printGrants(w, a.GetGaps(), once{})
+
+	hasCommand := func(gap *coordsvcv1.Gap) bool { return gap.GetCommand() != "" }
+	if rest != nil && slices.ContainsFunc(a.GetGaps(), hasCommand) {
+		printf(w, "\n")
+	}
+	printByCause(w, rest)
 }
 
 // mayLockOut reports whether the cause of a gap warns about its command. A summary has the cause without that warning.

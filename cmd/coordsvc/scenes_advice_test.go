@@ -125,3 +125,16 @@ func TestWaitOutlastsAnIgnoredLeader(t *testing.T) {
 		require.GreaterOrEqual(t, time.Since(began), time.Minute+defaultStableFor-time.Second)
 	})
 }
+
+func TestOnlyABrokerWithoutReplicasMayBeATypo(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		const doubt = "Or check the id, because coordsvc sees no replicas on broker 9."
+		require.Contains(t, n.startStage(t, "staging").run(t, "is-whole", "1", "2", "9").out, doubt)
+
+		outage := n.startStage(t, "outage")
+		require.Contains(t, outage.run(t, "is-whole", "1", "2", "9").out, doubt)
+		require.NotContains(t, outage.run(t, "is-whole", "1", "2", "3").out, "check the id")
+	})
+}

@@ -105,7 +105,8 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 		return &answer{Tone: warn, Headline: say("No " + plural + " yet"), Cause: status.Convert(err).Message()}, nil
 	}
 	if topicMissing(err) {
-		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka creates their internal topic when a client first needs it."}, nil
+		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka tries to create their internal topic when a client first needs it. " +
+			"If a client is already waiting, enter its id under Explain to find out why."}, nil
 	}
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {

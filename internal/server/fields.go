@@ -128,7 +128,12 @@ func (f *requestFields) fill() error {
 var noFilter = utilities.NewDoubleArray(nil)
 
 func refuseTwice(field protoreflect.FieldDescriptor) error {
-	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s (%s) occurs more than once: give it once", field.JSONName(), field.Name())
+	advice := "give it once"
+	if field.Name() == "key" {
+		advice += ", or look up several keys with /v1/coordinators?keys=a&keys=b"
+	}
+
+	return refuseField("INVALID_ARGUMENT", string(field.Name()), "%s (%s) occurs more than once: %s", field.JSONName(), field.Name(), advice)
 }
 
 // valueOf describes one value of field for an error.

@@ -40,8 +40,8 @@ func (l LostLeaders) Advice(lagging []int32) string {
 		}
 
 		leader := english.Brokers(lost)
-		return " " + english.Capitalized(english.Brokers(alike)) + " lag only in partitions that " + leader + " leads, so they may be unable to connect to " + leader +
-			". Check its inter-broker listener and certificate."
+		return " " + english.Capitalized(english.Brokers(alike)) + " lag only in partitions that " + leader + " leads. " +
+			"If they don't catch up, check that they can connect to " + leader + "."
 	}
 
 	return ""

@@ -32,6 +32,6 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 
 // ResizeManual and ResizeDoubt go with ResizeAdvice.
 const (
-	ResizeManual = "The commands are at " + ResizePage + "."
+	ResizeManual = "The steps of the repair are at " + ResizePage + "."
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids can also make it look as if partitions were added. If you use such a proxy and nobody has added partitions, there is nothing to fix."
 )

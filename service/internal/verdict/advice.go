@@ -21,7 +21,7 @@ func (c choice) String() string {
 	if c.flags == "" {
 		return c.remedy + "."
 	}
-	return c.remedy + ", or accept the risk with " + c.flags + "."
+	return c.remedy + ", or add " + c.flags + " to accept the risk."
 }
 
 // reason returns a reason that has the choice as its advice.

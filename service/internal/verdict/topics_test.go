@@ -78,7 +78,7 @@ var (
 
 func TestRulesForTopics(t *testing.T) {
 	const (
-		accept     = ", or accept the risk with --ignore-topic a."
+		accept     = ", or add --ignore-topic a to accept the risk."
 		waitForOne = "Wait until replicas on broker 1 are back in sync."
 		writesFail = notSafe + `1 partition of topic "a" would have too few in-sync replicas for writes.`
 		offline    = notSafe + `1 partition of topic "a" would go offline.`
@@ -93,8 +93,8 @@ func TestRulesForTopics(t *testing.T) {
 			`Do not stop broker 2 yet: replicas on broker 1 are not in sync in 1 partition of topic "a".`, waitForOne},
 		"already below the minimum": {judge(two, topic("a", "321", "3", 2)), Wait, "ALREADY_FAILING", true,
 			`Do not stop broker 2 yet: 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
-			"Wait until replicas on brokers 1 and 2 are back in sync. Brokers 1 and 2 lag only in partitions that broker 3 leads, " +
-				"so they may be unable to connect to broker 3. Check its inter-broker listener and certificate."},
+			"Wait until replicas on brokers 1 and 2 are back in sync. Brokers 1 and 2 lag only in partitions that broker 3 leads. " +
+				"If they don't catch up, check that they can connect to broker 3."},
 		"one replica": {judge(two, topic("a", "2", "2", 2)), NotSafe, "TOPICS_OFFLINE", false, offline, `Raise the replication factor of topic "a"` + accept},
 		"as many replicas as needed": {judge(two, topic("a", "12", "12", 2)), NotSafe, "WRITES_FAIL", false, writesFail,
 			`Set a replication factor higher than min.insync.replicas for topic "a"` + accept},
@@ -124,7 +124,7 @@ func TestOnlyUnderscoresIgnoreKafkasOwnTopics(t *testing.T) {
 	const (
 		name    = "__remote_log_metadata"
 		offline = notSafe + `1 partition of topic "` + name + `" would go offline.`
-		advice  = `Raise the replication factor of topic "` + name + `", or accept the risk with --ignore-topic ` + name + "."
+		advice  = `Raise the replication factor of topic "` + name + `", or add --ignore-topic ` + name + " to accept the risk."
 		ignored = `topic "` + name + `".`
 		grant   = "Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it. To proceed anyway, drop --strict. " +
 			"If you know which topics coordsvc isn't authorized to describe, you can keep --strict and list them in --ignore-topic."
@@ -171,7 +171,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 		"the same, strict": {judge(two, hidden, quorumNotSeenBy(noACL), strict), Unknown, "TOPICS_NOT_SEEN QUORUM_NOT_SEEN", false,
 			unknown + "it could not check 2 topics hidden by ACLs, and it could not check the controller quorum.",
 			"Grant coordsvc DESCRIBE on TOPIC *, and check that no DENY ACL overrides it." + accept +
-				" Grant coordsvc DESCRIBE on CLUSTER, or accept the risk with --ignore-quorum."},
+				" Grant coordsvc DESCRIBE on CLUSTER, or add --ignore-quorum to accept the risk."},
 		"a bad verdict names the limit, too": {judge(two, hidden, oneLoads), Wait, "LOADING", true,
 			"Do not stop broker 2 yet: broker 1 is still loading group or transaction state, and coordsvc could not check 2 topics hidden by ACLs (grant coordsvc DESCRIBE on TOPIC *).",
 			"Wait until broker 1 has finished loading."},
@@ -196,7 +196,7 @@ func TestRulesForHiddenFacts(t *testing.T) {
 }
 
 func TestRulesForTheQuorum(t *testing.T) {
-	const accept = ", or accept the risk with --ignore-quorum."
+	const accept = ", or add --ignore-quorum to accept the risk."
 	const tooFew = notSafe + "only 1 of 3 voters would be left, and the controller quorum needs 2."
 	checkRulings(t, map[string]ruling{
 		"a voter lags":      {judge(two, voters("129", "9")), NotSafe, "NO_MAJORITY", true, tooFew, "Wait until controller 9 is up and has caught up."},
@@ -281,10 +281,10 @@ func TestWhole(t *testing.T) {
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + `broker 4 is not running, and 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
-				" To proceed without broker 4, add --ignore-broker 4. The affected partitions will then stay offline or under-replicated."},
+				" You can add --ignore-broker 4 to proceed without broker 4. The affected partitions will then stay offline or under-replicated."},
 		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
-			notWhole + "broker 4 is not running.", "Wait until every broker is up."},
+			notWhole + "broker 4 is not running.", "Wait until every broker is up. Or check the id, because coordsvc sees no replicas on broker 4."},
 		"a voter lags": {newJudge(voters("189", "9")).Whole(nodes("8"), nil), Wait, "VOTERS_LAGGING", true,
 			notWhole + "controller 9 is down or lagging behind the quorum leader.", "Wait until controller 9 is up and has caught up."},
 		"a broker has just died": {whole(threeIsSilent), Unknown, "BROKER_SILENT", true,
@@ -310,7 +310,7 @@ func TestAdviceIgnoresExactlyTheTopic(t *testing.T) {
 		"a.b_c-1": " a.b_c-1", "-a": "=-a",
 		"*": " PATTERN", "a?": " PATTERN", "a,b": " PATTERN", "a b": " PATTERN", "a;id": " PATTERN", "$(id)": " PATTERN", "a\u202e": " PATTERN",
 	} {
-		require.Contains(t, judge(two, topic(name, "2", "2", 1)).Advice, " --ignore-topic"+want+". ")
+		require.Contains(t, judge(two, topic(name, "2", "2", 1)).Advice, " --ignore-topic"+want+" to accept")
 	}
 }
 
