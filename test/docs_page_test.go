@@ -77,6 +77,8 @@ func TestDocsPage(t *testing.T) {
 	dom, err := cmd.Output()
 	require.NoError(t, err, "%s", log.String())
 	page := string(dom)
+	require.Less(t, strings.Index(page, `data-path="/v1/coordinators"`), strings.Index(page, `data-path="/v1/brokers"`), "the lookups come first")
+
 	_, answer, ok := strings.Cut(page, "live-responses-table")
 	require.True(t, ok, "Execute shows no answer; the page has %d bytes", len(page))
 	for _, want := range []string{">200<", "answeredBy", "nodeId", "payments"} {

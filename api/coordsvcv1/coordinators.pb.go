@@ -29,7 +29,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// KeyType says what kind of id a key is. Over REST, these names are case-insensitive.
+// KeyType says what kind of id a key is. Over REST, these names are case-insensitive. Use the
+// names, because the numbers differ from Kafka's: 1 means GROUP here, but TRANSACTION in Kafka.
 type KeyType int32
 
 const (
@@ -536,13 +537,15 @@ type GetCoordinatorRequest struct {
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// The key: UTF-8 text of at most 32,767 bytes. Example: `orders`.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
+	// `lookup.max-timeout` (30s). Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Never create an internal topic. If the topic for this type of key does not exist
 	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
 	// applies this to every call.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
-	// Explain the result, as in FindCoordinatorsRequest.
+	// Check that the coordinator really serves the key, or say why the key has no coordinator. The
+	// lookup is then read-only, and does not wait for a coordinator to become available.
 	Explain bool `protobuf:"varint,5,opt,name=explain,proto3" json:"explain,omitempty"`
 	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
 	// cluster. ListClusters returns the names. Example: `prod-eu`.
@@ -2226,17 +2229,24 @@ type ListPartitionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// List only the coordinator partitions for this key type. Default: all types.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
-	// How long coordsvc may take, as in OkToStopRequest. Example: `2.5s`.
+	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
+	// `lookup.max-timeout` (30s). To confirm a good result, the call may take a fifth of the timeout
+	// more, or one second if that is longer. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// As in OkToStopRequest.
+	// Give no good result if coordsvc cannot check the user topics or the controller quorum, for
+	// example because it lacks an ACL.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
-	// As in OkToStopRequest. Example: `["scratch-*"]`.
+	// Name patterns for topics that may be unavailable. `*` matches any text, and `?` matches one
+	// character. Only a pattern that begins with `__` can match an internal topic.
+	// Example: `["scratch-*"]`.
 	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
-	// As in OkToStopRequest. Example: `[7]`.
+	// The node ids of brokers that are permanently lost. The check does not wait for their replicas.
+	// Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// As in OkToStopRequest.
+	// Accept a KRaft controller quorum that has no voter to spare, or that coordsvc can't read. A
+	// quorum that is down still fails the check.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
-	// As in OkToStopRequest.
+	// Do not check whether the partition count of an internal topic has changed.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
 	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
 	// cluster. ListClusters returns the names. Example: `prod-eu`.
@@ -2663,7 +2673,8 @@ type ListKeysRequest struct {
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// List only keys that these brokers coordinate. Default: all brokers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,2,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. Example: `2.5s`.
+	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
+	// `lookup.max-timeout` (30s). Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// List only keys in these partitions of the internal topic. Default: all partitions.
 	// Example: `[43]`.
@@ -2963,9 +2974,10 @@ type OkToStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node ids of brokers, or of dedicated KRaft controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in FindCoordinatorsRequest. The call looks at the cluster
-	// again before it gives a good result. That may take a fifth of the timeout more, or one second
-	// if that is longer, but ends before the call's deadline. Example: `2.5s`.
+	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
+	// `lookup.max-timeout` (30s). The call looks at the cluster again before it gives a good result.
+	// That may take a fifth of the timeout more, or one second if that is longer, but ends before the
+	// call's deadline. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Return UNKNOWN if coordsvc cannot check the user topics or the controller quorum. Without
 	// `strict`, the verdict is based on what coordsvc could check, and `not_checked` lists the rest.
@@ -3112,7 +3124,8 @@ type OkToStopResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether it is safe to stop the brokers.
 	Verdict OkToStopResponse_Verdict `protobuf:"varint,1,opt,name=verdict,proto3,enum=coordsvc.v1.OkToStopResponse_Verdict" json:"verdict,omitempty"`
-	// The verdict in one sentence, including the relevant counts.
+	// The verdict in one sentence, including the relevant counts. For people, `summary` is easier to
+	// read.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to wait for, or what to fix. Empty if the verdict is SAFE.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`
@@ -3909,19 +3922,26 @@ type IsWholeRequest struct {
 	// The node ids of nodes that must be up. Kafka does not list a broker that is down, so if that
 	// broker has no replicas, coordsvc notices it only if you name it here. Example: `[1, 2, 3]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
-	// How long coordsvc may take, as in OkToStopRequest. Example: `2.5s`.
+	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
+	// `lookup.max-timeout` (30s). To confirm a good result, the call may take a fifth of the timeout
+	// more, or one second if that is longer. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// As in OkToStopRequest.
+	// Give no good result if coordsvc cannot check the user topics or the controller quorum, for
+	// example because it lacks an ACL.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
-	// As in OkToStopRequest. Example: `["scratch-*"]`.
+	// Name patterns for topics that may be unavailable. `*` matches any text, and `?` matches one
+	// character. Only a pattern that begins with `__` can match an internal topic.
+	// Example: `["scratch-*"]`.
 	IgnoreTopics []string `protobuf:"bytes,5,rep,name=ignore_topics,json=ignoreTopics,proto3" json:"ignore_topics,omitempty"`
-	// As in OkToStopRequest. Example: `[7]`.
+	// The node ids of brokers that are permanently lost. The check does not wait for their replicas.
+	// Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// As in OkToStopRequest.
+	// Accept a KRaft controller quorum that has no voter to spare, or that coordsvc can't read. A
+	// quorum that is down still fails the check.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
-	// As in OkToStopRequest.
+	// Do not check whether the partition count of an internal topic has changed.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
-	// The hosts of nodes that must be up, written as in OkToStopRequest.
+	// The hosts of nodes that must be up, as `host` or `host:port`. You can leave out the domain.
 	// Example: `["kafka-2.example"]`.
 	Hosts []string `protobuf:"bytes,8,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	// The name of the Kafka cluster (case-insensitive). Default: the unnamed cluster, or the only
@@ -4029,7 +4049,7 @@ type IsWholeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the cluster is healthy. It is also false if coordsvc cannot tell.
 	Whole bool `protobuf:"varint,1,opt,name=whole,proto3" json:"whole,omitempty"`
-	// The result in one sentence.
+	// The result in one sentence. For people, `summary` is easier to read.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// What to wait for, or what to fix. Empty if the cluster is healthy.
 	Advice string `protobuf:"bytes,3,opt,name=advice,proto3" json:"advice,omitempty"`

@@ -56,30 +56,36 @@ type CoordinatorServiceClient interface {
 	// broker can be reached (UNAVAILABLE), if coordsvc is overloaded (RESOURCE_EXHAUSTED),
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(ctx context.Context, in *FindCoordinatorsRequest, opts ...grpc.CallOption) (*FindCoordinatorsResponse, error)
-	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the error's reason
-	// determines the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
-	// the result has the error and its explanation.
+	// GetCoordinator looks up one key.
+	//
+	// If the lookup fails, the call fails, and the error's reason determines the gRPC code and the
+	// HTTP status. With `explain`, the call succeeds instead, and the result has the error and its
+	// explanation.
 	//
 	// This call has two REST paths. In `/v1/coordinators/GROUP/a`, the key is one path segment, so
 	// write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites `%2F`, and
 	// for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(ctx context.Context, in *GetCoordinatorRequest, opts ...grpc.CallOption) (*GetCoordinatorResponse, error)
-	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
-	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
-	// while Kafka is down.
+	// ListBrokers lists the brokers that coordsvc knows.
+	//
+	// The response has each broker's state and last error, and any problems with their addresses.
+	// Call it first if a lookup fails. It responds quickly even while Kafka is down.
 	ListBrokers(ctx context.Context, in *ListBrokersRequest, opts ...grpc.CallOption) (*ListBrokersResponse, error)
-	// ListPartitions lists the coordinator partitions, such as those of `__consumer_offsets`. Every
-	// key belongs to one partition of an internal topic, and the leader of that partition is the
-	// key's coordinator. For each partition, the response has the number of keys and the broker that
-	// takes over if the leader stops.
+	// ListPartitions lists the coordinator partitions.
+	//
+	// Every key belongs to one partition of an internal topic, such as `__consumer_offsets`, and the
+	// leader of that partition is the key's coordinator. For each partition, the response has the
+	// number of keys and the broker that takes over if the leader stops.
 	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(ctx context.Context, in *ListPartitionsRequest, opts ...grpc.CallOption) (*ListPartitionsResponse, error)
-	// OkToStop says whether it is safe to stop brokers. It checks every partition of every topic and
-	// the KRaft controller quorum, and predicts the next coordinator of each key. The result is a
-	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
-	// succeeds if the stop is not safe, so check `verdict`.
+	// OkToStop says whether it is safe to stop brokers.
+	//
+	// It checks every partition of every topic and the KRaft controller quorum, and predicts the next
+	// coordinator of each key. The result is a snapshot and locks nothing, so call OkToStop right
+	// before you stop the brokers. The call also succeeds if the stop is not safe, so check
+	// `verdict`.
 	//
 	// One SAFE isn't enough in a rolling restart, because Kafka takes a few seconds to report a node
 	// that has just stopped. Repeat the call every 3 seconds until it has returned SAFE for 30
@@ -92,24 +98,30 @@ type CoordinatorServiceClient interface {
 	// An internal topic that does not exist yet has no keys, so it never prevents you from stopping a
 	// broker.
 	OkToStop(ctx context.Context, in *OkToStopRequest, opts ...grpc.CallOption) (*OkToStopResponse, error)
-	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
-	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
-	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
+	// IsWhole says whether the cluster is healthy.
+	//
+	// In a healthy cluster, every broker that has a replica is up, every replica is in sync, and
+	// every KRaft voter has caught up. Call it after the last broker of a rolling restart. The call
+	// also succeeds if the cluster is not healthy, so check `whole`.
 	//
 	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
 	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
 	// 30 seconds without a break.
 	IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error)
-	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
-	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.
+	// ListKeys lists the groups or the transactional ids that exist.
+	//
+	// Each comes with its coordinator and its partition. A caller gets only the names that coordsvc's
+	// policy allows it to see.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
 	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
 	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker
 	// fails to list its keys, so check `incomplete`.
 	ListKeys(ctx context.Context, in *ListKeysRequest, opts ...grpc.CallOption) (*ListKeysResponse, error)
-	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
-	// It sends no request to Kafka, so it responds quickly even while Kafka is down.
+	// ListClusters lists the Kafka clusters that this instance serves.
+	//
+	// It also says whether the instance can reach them. It sends no request to Kafka, so it responds
+	// quickly even while Kafka is down.
 	ListClusters(ctx context.Context, in *ListClustersRequest, opts ...grpc.CallOption) (*ListClustersResponse, error)
 }
 
@@ -222,30 +234,36 @@ type CoordinatorServiceServer interface {
 	// broker can be reached (UNAVAILABLE), if coordsvc is overloaded (RESOURCE_EXHAUSTED),
 	// or if no key has a result before the deadline (DEADLINE_EXCEEDED).
 	FindCoordinators(context.Context, *FindCoordinatorsRequest) (*FindCoordinatorsResponse, error)
-	// GetCoordinator looks up one key. If the lookup fails, the call fails, and the error's reason
-	// determines the gRPC code and the HTTP status. With `explain`, the call succeeds instead, and
-	// the result has the error and its explanation.
+	// GetCoordinator looks up one key.
+	//
+	// If the lookup fails, the call fails, and the error's reason determines the gRPC code and the
+	// HTTP status. With `explain`, the call succeeds instead, and the result has the error and its
+	// explanation.
 	//
 	// This call has two REST paths. In `/v1/coordinators/GROUP/a`, the key is one path segment, so
 	// write `/` as `%2F`. Use `/v1/coordinator?keyType=GROUP&key=a` if a proxy rewrites `%2F`, and
 	// for the keys `.` and `..`, which HTTP clients remove from paths.
 	GetCoordinator(context.Context, *GetCoordinatorRequest) (*GetCoordinatorResponse, error)
-	// ListBrokers lists the brokers that coordsvc knows, with each broker's state and last error, and
-	// any problems with their addresses. Call it first if a lookup fails. It responds quickly even
-	// while Kafka is down.
+	// ListBrokers lists the brokers that coordsvc knows.
+	//
+	// The response has each broker's state and last error, and any problems with their addresses.
+	// Call it first if a lookup fails. It responds quickly even while Kafka is down.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
-	// ListPartitions lists the coordinator partitions, such as those of `__consumer_offsets`. Every
-	// key belongs to one partition of an internal topic, and the leader of that partition is the
-	// key's coordinator. For each partition, the response has the number of keys and the broker that
-	// takes over if the leader stops.
+	// ListPartitions lists the coordinator partitions.
+	//
+	// Every key belongs to one partition of an internal topic, such as `__consumer_offsets`, and the
+	// leader of that partition is the key's coordinator. For each partition, the response has the
+	// number of keys and the broker that takes over if the leader stops.
 	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(context.Context, *ListPartitionsRequest) (*ListPartitionsResponse, error)
-	// OkToStop says whether it is safe to stop brokers. It checks every partition of every topic and
-	// the KRaft controller quorum, and predicts the next coordinator of each key. The result is a
-	// snapshot and locks nothing, so call OkToStop right before you stop the brokers. The call also
-	// succeeds if the stop is not safe, so check `verdict`.
+	// OkToStop says whether it is safe to stop brokers.
+	//
+	// It checks every partition of every topic and the KRaft controller quorum, and predicts the next
+	// coordinator of each key. The result is a snapshot and locks nothing, so call OkToStop right
+	// before you stop the brokers. The call also succeeds if the stop is not safe, so check
+	// `verdict`.
 	//
 	// One SAFE isn't enough in a rolling restart, because Kafka takes a few seconds to report a node
 	// that has just stopped. Repeat the call every 3 seconds until it has returned SAFE for 30
@@ -258,24 +276,30 @@ type CoordinatorServiceServer interface {
 	// An internal topic that does not exist yet has no keys, so it never prevents you from stopping a
 	// broker.
 	OkToStop(context.Context, *OkToStopRequest) (*OkToStopResponse, error)
-	// IsWhole says whether the cluster is healthy: every broker that has a replica is up, every
-	// replica is in sync, and every KRaft voter has caught up. Call it after the last broker of a
-	// rolling restart. The call also succeeds if the cluster is not healthy, so check `whole`.
+	// IsWhole says whether the cluster is healthy.
+	//
+	// In a healthy cluster, every broker that has a replica is up, every replica is in sync, and
+	// every KRaft voter has caught up. Call it after the last broker of a rolling restart. The call
+	// also succeeds if the cluster is not healthy, so check `whole`.
 	//
 	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
 	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
 	// 30 seconds without a break.
 	IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error)
-	// ListKeys lists the groups or the transactional ids that exist, with their coordinators
-	// and partitions. A caller gets only the names that coordsvc's policy allows it to see.
+	// ListKeys lists the groups or the transactional ids that exist.
+	//
+	// Each comes with its coordinator and its partition. A caller gets only the names that coordsvc's
+	// policy allows it to see.
 	//
 	// Long lists come in pages. To get the next page, repeat the request with `page_token`.
 	// The first page always asks Kafka. Later pages may come from the same snapshot, so they may not
 	// reflect keys that were created or deleted in the meantime. The call succeeds even if a broker
 	// fails to list its keys, so check `incomplete`.
 	ListKeys(context.Context, *ListKeysRequest) (*ListKeysResponse, error)
-	// ListClusters lists the Kafka clusters that this instance serves, and whether it can reach them.
-	// It sends no request to Kafka, so it responds quickly even while Kafka is down.
+	// ListClusters lists the Kafka clusters that this instance serves.
+	//
+	// It also says whether the instance can reach them. It sends no request to Kafka, so it responds
+	// quickly even while Kafka is down.
 	ListClusters(context.Context, *ListClustersRequest) (*ListClustersResponse, error)
 	mustEmbedUnimplementedCoordinatorServiceServer()
 }

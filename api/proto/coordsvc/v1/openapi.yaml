@@ -6,7 +6,7 @@ openapiOptions:
         info:
           title: coordsvc
           version: v1
-          description: "coordsvc tells you which Kafka broker coordinates a consumer group, a transactional id or a share partition. It has no cache, so it asks Kafka on every call. Every error is a google.rpc.Status whose details contain an ErrorInfo with a stable `reason`. Convert that entry to the schema ErrorInfo to read it."
+          description: "coordsvc tells you which Kafka broker coordinates a consumer group, a transactional id or a share partition. It has no cache, so it asks Kafka on every call. Every error is a google.rpc.Status whose details contain an ErrorInfo with a stable `reason`. Convert that entry to the schema ErrorInfo to read it. Descriptions use the field names of the .proto, such as `broker_health`, which JSON writes as `brokerHealth`. Give `keyType` as a name, because its numbers differ from Kafka's."
           license:
             name: Apache-2.0
             url: https://www.apache.org/licenses/LICENSE-2.0
