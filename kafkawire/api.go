@@ -31,7 +31,7 @@ const (
 	APIKeyStreamsGroupDescribe       APIKey = 89
 )
 
-// A Version is a version of one API's messages. Each API counts its own.
+// A Version is a version of one API's messages. Each API has its own version numbers.
 type Version int16
 
 // A VersionRange is the versions from Min to Max, both included. It is empty
@@ -132,9 +132,8 @@ func (k APIKey) flexible(v Version) bool {
 }
 
 // Supported returns the versions of an API that this package encodes and
-// decodes; an empty range for an API that it does not speak. What a client
-// should send is a narrower question: see [Negotiate], and mind that some
-// brokers drop the connection on ApiVersions above v3.
+// decodes; an empty range for an API that it does not speak. Use [Negotiate] to choose the version
+// to send, and note that some brokers drop the connection on ApiVersions above v3.
 func Supported(key APIKey) VersionRange {
 	if a := key.api(); a != nil {
 		return a.versions
@@ -144,8 +143,8 @@ func Supported(key APIKey) VersionRange {
 
 // Negotiate returns the highest version that lies in both ranges. Where there is
 // none, or where a range is empty or has a negative bound, the error is
-// [ErrNoCommonVersion]: to send one side's bound regardless only makes the
-// broker close the connection without a word.
+// [ErrNoCommonVersion]: there is no fallback, because a broker closes the connection if it gets a
+// version that it doesn't support.
 func Negotiate(ours, theirs VersionRange) (Version, error) {
 	highest, lowest := min(ours.Max, theirs.Max), max(ours.Min, theirs.Min)
 	if highest < lowest || ours.Min < 0 || theirs.Min < 0 {

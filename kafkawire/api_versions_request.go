@@ -13,8 +13,8 @@ import "fmt"
 //	NodeId                 int32            v5; -1 is none
 //	tagged fields                           v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later. The first request on a
-// connection has v4 at most, v3 by default: some brokers reset the connection above it.
+// Request header v1 for v0 to v2, v2 for v3 and later. coordsvc sends v3 by default and v4 at most,
+// because some brokers reset the connection if they get a version above v3.
 //
 // Source: ApiVersionsRequest.json; KIP-35 (v0), KIP-511 (v3), KIP-1242 (v5).
 type APIVersionsRequest struct {
@@ -23,9 +23,8 @@ type APIVersionsRequest struct {
 	// [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?
 	ClientSoftwareName    string
 	ClientSoftwareVersion string
-	// ClusterID and NodeID say whom the client means to reach, so that one that
-	// was led elsewhere is told so (REBOOTSTRAP_REQUIRED). Both or neither: nil
-	// and [NoNode] while bootstrapping.
+	// ClusterID and NodeID name the broker that the client expects to reach. Any other broker returns
+	// REBOOTSTRAP_REQUIRED. Set both, or use nil and [NoNode] while bootstrapping.
 	ClusterID *string
 	NodeID    int32
 }

@@ -13,18 +13,17 @@ package kafkawire
 //
 // Response header v0 in every version.
 //
-// An answer with UNSUPPORTED_VERSION has the layout of v0 whatever was asked, and
-// holds no API (Kafka up to 2.3), only this one (2.4 and later, KIP-511) or all
-// (Redpanda). If the rest of such an answer is malformed (librdkafka's mock), it is
-// read as holding no API. v1 and v2 are read without their throttle time too: some
-// brokers leave it out.
+// A response with UNSUPPORTED_VERSION always has the layout of v0. It lists no API (Kafka up to
+// 2.3), only ApiVersions itself (2.4 and later, KIP-511) or all (Redpanda). If the rest of such an
+// answer is malformed (librdkafka's mock), it is read as holding no API. v1 and v2 are read without
+// their throttle time too: some brokers leave it out.
 //
 // Source: ApiVersionsResponse.json; KIP-35 (v0), KIP-511 (v3), KAFKA-17011 (v4),
 // KIP-1242 (v5).
 type APIVersionsResponse struct {
 	ErrorCode ErrorCode
 	APIs      []APIVersionRange
-	// ThrottleMillis is for how long the broker holds back further requests.
+	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
 }
 

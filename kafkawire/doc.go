@@ -1,7 +1,7 @@
 // Package kafkawire turns the few Kafka messages that coordsvc needs into bytes
 // and back. It speaks them in every version that Kafka 0.8.2 to 4.4 speaks, up to
-// the limits that [Supported] gives. Requests and responses go both ways, so that
-// test brokers can be written with the same code.
+// the limits that [Supported] gives. It can encode and decode both requests and responses, so test
+// brokers use the same code.
 //
 //   - ApiVersions, SaslHandshake and SaslAuthenticate open a connection.
 //   - FindCoordinator returns the broker that coordinates a key.
@@ -20,20 +20,18 @@
 // generates its own codec from (clients/src/main/resources/common/message), and
 // these proposals: KIP-35 and KIP-511 (ApiVersions), KIP-482 (flexible versions
 // and tagged fields), KIP-699 (FindCoordinator in batches), KIP-932 (share
-// partitions), KIP-152 and KIP-368 (SASL in Kafka frames, sessions that end),
-// KIP-1242 (the client says whom it means to reach), KIP-430 (the caller's
-// permissions in Metadata), KIP-664 (lists of transactional ids).
+// partitions), KIP-152 and KIP-368 (SASL in Kafka frames, re-authentication), KIP-1242 (detection
+// of misrouted connections), KIP-430 (the caller's permissions in Metadata), KIP-664 (lists of
+// transactional ids).
 //
 // The package does no I/O, reads no clock, starts no goroutine and keeps no
 // state. Encoding into a buffer with room allocates nothing. Decoding allocates a
 // few times, however many rows a response has.
 //
-// What arrives is not trusted: a decoder never reads past its slice, never
-// allocates by a count that the bytes left cannot hold, and says in its
-// [DecodeError] which field struck at which offset. What leaves is checked
-// first: an encoder that refuses returns the caller's buffer as it was, because
-// a broker drops the whole connection, with everybody's requests in flight, for
-// one request that it cannot parse.
+// Decoders don't trust their input. They never read past the end of the slice, and reject a length
+// that the remaining bytes can't hold. A [DecodeError] names the invalid field and its offset.
+// Encoders validate a message and leave the caller's buffer unchanged on error, because a broker
+// that can't parse one request closes the connection, which fails all other requests in flight.
 //
 // The messages are written by hand. Each lists its fields once, in an unexported
 // method that both Encode and Decode call, so the two directions cannot disagree.

@@ -3,13 +3,12 @@ package kafkawire
 import "fmt"
 
 // An ErrorCode is how a broker says what went wrong, as numbered in the list of
-// [error codes]. It is an answer, not a Go error: those of this package are in
-// errors.go.
+// [error codes]. It is a field of a response, and does not implement error.
 //
 // [error codes]: https://kafka.apache.org/protocol#protocol_error_codes
 type ErrorCode int16
 
-// The codes that the project acts on; the table below has them all.
+// These are the codes that coordsvc acts on. [ErrorCode.Name] knows the others too.
 const (
 	ErrUnknownServerError                 ErrorCode = -1
 	ErrNone                               ErrorCode = 0
@@ -55,7 +54,7 @@ func (c ErrorCode) Known() bool {
 	return ok
 }
 
-// Name is Kafka's own, such as "COORDINATOR_NOT_AVAILABLE"; "NONE" for 0 and
+// Name returns Kafka's name for the code, such as "COORDINATOR_NOT_AVAILABLE"; "NONE" for 0 and
 // "KAFKA_<code>" for a code that is not known.
 func (c ErrorCode) Name() string {
 	if row, ok := c.entry(); ok {
@@ -64,18 +63,17 @@ func (c ErrorCode) Name() string {
 	return fmt.Sprintf("KAFKA_%d", int16(c))
 }
 
-// String is Name.
+// String returns the same text as [ErrorCode.Name].
 func (c ErrorCode) String() string { return c.Name() }
 
-// Retriable reports whether Kafka's own clients take the error for one that may
-// pass (a subclass of Java's RetriableException). Of a code that is not known it
-// is false.
+// Retriable reports whether Kafka's own clients retry after this error (a subclass of Java's
+// RetriableException). It returns false for an unknown code.
 func (c ErrorCode) Retriable() bool {
 	row, _ := c.entry()
 	return row.retriable
 }
 
-// Meaning says in a few words what happened, to follow a colon.
+// Meaning returns a short description of the code, for use inside an error message.
 func (c ErrorCode) Meaning() string {
 	if row, ok := c.entry(); ok {
 		return row.meaning

@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// What a decoder can strike, for errors.Is on a [DecodeError].
+// A [DecodeError] wraps one of these errors if the bytes are malformed. Test for them with
+// errors.Is.
 var (
 	ErrTruncated     = errors.New("message is truncated")
 	ErrTrailingBytes = errors.New("bytes are left after the message")
@@ -14,7 +15,8 @@ var (
 	ErrNull          = errors.New("null in a field that is not nullable")
 )
 
-// What an encoder refuses, for errors.Is on an [EncodeError].
+// An [EncodeError] wraps one of these errors if the message is invalid. Test for them with
+// errors.Is.
 var (
 	// ErrKeyTooLong: see [MaxKeyLength].
 	ErrKeyTooLong = errors.New("key is too long")
@@ -24,12 +26,12 @@ var (
 	ErrKeyType = errors.New("key type is not supported")
 	// ErrTooLong: a string over 32,767 bytes, or a frame over 2 GiB.
 	ErrTooLong = errors.New("too long")
-	// ErrNotExpressible: the version has no way to say this, and leaving it out
-	// would change what is asked.
+	// ErrNotExpressible means that the version lacks a field, and that omitting the field would change
+	// the meaning of the request.
 	ErrNotExpressible = errors.New("cannot be expressed")
 )
 
-// What either can meet.
+// These errors mean that an API or its version is not supported.
 var (
 	// ErrVersion: the version lies outside what [Supported] gives.
 	ErrVersion = errors.New("version is not supported")
@@ -39,7 +41,7 @@ var (
 	ErrNoCommonVersion = errors.New("no common version")
 )
 
-// A DecodeError says why bytes are not the message that they should be.
+// A DecodeError says why a message could not be decoded, and at which field.
 type DecodeError struct {
 	Message string  // such as "FindCoordinatorResponse"
 	Version Version // that the bytes were read as; -1 for a response header

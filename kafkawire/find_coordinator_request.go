@@ -10,24 +10,23 @@ const MaxKeyLength = maxStringLength
 const FirstBatched Version = 4
 
 // A FindCoordinatorRequest (key 10, v0 to v6) asks which broker coordinates each
-// of its keys. Note that it writes: a broker that lacks the internal topic behind
-// the type of key creates it.
+// of its keys. The request has a side effect: if the internal topic for the key type doesn't exist,
+// the broker creates it.
 //
 //	Key              string    v0 to v3
 //	KeyType          int8      v1 and later; v0 is GROUP
 //	CoordinatorKeys  []string  v4 and later
 //	tagged fields              v3 and later
 //
-// Request header v1 for v0 to v2, v2 for v3 and later. v2 is v1 again (the broker
-// answers before it throttles), v5 too (the answer may hold
-// TRANSACTION_ABORTABLE), and v6 (SHARE is allowed).
+// Request header v1 for v0 to v2, v2 for v3 and later. Three versions change only the behavior, and
+// not the fields: from v2 on, the broker responds before it throttles, v5 may return
+// TRANSACTION_ABORTABLE, and v6 allows the key type SHARE.
 //
 // Source: FindCoordinatorRequest.json; KIP-699 (v4), KIP-890 (v5), KIP-932 (v6).
 type FindCoordinatorRequest struct {
 	KeyType KeyType
-	// Keys are exactly one below v4, any number from there on. A key may repeat.
-	// At most [MaxKeyLength] bytes each, passed on as they are: brokers read them
-	// as UTF-8.
+	// Keys must have exactly one element below v4, and can have any number from v4 on. A key may
+	// repeat. At most [MaxKeyLength] bytes each, passed on as they are: brokers read them as UTF-8.
 	Keys []string
 }
 

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// NoNode is the node id that stands for no broker: Kafka answers it, with an empty
-// host and port -1, where it has no coordinator to name.
+// NoNode is the node id that stands for no broker: Kafka returns it, with an empty host and port
+// -1, if a key has no coordinator.
 const NoNode int32 = -1
 
 // A FindCoordinatorResponse (key 10, v0 to v6) names the coordinator of each key,
@@ -33,7 +33,7 @@ const NoNode int32 = -1
 //
 // Source: FindCoordinatorResponse.json; KIP-699 (v4).
 type FindCoordinatorResponse struct {
-	// ThrottleMillis is for how long the broker holds back further requests.
+	// ThrottleMillis is the time for which the broker holds back further requests.
 	ThrottleMillis int32
 	// Coordinators has exactly one row below v4. From v4 on it should have one row per
 	// key, in the order of the request, but match them by key all the same. All strings
@@ -53,9 +53,8 @@ type Coordinator struct {
 	Host      string
 	Port      int32
 	ErrorCode ErrorCode
-	// ErrorMessage is not for people: on success brokers send "NONE" (v1 to v3),
-	// "" or null, and on most errors of v4 and later "". Null is read as "", and
-	// "" is written as "".
+	// ErrorMessage is rarely worth showing to a user. On success, brokers send "NONE" (v1 to v3), ""
+	// or null, and on most errors of v4 and later "". Null is read as "", and "" is written as "".
 	ErrorMessage string
 }
 
@@ -131,9 +130,9 @@ func (m *FindCoordinatorResponse) Decode(src []byte, v Version) error {
 	return m.decode(src, v, math.MaxInt)
 }
 
-// DecodeFor is Decode for the response to a request with so many keys. It refuses more
-// than two rows per key, and one. There should be one, but a decoded row takes several
-// times its bytes, so a hostile broker could fill the memory with rows.
+// DecodeFor is Decode for the response to a request with so many keys. It rejects a response with
+// more than 2*keys+1 rows. A correct response has one row per key. The limit exists because a
+// decoded row takes several times its bytes, so a hostile broker could fill the memory with rows.
 func (m *FindCoordinatorResponse) DecodeFor(src []byte, v Version, keys int) error {
 	return m.decode(src, v, 2*keys+1)
 }

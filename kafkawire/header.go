@@ -33,8 +33,8 @@ type RequestHeader struct {
 // given, with nothing written.
 //
 // Decode fills the message from src, which must hold exactly the body in version
-// v, and replaces whatever it held; on error it is left empty. What it keeps of
-// src it copies.
+// v, and replaces whatever it held; on error it is left empty. The message shares no memory with
+// src.
 type Request interface {
 	APIKey() APIKey
 	Encode(dst []byte, v Version) ([]byte, error)
@@ -75,10 +75,10 @@ func AppendRequest(dst []byte, h RequestHeader, r Request) ([]byte, error) {
 // AppendResponse appends the whole frame of a response: size, header, body. On
 // error it returns dst as it was given.
 //
-// The header of a response is the correlation id (int32) and, as v1, tagged
-// fields, with the flexible versions of a message. ApiVersions keeps to v0 in
-// every version: its answer is read before the client knows what the broker
-// speaks. Source: ResponseHeader.json, KIP-511.
+// Response header v0 has only the correlation id (int32). The flexible versions of a message use
+// header v1, which adds tagged fields. ApiVersions always uses header v0, because the client reads
+// that response before it knows which versions the broker supports. Source: ResponseHeader.json,
+// KIP-511.
 func AppendResponse(dst []byte, correlationID int32, v Version, r Response) ([]byte, error) {
 	key := r.APIKey()
 	c := checker{message: "ResponseHeader", version: v}

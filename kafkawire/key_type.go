@@ -13,7 +13,7 @@ const (
 	// KeyTypeTransaction is for transactional ids. From v1 on (Kafka 0.11).
 	KeyTypeTransaction KeyType = 1
 	// KeyTypeShare is for share partitions, not share groups: the key is that of
-	// a [SharePartition]. From v6 on (Kafka 3.9, of use from 4.1).
+	// a [SharePartition]. From v6 on (Kafka 3.9, but usable only from 4.1 on).
 	KeyTypeShare KeyType = 2
 )
 

@@ -19,12 +19,14 @@ import "fmt"
 //
 // Source: MetadataRequest.json; KIP-4 (v1, v4), KIP-516 (v10).
 type MetadataRequest struct {
-	// Topics by name. None asks for the brokers only, which v0 cannot.
+	// Topics names the topics to describe. An empty list asks only for the brokers, which needs v1 or
+	// later.
 	Topics []string
 	// AllTopics asks for every topic, and Topics must be empty then.
 	AllTopics bool
 	// AllowAutoTopicCreation lets the broker create those of Topics that it does
-	// not have. Below v4 it always may, and a request that forbids it is refused.
+	// not have. Versions below v4 can't forbid that, so Encode rejects a request that names topics
+	// without this field.
 	AllowAutoTopicCreation bool
 	// ClusterOperations requests the caller's permissions on the cluster. Versions
 	// other than v8 to v10 cannot return them, and leave the field out.

@@ -14,13 +14,12 @@ package kafkawire
 // Source: SaslAuthenticateResponse.json; KIP-152 (v0), KIP-368 (v1).
 type SaslAuthenticateResponse struct {
 	ErrorCode ErrorCode
-	// ErrorMessage is prose of the broker or its plug-ins. Null is read as "", and
-	// "" is written as "".
+	// ErrorMessage is free text from the broker or its plugins. Null is read as "", and "" is written
+	// as "".
 	ErrorMessage string
 	AuthBytes    []byte
-	// SessionLifetimeMillis is for how long the broker takes requests before it
-	// wants the client to authenticate again; 0 is for ever. Brokers have sent
-	// negative and huge ones.
+	// SessionLifetimeMillis is the time after which the client must authenticate again, or 0 if the
+	// session never expires. Some brokers send negative or huge values.
 	SessionLifetimeMillis int64
 }
 

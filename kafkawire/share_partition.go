@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// ErrSharePartitionKey says that a key of type SHARE is no share partition.
+// ErrSharePartitionKey says that a key of type SHARE does not have the form
+// groupId:topicId:partition.
 var ErrSharePartitionKey = errors.New("not a share partition")
 
 // A SharePartition is what keys of type SHARE stand for: one partition of a topic
@@ -24,9 +25,8 @@ type SharePartition struct {
 // topicIDLength is how many characters a topic id takes as text.
 const topicIDLength = 22
 
-// ParseSharePartition reads a key of type SHARE. It is read from the right, for a
-// group id may hold colons (KAFKA-20183; brokers from before it answer
-// INVALID_REQUEST to such a key).
+// ParseSharePartition reads a key of type SHARE. It parses from the right, because a group id may
+// contain colons (brokers without the fix for KAFKA-20183 return INVALID_REQUEST to such a key).
 func ParseSharePartition(key string) (SharePartition, error) {
 	rest, partition, ok := cutLast(key)
 	if !ok {
