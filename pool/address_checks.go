@@ -187,7 +187,11 @@ func (c *Cluster) identifyAll(k *check) {
 	unreached := c.brokersWith((*broker).neverReached)
 	c.forEach(k, c.brokersWith(func(b *broker) bool {
 		_, known := c.open[b.identified]
-		return !known && b.open() > 0 && !b.health.unhealthy(c.clock.now()) && (b.node.Load() != kafkawire.NoNode || b.isAlias() && len(unreached) > 0)
+		works := b.open() > 0 && !b.health.unhealthy(c.clock.now())
+		hasID := b.node.Load() != kafkawire.NoNode
+		mayLeadToUnreached := b.isAlias() && len(unreached) > 0
+
+		return !known && works && (hasID || mayLeadToUnreached)
 	}), func(b *broker) {
 		if lease, _, err := c.acquireIdentified(Yielding(c.base, nil), Want{Addr: b.addr}, max(0, b.node.Load())); err == nil {
 			lease.Release()

@@ -172,7 +172,12 @@ func (c *Cluster) onBootstrap() bool {
 // wantsPings reports whether to ping the broker. If all its connections are in use, the traffic already shows its
 // health. An unused bootstrap address gets no pings, so that its connections can expire.
 func (c *Cluster) wantsPings(b *broker, now int64) bool {
-	return b.idle > 0 && !b.pinging && (c.keepsWarm(b) || c.discovered == 0 || b.health.unhealthy(now))
+	if b.idle == 0 || b.pinging {
+		return false
+	}
+
+	isInUse := c.keepsWarm(b) || c.discovered == 0
+	return isInUse || b.health.unhealthy(now)
 }
 
 func (c *Cluster) pingDue(b *broker, now int64) int64 {

@@ -49,7 +49,7 @@ type broker struct {
 	clusterID        string                     // the cluster behind a bootstrap address, see [Cluster.sawCluster]
 	listed           brokerList                 // the brokers that this broker last listed
 	agreesWith       *sharedList                // the same list, if the broker is in it
-	witness          witness                    // the list of another broker, which shows whether this one is cut off
+	peerList         peerList                   // the list of another broker, which shows whether this one is cut off
 	cutOff           bool                       // see cutoff.go
 	clusterChecked   bool
 	idle             int
@@ -100,7 +100,7 @@ func (c *Cluster) dialFailed(b *broker, err error, now int64) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.witness = witness{} // a restarted broker has fresh Metadata, so forget the old evidence
+		b.peerList = peerList{} // a restarted broker has fresh Metadata, so forget the old evidence
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked
@@ -181,10 +181,11 @@ func (b *broker) trouble() error {
 		return slow.err
 	}
 
+	isFirstAttempt := b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0)
 	switch {
-	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0) && b.dialer.Silent() && !b.dialer.SpokeRecently():
+	case isFirstAttempt && b.dialer.Silent() && !b.dialer.SpokeRecently():
 		return b.dialer.NoResponseYet()
-	case b.dialing > 0 && (b.lastError == nil || b.health.failedDials == 0):
+	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
 	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // these two kinds are still accurate during a dial
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}

@@ -270,7 +270,10 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	kind := KindOf(err)
 	_, silence := cn.Waited()
 	silent := silence >= b.health.lateAfter
-	if cn.Err() == nil || kind == Closed || kind == Exhausted || (kind == 0 || kind == Timeout) && !silent || c.base.Err() != nil || errors.Is(err, ErrListTooLarge) {
+	gaveUpEarly := (kind == 0 || kind == Timeout) && !silent
+	isClosing := kind == Closed || c.base.Err() != nil
+	hitOwnLimit := kind == Exhausted || errors.Is(err, ErrListTooLarge)
+	if cn.Err() == nil || gaveUpEarly || isClosing || hitOwnLimit {
 		return false
 	}
 	if kind == Unreachable && cn.Versions().Assumed {

@@ -13,8 +13,8 @@ import (
 // A bootstrap address can also look cut off merely because its list is from before a broker left. So the pool pings
 // such an address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
 
-// A witness is a list of brokers, and the broker that returned it.
-type witness struct {
+// A peerList is a list of brokers, and the broker that returned it.
+type peerList struct {
 	broker *broker
 	list   brokerList
 }
@@ -37,7 +37,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 
 	unchanged := from.agreesWith == shared || maps.Equal(list, from.listed)
 	if from.listed != nil && !unchanged { // its list has changed, so it still gets updates and is not cut off
-		from.witness = witness{}
+		from.peerList = peerList{}
 	}
 	from.listed = list
 	from.agreesWith = nil
@@ -45,7 +45,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 		from.agreesWith = shared
 	}
 
-	from.cutOff = from.isOmittedFrom(from.witness.list)
+	from.cutOff = from.isOmittedFrom(from.peerList.list)
 	if from.cutOff && unchanged { // its old list must not count against brokers that have joined since
 		c.publishCutOff()
 		return
@@ -57,9 +57,9 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 			continue
 		}
 		omitted := !agrees && b.isOmittedFrom(list)
-		mayVouch := !from.cutOff || b.witness.broker == nil || b.witness.broker == from
+		mayVouch := !from.cutOff || b.peerList.broker == nil || b.peerList.broker == from
 		if omitted || mayVouch {
-			b.witness = witness{from, list}
+			b.peerList = peerList{from, list}
 			b.cutOff = omitted
 		}
 	}

@@ -24,6 +24,7 @@ package pool
 //	cluster.go      NewCluster, Acquire and Close
 //	want.go         which broker a caller accepts
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
+//	resolving.go    tells waiting callers that a dial is waiting for DNS
 //	yield.go        the share of callers that yield to lookups
 //	pacing.go       how their requests and extra connections are spread out
 //	connections.go  makes connections, takes them back and closes them; conn.go and session.go limit their lives
@@ -35,6 +36,7 @@ package pool
 //	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
 //	alive.go        pings before requests, and replaces connections that a firewall has forgotten
 //	lanes.go        lets requests that can hold a thread pass one at a time; overdue.go handles those without a response
+//	quota.go        waits while a client quota throttles a connection, and names the quota in timeouts
 //	lost_lookup.go  reopens the lane of ZooKeeper if a lookup without a response turns out to be harmless
 //
 // These files discover the brokers and track their health:
@@ -44,6 +46,7 @@ package pool
 //	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
 //	identity.go     notices a broker of another cluster
 //	cutoff.go       notices a broker that the others no longer list
+//	stall.go        notices a broker that accepts connections, but answers no request
 //	contact.go      tells callers whether a broker has stopped responding
 //	certificates.go notices a certificate that has expired behind the open connections
 //	address_*.go    check whether each address leads to the broker that it stands for

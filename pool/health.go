@@ -83,10 +83,12 @@ func (h *health) avoid(now int64) bool {
 
 // unhealthy reports whether the broker has failed, or is silent, and has not recovered.
 func (h *health) unhealthy(now int64) bool {
-	return !h.connected && h.failedDials > 0 ||
-		h.failedAt != 0 && h.activity.respondedAt.Load() <= h.failedAt ||
-		now < h.unhealthyUntil ||
-		h.activity.silentFor(now) > h.lateAfter
+	cannotConnect := !h.connected && h.failedDials > 0
+	lastRequestFailed := h.failedAt != 0 && h.activity.respondedAt.Load() <= h.failedAt
+	isInBackoff := now < h.unhealthyUntil
+	isSilent := h.activity.silentFor(now) > h.lateAfter
+
+	return cannotConnect || lastRequestFailed || isInBackoff || isSilent
 }
 
 // mayDial reports whether a dial may begin.

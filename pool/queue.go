@@ -245,7 +245,9 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 		if rank < best {
 			best, next = rank, nil
 		}
-		if rank == best && b.idle > 0 && !c.lacksShare(want, b) && (next == nil || want.prefers(b, next, b.cost() < next.cost())) {
+
+		isCandidate := rank == best && b.idle > 0 && !c.lacksShare(want, b)
+		if isCandidate && (next == nil || want.prefers(b, next, b.cost() < next.cost())) {
 			next = b
 		}
 	}
@@ -486,7 +488,17 @@ func (c *Cluster) notListed(want *Want) error {
 // there is no exception, so that a broker that is slow to check a password does not get it again.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
-	return b.open()+b.dialing < c.cfg.MaxConnectionsPerBroker && b.health.mayDial(now) &&
-		(b.dialing == 0 || b.open() > 0 && b.slow == 0 || b.open() == 0 && b.slow == b.dialing && b.dialing < few &&
-			b.dialer.SpokeRecently() && c.cfg.SASL == nil)
+
+	hasRoom := b.open()+b.dialing < c.cfg.MaxConnectionsPerBroker
+	switch {
+	case !hasRoom || !b.health.mayDial(now):
+		return false
+	case b.dialing == 0:
+		return true
+	case b.open() > 0:
+		return b.slow == 0
+	default:
+		allAreSlow := b.slow == b.dialing
+		return allAreSlow && b.dialing < few && b.dialer.SpokeRecently() && c.cfg.SASL == nil
+	}
 }

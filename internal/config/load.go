@@ -109,8 +109,11 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 	for _, s := range table {
 		mistakes = append(mistakes, loaded.adopt(s, given)...)
 		mistakes = append(mistakes, loaded.settle(s, given[s.Path])...)
-		if slices.Contains(sources.Require, s.Path) && given[s.Path] == nil && !mayHide(file.mistakes, s.Path) && propertiesMistakes == nil &&
-			(s.Path != brokersSetting || file.named == nil) {
+
+		isMissing := slices.Contains(sources.Require, s.Path) && given[s.Path] == nil
+		mayBeHidden := mayHide(file.mistakes, s.Path) || propertiesMistakes != nil
+		isSetPerCluster := s.Path == brokersSetting && file.named != nil
+		if isMissing && !mayBeHidden && !isSetPerCluster {
 			mistakes = append(mistakes, &Error{Setting: s.Path, Reason: "must be set: give --" + s.Flag() + " or " + s.Env() +
 				" or the file's " + s.Path + ", for example " + s.Example})
 		}
@@ -144,9 +147,14 @@ func load(table []*Setting, sources Sources) (*Loaded, error) {
 func mayHide(mistakes []error, path string) bool {
 	return slices.ContainsFunc(mistakes, func(err error) bool {
 		var mistake *Error
-		return errors.As(err, &mistake) &&
-			(mistake.Setting == "" || mistake.Setting == path || strings.HasPrefix(path, mistake.Setting+".") ||
-				path == brokersSetting && strings.HasPrefix(mistake.Setting, clustersSection))
+		if !errors.As(err, &mistake) {
+			return false
+		}
+
+		coversPath := mistake.Setting == "" || mistake.Setting == path || strings.HasPrefix(path, mistake.Setting+".")
+		hidesClusters := path == brokersSetting && strings.HasPrefix(mistake.Setting, clustersSection)
+
+		return coversPath || hidesClusters
 	})
 }
 

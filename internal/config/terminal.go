@@ -51,7 +51,8 @@ func (t *Terminal) choices() []*Choice {
 	return []*Choice{&t.Server, &t.Token, &t.TokenFile, &t.CAFile, &t.CertFile, &t.KeyFile, &t.Cluster, &t.AllowPlainToken}
 }
 
-// isGroup tells the section clusters without its last letter from the setting cluster.
+// isGroup reports whether a YAML value has nested keys, as a section does. If the key "cluster" has such a value, the
+// user probably meant the section "clusters".
 func isGroup(node ast.Node) bool {
 	pairs, _ := plainyaml.Pairs(plainyaml.WithoutComment(node))
 	return len(pairs) > 0
@@ -67,10 +68,14 @@ var serviceTwins = map[string]string{
 // a service open without a word, so it warns if such a setting has no server to belong to.
 func (l *Loaded) keepTerminal(given map[string][]located, listens bool) (mistakes []error) {
 	for _, s := range terminalTable {
+		twin := serviceTwins[s.Path]
+		mayMeanTwin := listens && twin != "" && given["server"] == nil
+
 		for _, v := range given[s.Path] {
+			isTokenOfShell := s.Path == "token" && v.origin.Source != SourceFile
 			if v.value.items != nil {
 				mistakes = append(mistakes, &Error{Setting: s.Path, Origin: v.origin, Reason: "must be a single value, not a list"})
-			} else if twin := serviceTwins[s.Path]; listens && twin != "" && given["server"] == nil && (s.Path != "token" || v.origin.Source == SourceFile) {
+			} else if mayMeanTwin && !isTokenOfShell {
 				l.Warnings = append(l.Warnings, fmt.Sprintf("%s (%s) is only for commands with --server; the service reads %s", s.Path, v.origin, twin))
 			}
 			l.terminal = append(l.terminal, v)

@@ -74,7 +74,7 @@ func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 		describeConfigs kafkawire.ACLOperations = 1 << 10
 		withPermissions kafkawire.Version       = 8
 	)
-	return hint(askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (bool, error) {
+	return orZero(askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (bool, error) {
 		if !speaks(lease, kafkawire.APIKeyMetadata, withPermissions) {
 			return false, nil
 		}

@@ -35,9 +35,9 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// hint drops the error of a request whose failure can't hide a danger, and returns the zero value for it. The linter
+// orZero drops the error of a request whose failure can't hide a danger, and returns the zero value for it. The linter
 // allows no other way to discard an error in this package. Say at each use why the answer is right without the fact.
-func hint[T any](value T, err error) T {
+func orZero[T any](value T, err error) T {
 	if err != nil {
 		var zero T
 		return zero

@@ -21,7 +21,7 @@ func (i *Inspector) cordoned(ctx context.Context, view *View, enough int) (close
 	defer cancel()
 	open := 0
 	for some := range slices.Chunk(view.Brokers, enough) {
-		results := each(some, func(node int32) bool { return hint(askNode(ctx, i.cluster, node, readCordon)) })
+		results := each(some, func(node int32) bool { return orZero(askNode(ctx, i.cluster, node, readCordon)) })
 		for n, isClosed := range results {
 			if isClosed {
 				closed = append(closed, some[n])

@@ -56,7 +56,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 		brokers int
 		kraft   bool
 	}
-	f := hint(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
+	f := orZero(askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) (facts, error) {
 		factor, err := brokerConfig(FactorSetting(topic.KeyType))(ctx, lease)
 		if err != nil {
 			return facts{}, err

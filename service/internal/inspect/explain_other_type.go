@@ -45,7 +45,7 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	}
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
-		return hint(askBehind(ctx, i.cluster, view, node, ask)) // the finding is the same without it
+		return orZero(askBehind(ctx, i.cluster, view, node, ask)) // the finding is the same without it
 	}) {
 		for k, e := range asked {
 			if e.Description != nil && e.Description.Exists {

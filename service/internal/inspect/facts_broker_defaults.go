@@ -62,7 +62,7 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 		ctx, cancel := halfOf(ctx)
 		defer cancel()
 		for n, value := range each(nodes, func(node int32) int32 {
-			return hint(askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))) // readDefault has another way
+			return orZero(askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))) // readDefault has another way
 		}) {
 			values[nodes[n]] = value
 		}

@@ -14,7 +14,7 @@
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
 //     Any such gap makes the verdict UNKNOWN. The fields that end in NotSeen are only for facts that a rule may do
 //     without. Use GapCluster as the kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. If every broker
-//     gets the request, pass each failure to [View.noteUnread] instead. Only [hint] may drop a failure.
+//     gets the request, pass each failure to [View.noteUnread] instead. Only [orZero] may drop a failure.
 //  4. Judge the fact with a rule in package verdict.
 package inspect
 

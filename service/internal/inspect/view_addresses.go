@@ -117,7 +117,8 @@ func (t *Topic) ownedBy(node int32, list []Key) bool {
 // mayMislead reports whether the broker's address is still unverified, and the keys listed there could reveal that it
 // leads to another broker. They can't with Redpanda or an Unlisted topic, because other vendors assign keys differently.
 func (i *Inspector) mayMislead(view *View, topic *Topic, node int32) bool {
-	return (topic.State == Present || topic.State == Hidden) && Listable(topic.KeyType) && !view.Redpanda && !i.cluster.Identified(node)
+	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
+	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
 // misleads returns a problem if a list of keys shows that the node's address leads to another broker.

@@ -42,7 +42,7 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 	responded := view.roll.responded()
 	confirmed := each(suspects, func(node int32) bool {
 		// Without a response, the replicas still count as offline, so no verdict gets better.
-		return responded.Has(node) && hint(askNode(ctx, i.cluster, node, readOffline)).Has(node)
+		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 
 	for n, node := range suspects {
