@@ -151,7 +151,7 @@ func requireFiles(t *testing.T, img v1.Image, src *checkout, target target) {
 	for _, part := range program.Progs {
 		require.NotEqual(t, elf.PT_INTERP, part.Type, "the program is not static")
 	}
-	for _, notice := range []string{"==== Go go1.", "==== google.golang.org/grpc ", "==== github.com/alecthomas/kong ", "Mozilla Public License, version 2.0"} {
+	for _, notice := range []string{"==== Go go1.", "==== Swagger UI 5.", "SmartBear", "==== google.golang.org/grpc ", "==== github.com/alecthomas/kong ", "Mozilla Public License, version 2.0"} {
 		require.Contains(t, string(content["licenses/THIRD_PARTY_LICENSES"]), notice)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // licenseFile matches the names of licenses and notices, which must go with the program.
 var licenseFile = regexp.MustCompile(`^(?i:licen[cs]e|copying|notice)(\.(txt|md))?$`)
 
-// thirdPartyLicenses returns the licenses of Go and of all linked modules.
+// thirdPartyLicenses returns the licenses of Go, of all linked modules and of Swagger UI.
 func thirdPartyLicenses(src *checkout, p *program) ([]byte, error) {
 	folders, err := moduleFolders(src, p.info.Deps)
 	if err != nil {
@@ -23,11 +23,9 @@ func thirdPartyLicenses(src *checkout, p *program) ([]byte, error) {
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "coordsvc %s contains the following software. The command \"go mod download MODULE@VERSION\" gets the source of a module.\n", p.plainVersion())
-	goroot, err := output(src.dir, "go", "env", "GOROOT")
-	if err != nil {
-		return nil, err
-	}
-	if err := writeLicenses(&b, "Go "+p.info.GoVersion, goroot); err != nil {
+
+	// The Go of Homebrew and of Debian has no LICENSE in GOROOT, but this module has the same file.
+	if err := writeLicenses(&b, "Go "+p.info.GoVersion, folders["golang.org/x/sys"]); err != nil {
 		return nil, err
 	}
 	for _, module := range p.info.Deps {
@@ -35,7 +33,9 @@ func thirdPartyLicenses(src *checkout, p *program) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return b.Bytes(), nil
+
+	err = writeSwaggerUINotice(&b, p.info.Deps)
+	return b.Bytes(), err
 }
 
 func writeLicenses(b *bytes.Buffer, name, folder string) error {

@@ -242,6 +242,7 @@ func requireSBOM(t *testing.T, path string, programs []*program) {
 		}
 		require.Contains(t, listed, "pkg:golang/std@"+strings.TrimPrefix(p.info.GoVersion, "go")+"?type=module")
 	}
+	require.Contains(t, listed, "pkg:npm/swagger-ui-dist@"+swaggerUIVersion)
 	require.Contains(t, listed, "pkg:golang/google.golang.org/grpc@"+moduleVersion(t, programs[0], "google.golang.org/grpc")+"?type=module")
 }
 

@@ -14,10 +14,10 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// writeSBOM lists the modules in the programs, as the linker recorded them.
+// writeSBOM lists the modules in the programs, as the linker recorded them, and Swagger UI.
 func writeSBOM(dist string, src *checkout, programs []*program) error {
 	main := component(cdx.ComponentTypeApplication, &programs[0].info.Main)
-	components := []cdx.Component{}
+	components := []cdx.Component{swaggerUIComponent()}
 	seen := map[string]bool{}
 	for _, p := range programs {
 		modules := slices.Concat(p.info.Deps, []*debug.Module{{Path: "std", Version: strings.TrimPrefix(p.info.GoVersion, "go")}})
