@@ -66,6 +66,7 @@ func TestDocumentedCommands(t *testing.T) {
 	require.Regexp(t, `"verdict": "SAFE",\s+"summary": \{\s+"headline": "It is safe to stop broker 2`, got)
 	require.Contains(t, got, "is healthy")
 	require.GreaterOrEqual(t, strings.Count(got, `"result":{"key":"orders","coordinator":`), 2, got)
+	require.Regexp(t, `"results":\[\{"key":"orders","coordinator":.*"key":"payments","coordinator":`, got)
 	require.Contains(t, got, `"key":"billing/eu west & co","coordinator":`)
 	require.Regexp(t, `(?m)^127\.0\.0\.1:\d+$`, got, "the coordinator of one group")
 	var ofFile []string
