@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/democluster"
@@ -14,23 +15,23 @@ import (
 
 const slowestLookup figure = "slowest lookup" // ms
 
-// A clusterSize describes a simulated cluster whose topics have 20 partitions each.
-type clusterSize struct {
-	brokers            int32
-	partitions, groups int
-	heap               string // GOMEMLIMIT, or "off"
-}
+var (
+	largeSizes = []clusterSize{{30, 40_000, 20_000, false}, {150, 200_000, 100_000, true}}
+	hugeSizes  = []clusterSize{{150, 300_000, 100_000, true}, {500, 500_000, 100_000, false}, {500, 1_000_000, 20_000, false}}
+)
 
-// large measures the calls for operators on clusters of two sizes.
-func (b *bench) large(context.Context) error {
-	return errors.Join(
-		b.callsOn(clusterSize{30, 40_000, 20_000, podHeap}),
-		b.callsOn(clusterSize{150, 200_000, 100_000, podHeap}))
-}
+// large measures the calls for operators.
+func (b *bench) large(context.Context) error { return b.callsOnEach(largeSizes) }
 
-// huge is not part of a normal run, because it needs a gigabyte of memory.
-func (b *bench) huge(context.Context) error {
-	return b.callsOn(clusterSize{500, 1_000_000, 100_000, "off"})
+// huge is not part of a normal run, because each round takes minutes.
+func (b *bench) huge(context.Context) error { return b.callsOnEach(hugeSizes) }
+
+func (b *bench) callsOnEach(sizes []clusterSize) (err error) {
+	for _, size := range sizes {
+		err = errors.Join(err, b.callsOn(size))
+	}
+
+	return err
 }
 
 // An operatorCall is a REST call, and a check of its response.
@@ -60,13 +61,12 @@ var operatorCalls = []operatorCall{
 
 // callsOn gives each round a new instance, so that its first verdict has to open the connections.
 func (b *bench) callsOn(size clusterSize) error {
-	const perTopic = 20
-	name := fmt.Sprintf("%d brokers", size.brokers)
+	name := size.String()
 	if b.smoke {
-		size = clusterSize{size.brokers / 10, 100, 100, size.heap}
+		size = clusterSize{size.brokers / 10, 100, 100, size.acls}
 	}
 	b.progress("large: %s", name)
-	c, err := democluster.Start(democluster.Large(size.brokers, size.partitions/perTopic, perTopic, size.groups))
+	c, err := democluster.Start(size.layout())
 	if err != nil {
 		return err
 	}
@@ -79,12 +79,12 @@ func (b *bench) callsOn(size clusterSize) error {
 		found[what][f] = append(found[what][f], value)
 	}
 	for range b.rounds {
-		s, err := startCoordsvc(b.program, c.Addrs()[:1], []string{"GOMEMLIMIT=" + size.heap}, logQuiet...)
+		s, err := startCoordsvc(b.program, c.Addrs()[:1], []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
 		if err != nil {
 			return err
 		}
 		time.Sleep(b.duration * time.Duration(2+size.brokers/100)) // the pool connects to 200 brokers per second
-		err = measureCalls(s, add)
+		err = measureInstance(s, add)
 		s.stop()
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -120,10 +120,68 @@ func measureCalls(s *server, add func(string, figure, float64)) error {
 		}
 		add(call.command, programCPU, milliseconds(after-before))
 	}
-	mib, err := memory(s.cmd.Process.Pid, residentPeak)
-	add(ourName, peakMemory, mib)
-	return err
+	return nil
 }
+
+// measureInstance notes the peak memory so far after each kind of load.
+func measureInstance(s *server, add func(string, figure, float64)) error {
+	for _, load := range []struct {
+		name string
+		run  func() error
+	}{
+		{"no call", func() error { return nil }},
+		{"each call", func() error { return measureCalls(s, add) }},
+		{"20 verdicts", func() error { return repeatVerdicts(s) }},
+		{"overlapping verdicts", func() error {
+			_, err := slowestLookupDuring(s, func() error { return overlapVerdicts(s) })
+			return err
+		}},
+	} {
+		if err := load.run(); err != nil {
+			return fmt.Errorf("%s: %w", load.name, err)
+		}
+
+		mib, err := memory(s.cmd.Process.Pid, residentPeak)
+		if err != nil {
+			return err
+		}
+		add(load.name, peakMemory, mib)
+	}
+
+	return nil
+}
+
+func repeatVerdicts(s *server) error {
+	isWhole := operatorCalls[1]
+	for range 20 {
+		if err := isWhole.send(s); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// overlapVerdicts starts six verdicts, of which some share their reads and some don't. They may be told to retry.
+func overlapVerdicts(s *server) error {
+	verdicts := operatorCalls[:3]
+	errs := make([]error, 6)
+
+	var calls sync.WaitGroup
+	for n := range errs {
+		calls.Go(func() {
+			time.Sleep(time.Duration(n*n) * 20 * time.Millisecond)
+			if err := verdicts[n%len(verdicts)].send(s); !errors.Is(err, errOverloaded) {
+				errs[n] = err
+			}
+		})
+	}
+	calls.Wait()
+
+	return errors.Join(errs...)
+}
+
+var errOverloaded = errors.New("coordsvc is overloaded")
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
@@ -134,6 +192,10 @@ func (c operatorCall) send(s *server) error {
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
+	if resp.StatusCode == http.StatusTooManyRequests {
+		return fmt.Errorf("%s: %w: %s", c.command, errOverloaded, body)
+	}
+
 	var a answer
 	if err := errors.Join(err, json.Unmarshal(body, &a)); err != nil || !c.isRight(a) {
 		return errors.Join(fmt.Errorf("%s returned %.2000s", c.command, body), err)

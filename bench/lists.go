@@ -29,7 +29,7 @@ const (
 )
 
 // podHeap is the GOMEMLIMIT of a container of 256 MiB.
-const podHeap = "230MiB"
+const podHeap = "224MiB"
 
 // lists measures lists and explanations in large clusters.
 func (b *bench) lists(context.Context) error {

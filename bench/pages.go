@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 )
@@ -39,7 +40,7 @@ func writePages() error {
 // pages returns the text of each document with these results.
 func (r *results) pages() (map[string]string, error) {
 	templates, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{
-		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus,
+		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus, "bySize": r.bySize,
 	}).ParseGlob("pages/*.tmpl")
 	if err != nil {
 		return nil, err
@@ -91,4 +92,18 @@ func (r *results) versus(measurement string, f figure) (string, error) {
 	ours, err := r.series(measurement, "coordsvc", f)
 	theirs, err2 := r.series(measurement, "kadm service", f)
 	return fmt.Sprintf("%s | %s", ours, theirs), errors.Join(err, err2)
+}
+
+// bySize returns the table cells of a figure for all simulated clusters.
+func (r *results) bySize(what string, f figure) (string, error) {
+	var cells []string
+	for _, size := range slices.Concat(largeSizes, hugeSizes) {
+		s, err := r.series(size.String(), what, f)
+		if err != nil {
+			return "", err
+		}
+		cells = append(cells, s.String())
+	}
+
+	return strings.Join(cells, " | "), nil
 }
