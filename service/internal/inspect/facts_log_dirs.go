@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"weak"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
@@ -18,16 +19,21 @@ type storedTopics struct {
 	snapshotAt time.Time
 }
 
-// storedBeyond returns the user topics that a broker stores, without those that s or a newer snapshot shows. Calls with
-// different snapshots share the read, but an older snapshot doesn't count, because an ACL may have hidden a topic since.
+// storedBeyond returns the user topics that a broker stores. It may leave out those that s or a newer snapshot shows. Calls
+// with different snapshots share the read, but an older snapshot doesn't count, because an ACL may have hidden a topic since.
 func (i *Inspector) storedBeyond(ctx context.Context, s *snapshot, node int32) ([]string, error) {
+	known := weak.Make(s)
+	snapshotAt := s.readAt
+
 	read := func(ctx context.Context, a *reads.Account) (storedTopics, error) {
-		names, err := askNode(ctx, i.cluster, node, s.readStored)
+		names, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) ([]string, error) {
+			return readStored(ctx, lease, known)
+		})
 		if err == nil {
 			err = a.KeepNames(ctx, names)
 		}
 
-		return storedTopics{names, s.readAt}, err
+		return storedTopics{names, snapshotAt}, err
 	}
 
 	for since := s.readAt; ; since = time.Now() {
@@ -42,9 +48,10 @@ func (i *Inspector) storedBeyond(ctx context.Context, s *snapshot, node int32) (
 	}
 }
 
-// readStored returns the user topics in the log directories of a broker that s lacks.
-func (s *snapshot) readStored(ctx context.Context, lease *pool.Lease) ([]string, error) {
-	resp := &logDirs{known: s}
+// readStored returns the user topics in the log directories of a broker that a snapshot lacks, or all of them if the
+// snapshot is gone.
+func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snapshot]) ([]string, error) {
+	resp := &logDirs{known: known}
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {
 	case err != nil:
 		return nil, err
@@ -62,16 +69,18 @@ func (s *snapshot) readStored(ctx context.Context, lease *pool.Lease) ([]string,
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 
-	known   *snapshot
+	known   weak.Pointer[snapshot]
 	unknown []string
 }
 
 func (r *logDirs) Decode(src []byte, v kafkawire.Version) error {
 	err := r.DescribeLogDirsResponse.Decode(src, v)
 
+	known := r.known.Value()
 	for _, dir := range r.Dirs {
 		for _, topic := range dir.Topics {
-			if !r.known.has(topic.Name) && !IsInternal(topic.Name) && topic.Name != "__cluster_metadata" {
+			isKnown := known != nil && known.has(topic.Name)
+			if !isKnown && !IsInternal(topic.Name) && topic.Name != "__cluster_metadata" {
 				r.unknown = append(r.unknown, strings.Clone(topic.Name))
 			}
 		}

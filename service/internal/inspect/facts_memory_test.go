@@ -1,0 +1,54 @@
+package inspect
+
+import (
+	"context"
+	"runtime"
+	"testing"
+	"time"
+	"weak"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A shared read goes on after its calls have ended. Their snapshot then no longer counts toward the memory limit.
+func TestUnansweredReadKeepsNoSnapshot(t *testing.T) {
+	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
+		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {
+			_, err := i.storedBeyond(ctx, s, 1)
+			return err
+		},
+		kafkawire.APIKeyMetadata: func(ctx context.Context, i *Inspector, s *snapshot) error {
+			_, err := i.isrChanges(ctx, &Facts{snapshot: s, UserTopics: []UserTopic{{Name: "orders"}}}, []int32{1})
+			return err
+		},
+	} {
+		t.Run(key.String(), func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				s := newScript(t)
+				dir := kafkawire.LogDir{Topics: []kafkawire.LogDirTopic{{Name: "orders"}}}
+				dirs := &kafkawire.DescribeLogDirsResponse{Dirs: []kafkawire.LogDir{dir}}
+				s.everywhere(kafkawire.APIKeyDescribeLogDirs, dirs)
+				i, _ := s.view(t)
+
+				known, err := i.snapshot(t.Context(), []int32{1}, time.Now())
+				require.NoError(t, err)
+				topics := weak.Make(&known.topics[0])
+
+				gate := kafkatest.NewGate()
+				defer gate.Open() // the late response must be decoded without the snapshot
+				s.stubs[0].On(kafkawire.APIKeyMetadata, gate.Hold(s.describe))
+				s.stubs[0].On(kafkawire.APIKeyDescribeLogDirs, gate.Hold(func(r *kafkatest.Request) { r.Reply(dirs) }))
+
+				ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // until no other call can share the snapshot
+				defer cancel()
+				require.ErrorIs(t, read(ctx, i, known), context.DeadlineExceeded)
+
+				runtime.GC()
+				require.Nil(t, topics.Value())
+			})
+		})
+	}
+}
