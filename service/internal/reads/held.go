@@ -2,6 +2,7 @@ package reads
 
 import (
 	"context"
+	"errors"
 	"sync"
 )
 
@@ -89,11 +90,14 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse ends the call because more memory was not free.
+// refuse ends the call because more memory was not free, unless the call can do without the request of ctx.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
-	if c == nil || ctx.Value(optionalKey{}) != nil {
+	isOptional := ctx.Value(optionalKey{}) != nil
+	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // such as the slower of two hedged requests
+	if c == nil || isOptional || isAbandoned {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.refusal != nil {

@@ -1,9 +1,14 @@
 package reads
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
 func TestBurstOfCallsLeavesMemoryForTheirResponses(t *testing.T) {
@@ -43,5 +48,30 @@ func TestRefusalIsFinalOnlyIfNoOtherCallCausedIt(t *testing.T) {
 
 		refusal := end()
 		require.Equal(t, tc.isFinal, refusal.Need > refusal.Max, tc)
+	}
+}
+
+// A hedged request is canceled when the other one has succeeded.
+func TestCanceledWaitForMemoryDoesNotEndItsCall(t *testing.T) {
+	const timeout = time.Second
+
+	for cancelAfter, isRefused := range map[time.Duration]bool{timeout / 2: false, 2 * timeout: true} {
+		synctest.Test(t, func(t *testing.T) {
+			call, end := NewMemory(100).BeginCall(t.Context())
+			admit := callOf(call).admit
+			resp := new(kafkawire.DescribeConfigsResponse)
+
+			decoded, err := admit(call, resp, 15)
+			require.NoError(t, err)
+			defer decoded()
+
+			request, cancel := context.WithTimeout(call, timeout)
+			defer cancel()
+			time.AfterFunc(cancelAfter, cancel)
+
+			_, err = admit(request, resp, 15)
+			require.Error(t, err)
+			require.Equal(t, isRefused, end() != nil, "canceled after %v", cancelAfter)
+		})
 	}
 }
