@@ -45,6 +45,11 @@ type activity struct {
 	dnsBeforeConnecting atomic.Int64 // the total of resolving at connectingAt
 }
 
+// separateActivity returns an observer for connections that must not make the pool ready, or a broker look silent.
+func (c *Cluster) separateActivity() *activity {
+	return &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests}
+}
+
 // Begin notes the start of an exchange. It and the exported methods below implement [kafkaconn.Observer].
 func (a *activity) Begin() {
 	if a.inFlight.Load() == 0 { // set waitingSince first, or silentFor could count the idle time as silence

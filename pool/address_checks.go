@@ -80,7 +80,7 @@ func (c *Cluster) checkBootstrap() *check {
 }
 
 // compareBootstrap finds out which cluster each bootstrap address leads to. It learns our own cluster id first, so that
-// no connection to another cluster enters the pool. It keeps trying the addresses that it could not reach.
+// no connection to another cluster enters the pool.
 func (c *Cluster) compareBootstrap(k *check) {
 	if c.cfg.DiscoverBrokers && c.id.id.Load() == nil {
 		if _, err := c.learnBrokers(c.base); err != nil {
@@ -93,20 +93,6 @@ func (c *Cluster) compareBootstrap(k *check) {
 		}
 	}
 	c.forEach(k, c.brokersWith((*broker).isUnchecked), c.checkCluster)
-	k.end()
-
-	wasUnreachable := func(b *broker) bool {
-		mayPass := b.lastError == nil || b.lastError.mayPass()
-		return b.isUnchecked() && mayPass && c.bootstrapCheck == k
-	}
-	for len(c.brokersWith(wasUnreachable)) > 0 {
-		select {
-		case <-time.After(checkAgainAfter):
-			c.forEach(k, c.brokersWith(wasUnreachable), c.checkCluster)
-		case <-c.base.Done():
-			return
-		}
-	}
 }
 
 // isUnchecked reports whether b is a bootstrap address whose cluster is not known. The caller holds [Cluster.mu].
@@ -131,8 +117,8 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 	return slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !keep(b) })
 }
 
-// sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later, the list of
-// addresses is not at fault, and [identity.verify] deals with it.
+// sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later,
+// [identity.verify] rejects its connections, and the visits report the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -143,6 +129,12 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	if b == nil || foreign && (b.clusterChecked || !b.bootstrap) {
 		return
 	}
+
+	c.noteCluster(b, id, list)
+}
+
+// noteCluster records the cluster id and the list of brokers that an address has returned. The caller holds c.mu.
+func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 	c.noteList(b, list)
 	if !b.bootstrap {
 		return
@@ -160,6 +152,7 @@ func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
 		b.clusterChecked = false
+		b.visits = visits{}
 		if !mixed {
 			b.clusterID = ""
 		}

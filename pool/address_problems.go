@@ -24,7 +24,7 @@ type AddressProblemKind string
 
 // The kinds of [AddressProblem].
 const (
-	// MixedClusters means that the bootstrap addresses belong to different clusters.
+	// MixedClusters means that the bootstrap addresses belong to different clusters, or have moved to another cluster.
 	MixedClusters AddressProblemKind = "MIXED_CLUSTERS"
 	// SharedAddress means that several brokers advertise one address.
 	SharedAddress AddressProblemKind = "SHARED_ADDRESS"
@@ -73,7 +73,10 @@ func (c *Cluster) problemOf(node int32) *AddressProblem {
 
 // noteProblems updates the result of AddressProblems, and logs new problems. c.mu is held.
 func (c *Cluster) noteProblems() {
-	list := c.differentIDs()
+	list := c.moved()
+	if list == nil {
+		list = c.differentIDs()
+	}
 	if p := c.comparison.problem; list == nil && p != nil {
 		list = append(list, *p)
 	}
@@ -91,11 +94,62 @@ func (c *Cluster) noteProblems() {
 	for i := range list {
 		p := &list[i]
 		p.Message, p.Advice = c.connections.Named(p.Message), c.connections.Named(p.Advice)
-		if !slices.ContainsFunc(before, func(old AddressProblem) bool { return old.Kind == p.Kind && slices.Equal(old.Nodes, p.Nodes) }) {
+		if !slices.ContainsFunc(before, p.continues) {
 			c.cfg.Logger.Warn(p.Message, "problem", string(p.Kind), "advice", p.Advice)
 		}
 	}
 	c.problems.Store(&list)
+}
+
+// continues reports whether p is the same problem as old, although its details may have changed.
+func (p *AddressProblem) continues(old AddressProblem) bool {
+	hasOtherCause := p.Kind == MixedClusters && p.Advice != old.Advice
+	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
+}
+
+// moved returns one problem if a bootstrap address leads to another cluster and none leads to ours, and otherwise nil.
+// The pool doesn't follow a move, because a restart loop could then get the new cluster's SAFE, and stop a broker of the
+// old cluster. The caller holds c.mu.
+func (c *Cluster) moved() []AddressProblem {
+	ours := c.id.id.Load()
+	if ours == nil {
+		return nil
+	}
+
+	byCluster := map[string][]string{}
+	for _, b := range c.brokers {
+		v := &b.visits
+		hasLeft := v.foreign > 0 && v.failed >= visitsToConfirm
+		if b.isConnectedMember() || b.clusterID == *ours && !hasLeft {
+			return nil
+		}
+
+		if v.foreign >= visitsToConfirm {
+			byCluster[v.foreignID] = append(byCluster[v.foreignID], b.addr)
+		}
+	}
+	if len(byCluster) == 0 {
+		return nil
+	}
+
+	return []AddressProblem{{
+		Kind: MixedClusters,
+		Message: fmt.Sprintf("the addresses in kafka.brokers now lead to another cluster (%s), but results come from %q until coordsvc restarts",
+			clustersAt(byCluster), Excerpt(*ours)),
+		Advice: "If the move is intended, stop any script that restarts the old cluster's brokers, and then restart coordsvc to switch to the new cluster. " +
+			"Otherwise, correct the DNS name or the load balancer.",
+	}}
+}
+
+// clustersAt lists cluster ids with their addresses.
+func clustersAt(byCluster map[string][]string) string {
+	var parts []string
+	for _, id := range slices.Sorted(maps.Keys(byCluster)) {
+		addrs := slices.Sorted(slices.Values(byCluster[id]))
+		parts = append(parts, fmt.Sprintf("%q at %s", Excerpt(id), english.Some(addrs, maxNamed, len(addrs))))
+	}
+
+	return strings.Join(parts, ", ")
 }
 
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the clusters section of the settings."
@@ -113,18 +167,13 @@ func (c *Cluster) differentIDs() []AddressProblem {
 	if len(byCluster) < 2 {
 		return nil
 	}
-	var parts []string
-	for _, id := range slices.Sorted(maps.Keys(byCluster)) {
-		slices.Sort(byCluster[id])
-		parts = append(parts, fmt.Sprintf("%q at %s", Excerpt(id), english.And(byCluster[id])))
-	}
 	used := "results can come from any of them"
 	if id := c.id.id.Load(); id != nil {
 		used = fmt.Sprintf("results come from %q, which responded first", Excerpt(*id))
 	}
 	return []AddressProblem{{
 		Kind:    MixedClusters,
-		Message: fmt.Sprintf("the addresses in kafka.brokers belong to different clusters (%s); %s", strings.Join(parts, ", "), used),
+		Message: fmt.Sprintf("the addresses in kafka.brokers belong to different clusters (%s); %s", clustersAt(byCluster), used),
 		Advice:  keepOneCluster,
 	}}
 }

@@ -330,6 +330,7 @@ func TestBootstrapAddressIsCheckedAgain(t *testing.T) {
 
 		asked := stubs[1].Count(kafkawire.APIKeyMetadata)
 		time.Sleep(5 * time.Minute)
-		require.Equal(t, asked, stubs[1].Count(kafkawire.APIKeyMetadata), "one answer is enough")
+		require.InDelta(t, 5*time.Minute/visitEvery, stubs[1].Count(kafkawire.APIKeyMetadata)-asked, 4, "one request per visit")
+		onlyProblem(t, c, MixedClusters)
 	})
 }

@@ -19,8 +19,6 @@ const (
 	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
 	// paced because Metadata may list thousands of brokers that refuse connections.
 	backgroundDialEvery = 5 * time.Millisecond
-	// redialAfter is the pause before the pool tries a failed bootstrap address that it doesn't need at the moment.
-	redialAfter = 15 * time.Second
 	// minRound is the minimum time between two scheduled runs of [Cluster.round].
 	minRound = 20 * time.Millisecond
 )
@@ -36,6 +34,10 @@ func (c *Cluster) Start() {
 		}
 		c.work.Add(1)
 		go c.maintain()
+
+		if c.cfg.DiscoverBrokers {
+			c.work.Go(c.visitBootstrap)
+		}
 	})
 }
 
@@ -100,8 +102,7 @@ func (c *Cluster) round() int64 {
 	for _, b := range c.brokers {
 		b.noteState(now)
 		isUnconnected := b.open()+b.dialing == 0
-		needsWarming := c.keepsWarm(b) && (isUnconnected || c.lacksSpare(b, now))
-		if needsWarming || isUnconnected && b.isDueForRedial() {
+		if c.keepsWarm(b) && (isUnconnected || c.lacksSpare(b, now)) {
 			switch paced := c.warmAt - maxBackgroundDials*int64(backgroundDialEvery); {
 			case now < b.health.noDialUntil || now < paced || c.dialing >= maxBackgroundDials:
 				next = min(next, max(b.health.noDialUntil, paced))
@@ -152,12 +153,6 @@ func (c *Cluster) reach(now int64) int64 {
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
-}
-
-// isDueForRedial reports whether to find out if a failed address works again, so that it isn't shown as down forever.
-func (b *broker) isDueForRedial() bool {
-	e := b.lastError
-	return e != nil && !b.recovered && time.Since(e.Time) >= redialAfter && e.mayPass()
 }
 
 // onBootstrap reports whether the pool uses the bootstrap addresses, because it cannot discover brokers or cannot

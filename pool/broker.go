@@ -29,6 +29,7 @@ type broker struct {
 	port     int32
 	log      *slog.Logger
 	dialer   *kafkaconn.Dialer
+	visitor  *kafkaconn.Dialer // only for visits to a bootstrap address
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials
@@ -66,7 +67,7 @@ type broker struct {
 	lastError        *BrokerError
 	lastSlowName     *BrokerError // reused by slowName, so that an unchanged BrokerStatus stays equal
 	refusedAt        int64        // when a dial last found nothing listening
-	recovered        bool         // a dial has succeeded since lastError
+	recovered        bool         // a dial or a visit has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
 	loggedError      string       // the error in the last warning
 	loggedAt         int64
@@ -74,6 +75,10 @@ type broker struct {
 
 	handshake           *handshake // nil unless one is running, see certificates.go
 	certificateLoggedAt int64
+
+	visiting bool // see visits.go
+	visits   visits
+	logins   logins
 }
 
 func (b *broker) open() int { return b.idle + b.inUse }
@@ -208,12 +213,3 @@ type BrokerError struct {
 
 // Err returns the error itself.
 func (e *BrokerError) Err() error { return e.err }
-
-// mayPass reports whether another dial may succeed and can do no harm. Repeating a refused login could lock the account.
-func (e *BrokerError) mayPass() bool {
-	if errors.Is(e.err, kafkaconn.ErrLoginClosed) || errors.Is(e.err, errOtherCluster) {
-		return false
-	}
-
-	return e.Kind == Unreachable || e.Kind == Timeout || e.Kind == TLSFailed || IsLoginOutage(e.err)
-}

@@ -98,6 +98,11 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	created := c.clock.now()
 	undo := b.activity.dialing()
 	ready, err := b.dialer.Connect(ctx)
+
+	c.mu.Lock()
+	c.noteLogin(b, b.dialer, err)
+	c.mu.Unlock()
+
 	if errors.Is(ctx.Err(), context.Canceled) || dns.Failed(err) {
 		undo()
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/dns"
@@ -148,8 +147,7 @@ func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
 	if !c.cfg.DiscoverBrokers && len(c.brokersWith(isGiven)) == 0 {
 		return ErrUnknownBroker
 	}
-	apart := &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests} // a visit must not make the pool ready
-	cn, err := kafkaconn.NewDialer(c.connections, addr, apart).Connect(ctx)
+	cn, err := kafkaconn.NewDialer(c.connections, addr, c.separateActivity()).Connect(ctx)
 	if err != nil {
 		return err
 	}

@@ -45,6 +45,7 @@ package pool
 //	background.go   Start, pings, warm connections, and when to renew or close idle ones
 //	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
 //	identity.go     notices a broker of another cluster
+//	visits*.go      notice a bootstrap address that has moved, failed or recovered
 //	cutoff.go       notices a broker that the others no longer list
 //	stall.go        notices a broker that accepts connections, but answers no request
 //	contact.go      tells callers whether a broker has stopped responding

@@ -34,9 +34,14 @@ func (i *identity) forget() { i.id.Store(nil) }
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify breaks the connection if its Metadata response comes from another cluster.
+// verify passes a Metadata response to the function saw, and then to [identity.require].
 func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	i.saw(c.Addr(), resp)
+	return i.require(c, resp)
+}
+
+// require breaks the connection if its Metadata response comes from another cluster.
+func (i *identity) require(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	known := i.id.Load()
 	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {
 		return nil

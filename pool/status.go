@@ -255,6 +255,7 @@ type Stats struct {
 	// connections were in use.
 	Acquired, Waited, Exhausted int64
 	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind].
+	// It leaves out the regular visits to the bootstrap addresses.
 	Dials map[string]int64
 	// Retired counts connections that were closed, by reason: broken, reset, stale,
 	// idle, lifetime, session, removed, closed.

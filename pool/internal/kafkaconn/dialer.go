@@ -72,6 +72,7 @@ type Dialer struct {
 	failing  atomic.Bool // the last Connect failed
 
 	trustedUntil atomic.Pointer[time.Time] // see DoubtsCertificate
+	credential   atomic.Value              // see LastCredential
 
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
@@ -136,7 +137,11 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 // finish takes the steps after the negotiation.
 func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	if d.cfg.SASL != nil {
-		if err := c.Authenticate(ctx); err != nil {
+		err := c.Authenticate(ctx)
+		if d.cfg.SASL.Credential != nil {
+			d.credential.Store(c.in.secret)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -275,3 +280,9 @@ func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
 // Forget makes the next connection negotiate from the beginning.
 func (d *Dialer) Forget() { d.learned.forget() }
+
+// LastCredential returns the password or the token of the last login, or "" if that login had none.
+func (d *Dialer) LastCredential() string {
+	credential, _ := d.credential.Load().(string)
+	return credential
+}

@@ -81,12 +81,12 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	c.timeout = c.cfg.DialTimeout
 	defer func() { c.timeout = timeout }()
 
+	c.in.secret = secret
 	s := &saslExchange{c: c, ctx: ctx, secret: secret, mechanism: sasl.Mechanism, advice: m.advice}
 	if err := s.handshake(); err != nil {
 		return err
 	}
 	begun := time.Now() // taken early, so that our session timer never lags behind the broker's
-	c.in.secret = secret
 	if err := s.converse(conv); err != nil {
 		if g, ok := conv.(*gssapi); ok && KindOf(err) == SASLFailed {
 			g.Refused()
@@ -95,6 +95,14 @@ func (c *Conn) Authenticate(ctx context.Context) error {
 	}
 	c.session = Session{Mechanism: sasl.Mechanism, Begun: begun, Lifetime: s.lifetime}
 	return nil
+}
+
+// Credential returns the password or the token that a login would use now. [SASL.Credential] must be set.
+func (cfg *Config) Credential(ctx context.Context) (string, error) {
+	ctx, cancel := dns.WithTimeout(ctx, max(cfg.DialTimeout, cfg.SASL.Timeout))
+	defer cancel()
+
+	return cfg.SASL.credential(ctx)
 }
 
 // saslExchange is one authentication of a connection.
@@ -220,8 +228,8 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker rejects credentials (%s)", s.mechanism),
-			s.advice))
+		text := fmt.Sprintf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker rejects credentials (%s)", s.mechanism)
+		return nil, s.c.refused(Advise(&printableError{ErrLoginClosed, text}, s.advice))
 	}
 	return answer, err
 }

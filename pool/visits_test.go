@@ -1,0 +1,293 @@
+package pool
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/kafkatest"
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
+)
+
+const (
+	eastAddr    = "east:9092"
+	westAddr    = "west:9092"
+	refusesAddr = "refuses:9092"
+	dropsAddr   = "drops:9092"
+
+	// oneRound is enough time for one round of visits, whatever its jitter.
+	oneRound = 25 * time.Second
+)
+
+// A movingNames has two clusters, and bootstrap names that a test can point to either. Open connections survive a move.
+type movingNames struct {
+	*Cluster
+
+	network    *kafkatest.Network
+	east, west *kafkatest.Stub
+	log        testenv.Buffer
+
+	mu      sync.Mutex
+	targets map[string][]string
+	dials   map[string]int
+}
+
+func withMovingNames(t *testing.T, test func(*testing.T, *movingNames)) {
+	t.Helper()
+
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := twoClusters(t, network)
+		network.SetSilent(dropsAddr, true)
+
+		test(t, &movingNames{network: network, east: stubs[0], west: stubs[1], targets: map[string][]string{}, dials: map[string]int{}})
+	})
+}
+
+// point sends the new connections of a name to the targets in turn.
+func (m *movingNames) point(name string, targets ...string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.targets[name+":9092"] = targets
+	m.dials[name+":9092"] = 0
+}
+
+// dialsTo returns the dials to the names since they were last pointed somewhere.
+func (m *movingNames) dialsTo(names ...string) (dials int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	for _, name := range names {
+		dials += m.dials[name+":9092"]
+	}
+
+	return dials
+}
+
+func (m *movingNames) resolve(addr string) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	targets := m.targets[addr]
+	if targets == nil {
+		return addr
+	}
+
+	turn := m.dials[addr]
+	m.dials[addr]++
+	return targets[turn%len(targets)]
+}
+
+// startPool starts a pool with all names as its bootstrap addresses, and returns before the first visit.
+func (m *movingNames) startPool(t *testing.T, adjust ...func(*Config)) {
+	t.Helper()
+
+	var bootstrap []string
+	for addr := range m.targets {
+		bootstrap = append(bootstrap, addr)
+	}
+
+	m.Cluster = newCluster(t, m.network, bootstrap, append(adjust, func(cfg *Config) {
+		cfg.Logger = slog.New(slog.NewTextHandler(&m.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		cfg.Dial = func(ctx context.Context, protocol, addr string) (net.Conn, error) {
+			return m.network.DialContext(ctx, protocol, m.resolve(addr))
+		}
+	})...)
+
+	m.Start()
+	time.Sleep(10 * time.Second)
+}
+
+// down returns the hosts whose state is down.
+func (m *movingNames) down() (hosts []string) {
+	for _, b := range m.Brokers() {
+		if b.State == BrokerDown {
+			hosts = append(hosts, b.Host)
+		}
+	}
+
+	slices.Sort(hosts)
+	return hosts
+}
+
+// requireNoProblemFor checks every second that the pool is ready, and uses the eastern cluster without any doubt.
+func (m *movingNames) requireNoProblemFor(t *testing.T, d time.Duration) {
+	t.Helper()
+
+	for range d / time.Second {
+		time.Sleep(time.Second)
+
+		addr, err := use(t.Context(), m.Cluster, "group")
+		require.NoError(t, err)
+		require.Equal(t, eastAddr, addr)
+		require.True(t, m.Ready())
+		require.Empty(t, m.AddressProblems())
+		require.Empty(t, m.Lost())
+		require.Empty(t, m.CutOff())
+	}
+}
+
+func TestMoveIsReportedUntilItEnds(t *testing.T) {
+	for want, end := range map[string]func(*movingNames){
+		"id-east": func(m *movingNames) { m.point("a", eastAddr) },
+		"id-west": func(m *movingNames) { m.east.Down() },
+	} {
+		withMovingNames(t, func(t *testing.T, m *movingNames) {
+			m.point("a", eastAddr)
+			m.startPool(t)
+
+			m.point("a", westAddr)
+			time.Sleep(2 * oneRound)
+			require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, `("id-west" at a:9092), but results come from "id-east" until coordsvc restarts`)
+			require.Equal(t, []string{"a"}, m.down())
+
+			m.point("a", refusesAddr) // the address keeps the cluster of its last answer
+			time.Sleep(3 * oneRound)
+			onlyProblem(t, m.Cluster, MixedClusters)
+
+			m.point("a", westAddr)
+			end(m)
+			time.Sleep(oneRound)
+			require.Empty(t, m.AddressProblems())
+			require.Empty(t, m.down())
+			require.Equal(t, want, m.Status().ID)
+		})
+	}
+}
+
+func TestSilentAddressesDoNotDelayTheReportOfAMove(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		for n := range 20 {
+			m.point(fmt.Sprint("retired-", n), dropsAddr)
+		}
+		m.point("a", eastAddr)
+		m.startPool(t)
+
+		m.point("a", westAddr)
+		time.Sleep(90 * time.Second)
+		onlyProblem(t, m.Cluster, MixedClusters)
+	})
+}
+
+func TestChangesThatAreNoMove(t *testing.T) {
+	for name, test := range map[string]struct {
+		a, b, down []string
+	}{
+		"both addresses are dead":        {[]string{refusesAddr}, []string{dropsAddr}, []string{"a", "b"}},
+		"one address still leads to us":  {[]string{westAddr}, []string{eastAddr}, []string{"a"}},
+		"a dead address last led to us":  {[]string{westAddr}, []string{refusesAddr}, []string{"a", "b"}},
+		"every other visit is foreign":   {[]string{westAddr, eastAddr}, []string{westAddr}, []string{"b"}},
+		"every other visit gets nothing": {[]string{dropsAddr, eastAddr}, []string{eastAddr}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withMovingNames(t, func(t *testing.T, m *movingNames) {
+				m.point("a", eastAddr)
+				m.point("b", eastAddr)
+				m.startPool(t)
+
+				m.point("a", test.a...)
+				m.point("b", test.b...)
+				m.requireNoProblemFor(t, 4*time.Minute)
+
+				require.Equal(t, test.down, m.down())
+				require.Zero(t, m.Stats().Dials[Unreachable.String()], "visits are not dials")
+				for _, b := range m.Brokers() {
+					require.Equal(t, slices.Contains(test.down, b.Host), b.LastError != nil, "whether %s was ever down", b.Host)
+				}
+			})
+		})
+	}
+}
+
+func TestCorrectedAddressEndsTheMixUp(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		m.point("a", eastAddr)
+		m.point("b", refusesAddr)
+		m.startPool(t)
+
+		m.point("b", westAddr)
+		time.Sleep(oneRound - 10*time.Second) // a first answer needs no second visit
+		require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, "belong to different clusters")
+
+		m.point("a", westAddr)
+		time.Sleep(2 * oneRound)
+		require.Contains(t, onlyProblem(t, m.Cluster, MixedClusters).Message, `"id-west" at a:9092 and b:9092`)
+		require.Contains(t, m.log.String(), "restart coordsvc")
+
+		m.point("a", eastAddr)
+		m.point("b", eastAddr)
+		time.Sleep(oneRound)
+		require.Empty(t, m.AddressProblems())
+		require.Empty(t, m.down())
+	})
+}
+
+func TestVisitsAreCheap(t *testing.T) {
+	for name, test := range map[string]struct {
+		prepare  func(*movingNames)
+		min, max int
+	}{
+		"one per round":                   {func(*movingNames) {}, 10, 15},
+		"none with an advertised address": {func(m *movingNames) { m.point("east", eastAddr) }, 0, 0},
+		"none without a cluster id":       {func(m *movingNames) { m.east.SetClusterID("") }, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withMovingNames(t, func(t *testing.T, m *movingNames) {
+				m.point("a", eastAddr)
+				m.point("b", eastAddr)
+				test.prepare(m)
+				m.startPool(t, oneConnection)
+
+				before := m.dialsTo("a", "b", "east")
+				log := m.log.String()
+				time.Sleep(4 * time.Minute)
+
+				visits := m.dialsTo("a", "b", "east") - before
+				require.GreaterOrEqual(t, visits, test.min)
+				require.LessOrEqual(t, visits, test.max)
+				require.Equal(t, log, m.log.String())
+				require.Equal(t, 1, m.east.Open(), "visits close their connections")
+			})
+		})
+	}
+}
+
+func TestVisitsIgnoreTheListOfAStaleBroker(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		m.point("a", eastAddr)
+		m.point("b", eastAddr)
+		m.startPool(t)
+
+		m.west.SetClusterID("id-east")
+		m.west.SetBrokers(m.east.Broker(), m.west.Broker())
+		m.point("a", westAddr)
+		m.requireNoProblemFor(t, 4*time.Minute)
+
+		require.Positive(t, m.west.Count(metadata))
+		require.Zero(t, m.west.Open())
+	})
+}
+
+func TestPanicInAVisitIsAnError(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		var panics atomic.Bool
+		m.startWithPassword(t, func() (string, error) {
+			if panics.Load() {
+				panic("no password")
+			}
+			return testPassword, nil
+		})
+
+		panics.Store(true)
+		time.Sleep(2 * oneRound)
+		require.Contains(t, m.Status().LastError.Message, "panic: no password")
+	})
+}
