@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -130,7 +131,13 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 		return
 	}
 
+	before := b.listed
 	c.noteCluster(b, id, list)
+
+	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.listed)
+	if mayHaveNewIDs {
+		c.label(resp)
+	}
 }
 
 // noteCluster records the cluster id and the list of brokers that an address has returned. The caller holds c.mu.

@@ -153,6 +153,12 @@ func (c *Cluster) label(resp *kafkawire.MetadataResponse) {
 	for i := range resp.Brokers {
 		m := &resp.Brokers[i]
 		if b := c.byAddr[endpointKey(m.Host, m.Port)]; b != nil && dialable(m) {
+			for _, old := range c.byNode[m.NodeID] {
+				if old != b { // the node has a new address
+					old.node.CompareAndSwap(m.NodeID, kafkawire.NoNode)
+				}
+			}
+
 			b.node.Store(m.NodeID)
 		}
 	}
@@ -212,7 +218,9 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 			b.node.Store(kafkawire.NoNode)
 		}
 	}
-	c.id.learn(resp)
+	if hasSwitched := c.id.learn(resp); hasSwitched {
+		c.forgetCluster()
+	}
 	c.keepOmitted(listed, by)
 	c.noteShared(resp)
 	c.keepOnly(listed)
@@ -273,6 +281,16 @@ func (c *Cluster) rebootstrap(why string) {
 	c.cfg.Logger.Warn("starting over from the bootstrap addresses", "reason", why)
 	c.keepOnly(nil)
 	c.discovery.due = 0
+}
+
+// forgetCluster drops what was true only of the previous cluster: its missing brokers, and the requests that its ACLs
+// denied. The caller holds c.mu.
+func (c *Cluster) forgetCluster() {
+	clear(c.departed)
+
+	c.idsDenied.Store(false)
+	c.noIDsUntil.Store(0)
+	c.noProbesUntil.Store(0)
 }
 
 // keepOnly removes the brokers that are neither listed nor bootstrap addresses. c.mu is held.

@@ -1,11 +1,13 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
@@ -16,21 +18,50 @@ import (
 type identity struct {
 	id  atomic.Pointer[string]
 	saw func(addr string, resp *kafkawire.MetadataResponse) // is called with each response that [identity.verify] checks
+
+	previous   atomic.Pointer[string] // the id before the pool started over; nil once it has found a cluster again
+	generation atomic.Int64           // see [Cluster.Generation]
+}
+
+// Generation counts how often the pool has started over from the bootstrap addresses, and found a cluster with another id.
+// What a caller has learned about the cluster holds only for one generation. It takes no lock.
+func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
+
+// MaySwitch reports whether the pool is starting over, or will within seconds unless a broker responds. A request that is
+// retried for that long may reach another cluster. It takes no lock.
+func (c *Cluster) MaySwitch() bool {
+	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
+	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
+
+	return startsOverSoon || c.id.previous.Load() != nil
 }
 
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn keeps the id of the first response that has one (Kafka 0.10.1 and later).
-func (i *identity) learn(resp *kafkawire.MetadataResponse) {
+// learn keeps the id of the first response that has one (Kafka 0.10.1 and later). It reports whether the pool has
+// switched clusters.
+func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	if resp.ClusterID != "" && i.id.Load() == nil {
 		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory
 		i.id.Store(&id)
 	}
+
+	previous := i.previous.Load()
+	hasSwitched = previous != nil && *previous != resp.ClusterID
+	if hasSwitched {
+		i.generation.Add(1)
+	}
+
+	i.previous.Store(nil)
+	return hasSwitched
 }
 
 // forget drops the id when the pool starts over, because the cluster may have been recreated with a new one.
-func (i *identity) forget() { i.id.Store(nil) }
+func (i *identity) forget() {
+	i.previous.CompareAndSwap(nil, cmp.Or(i.id.Load(), new(string)))
+	i.id.Store(nil)
+}
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 

@@ -124,3 +124,27 @@ func TestAddressThatMovesUnderLoad(t *testing.T) {
 		callers.Wait()
 	})
 }
+
+func TestAddressGetsItsNewNodeIDWithoutDiscovery(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stubs := kafkatest.NewStubs(t, 2, kafkatest.StubConfig{Network: network})
+		c := newCluster(t, network, kafkatest.Addrs(stubs...), withoutDiscovery)
+		c.Start()
+		require.NoError(t, c.locate(t.Context(), 1))
+		time.Sleep(time.Second)
+
+		requireNodes := func(want map[string]int32) {
+			time.Sleep(2 * pingInterval)
+			for _, b := range c.Brokers() {
+				require.Equal(t, want[b.Host], b.NodeID, b.Host)
+			}
+		}
+
+		stubs[1].Down()
+		advertise(stubs, "broker-1")
+		requireNodes(map[string]int32{"broker-1": 1, "broker-2": 2})
+
+		advertise(stubs, "elsewhere", "broker-1")
+		requireNodes(map[string]int32{"broker-1": 2, "broker-2": -1})
+	})
+}

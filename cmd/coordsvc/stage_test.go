@@ -37,6 +37,7 @@ func (n network) startLayout(t *testing.T, layout democluster.Layout) *stage {
 		addrs = append(addrs, n.freeAddress(t))
 	}
 	layout.Listen = func(node int32) (net.Listener, error) { return n.listenOn(addrs[node-1]) }
+	layout.Reopen = n.Listen
 	cluster, err := democluster.Start(layout)
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)

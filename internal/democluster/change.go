@@ -56,7 +56,7 @@ func (c *Cluster) Change(state State) error {
 			p.close()
 			p.close = nil
 		case !stopped && p.close == nil:
-			listener, err := net.Listen("tcp", net.JoinHostPort(p.broker.Host, strconv.Itoa(int(p.broker.Port))))
+			listener, err := c.layout.Reopen("tcp", net.JoinHostPort(p.broker.Host, strconv.Itoa(int(p.broker.Port))))
 			if err != nil {
 				return err
 			}

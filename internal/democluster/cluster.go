@@ -41,6 +41,10 @@ func Start(layout Layout) (*Cluster, error) {
 	if layout.Listen == nil {
 		layout.Listen = func(int32) (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 	}
+	if layout.Reopen == nil {
+		layout.Reopen = net.Listen
+	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	c := &Cluster{layout: layout, topics: layout.topics(), ctx: ctx, stop: stop}
 	c.placeKeys()

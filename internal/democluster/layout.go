@@ -45,6 +45,8 @@ type Layout struct {
 	Observers []int32
 	// Listen opens the port of a broker. Default: a free port of 127.0.0.1.
 	Listen func(node int32) (net.Listener, error)
+	// Reopen opens the old address of a broker that Change starts again. Default: [net.Listen].
+	Reopen func(network, address string) (net.Listener, error)
 	// Alter can change or delay each response. It may be nil.
 	Alter func(node int32, resp kafkawire.Response)
 }

@@ -69,7 +69,7 @@ func (i *Inspector) resized(ctx context.Context, view *View, topic *Topic, lookU
 
 // compareSample looks up the sample at one broker, and compares the coordinators with the leaders.
 func (i *Inspector) compareSample(ctx context.Context, s *keySample, node int32) error {
-	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.mayProbe[s.keyType]))
+	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
 		return err
 	}

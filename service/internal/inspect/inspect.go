@@ -37,22 +37,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool"
-	"github.com/coordsvc/coordsvc/service/internal/partitions"
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
 // An Inspector reads from the brokers of one cluster. It is safe for concurrent use. It
 // never answers a call with what it read before the call began.
 type Inspector struct {
-	cluster    *pool.Cluster
-	seen       seen
-	mayProbe   [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: Kafka allowed the last request for a made-up key
-	kraft      atomic.Bool                             // a broker has shown that it runs in KRaft mode
-	voters     atomic.Pointer[partitions.Nodes]        // the last ones seen, which order the advice once the quorum is down
-	searches   searches
-	quorumWait quorumWait
+	cluster     *pool.Cluster
+	lastLearned atomic.Pointer[learned]
+	searches    searches
+	quorumWait  quorumWait
 
 	memory    *reads.Memory
 	lists     *reads.Shared[listID, *keyList]

@@ -112,7 +112,7 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	if led == nil {
 		return Cause{}, false
 	}
-	if topic.KeyType == kafkawire.KeyTypeShare && !topic.clusterAction && !i.mayProbe[topic.KeyType].Load() {
+	if topic.KeyType == kafkawire.KeyTypeShare && !topic.clusterAction && !i.learned().mayProbe[topic.KeyType].Load() {
 		return onlyForBrokers, false
 	}
 	began := time.Now()
@@ -246,19 +246,19 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	if t == kafkawire.KeyTypeShare { // the caller has checked for CLUSTER_ACTION, so send all keys at once
 		codes, err := probeShares(ctx, lease, keys, shareTimeout(ctx, view, topic, node))
 		if slices.Contains(codes, kafkawire.ErrClusterAuthorizationFailed) {
-			i.mayProbe[t].Store(false)
+			i.learned().mayProbe[t].Store(false)
 		}
 		return codes, err
 	}
 	first := 1
-	if i.mayProbe[t].Load() {
+	if i.learned().mayProbe[t].Load() {
 		first = len(keys)
 	}
 	codes, err := lease.Probe(ctx, t, keys[:first])
 	if err != nil {
 		return nil, err
 	}
-	i.mayProbe[t].Store(!denied(codes[0]))
+	i.learned().mayProbe[t].Store(!denied(codes[0]))
 	if denied(codes[0]) {
 		return codes, nil
 	}

@@ -12,9 +12,10 @@ import (
 // A Watch repeatedly reads the health of the internal topics, for the metrics. It lists no keys and creates no topic.
 // Kafka logs each request that it denies, so a Watch does not repeat a denied request for a while.
 type Watch struct {
-	inspector *Inspector
-	deniedFor time.Duration
-	denied    map[watchedFact]time.Time // when each denied fact may be requested again
+	inspector  *Inspector
+	deniedFor  time.Duration
+	denied     map[watchedFact]time.Time // when each denied fact may be requested again
+	generation int64                     // of the cluster that denied them
 }
 
 // A watchedFact is one kind of fact about one internal topic.
@@ -39,6 +40,11 @@ func (w *Watch) deny(t kafkawire.KeyType, kind GapKind) {
 
 // Read returns a current view, with everything that [Topic.Health] needs.
 func (w *Watch) Read(ctx context.Context) (*View, error) {
+	if generation := w.inspector.cluster.Generation(); generation != w.generation {
+		w.generation = generation
+		clear(w.denied)
+	}
+
 	ctx = pool.OneHandler(ctx)
 	types := slices.DeleteFunc(slices.Clone(AllKeyTypes), func(t kafkawire.KeyType) bool { return !w.mayAsk(t, GapPartitions) })
 	view, err := w.inspector.currentView(ctx, viewPlan{types: types, complete: w.addSettings})

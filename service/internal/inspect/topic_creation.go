@@ -18,7 +18,8 @@ const aheadTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup needs [Inspector.CheckCreation] first. It sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
-	return t != kafkawire.KeyTypeShare && !i.kraft.Load() && !i.seen[t].Load()
+	known := i.learned()
+	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
 }
 
 // CheckCreation returns an error if the lookup of the keys may hold a handler until ZooKeeper returns. It leaves all
@@ -82,7 +83,8 @@ func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, keys []st
 	}
 	defer lease.Release()
 	if !lease.UsesZooKeeper() {
-		i.kraft.Store(true)
+		i.learned().kraft.Store(true)
+		return true, nil
 	}
 	if !i.MayCreateTopic(t) {
 		return true, nil
@@ -98,7 +100,7 @@ func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, keys []st
 		return !timedOut(err) && !i.cluster.WaitsForZooKeeper(), err
 	}
 	if slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
-		i.seen[t].Store(true)
+		i.learned().seen[t].Store(true)
 	}
 	return true, nil
 }

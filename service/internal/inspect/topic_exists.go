@@ -33,7 +33,8 @@ type Absence struct {
 // Once a topic exists, TopicAbsent returns nil without a request, because a response for
 // all topics of a large cluster has megabytes.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
-	if i.seen[t].Load() {
+	known := i.learned()
+	if known.seen[t].Load() {
 		return nil, nil //nolint:nilnil // nil is the good result
 	}
 	view, err := i.bareView(ctx, nil, []kafkawire.KeyType{t})
@@ -46,7 +47,7 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	i.confirmMissing(ctx, view)
 	absence, err := i.absence(ctx, view, keys)
 	if absence == nil && err == nil {
-		i.seen[t].Store(true)
+		known.seen[t].Store(true)
 	}
 	return absence, err
 }

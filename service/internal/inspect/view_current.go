@@ -134,8 +134,9 @@ func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 // allowProbes skips the trial with one key if Kafka is unlikely to deny and log made-up keys.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
-		for t := range i.mayProbe {
-			i.mayProbe[t].Store(true)
+		known := i.learned()
+		for t := range len(known.mayProbe) {
+			known.mayProbe[t].Store(true)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 // findRestarting adds the hosts that don't confirm their failed disks to view.restarting. It asks no broker twice.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
-	if suspects == nil || i.kraft.Load() {
+	if suspects == nil || i.learned().kraft.Load() {
 		return
 	}
 

@@ -59,10 +59,12 @@ func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	if q == nil {
 		return
 	}
+
+	known := i.learned()
 	if q.Voters != nil {
-		i.voters.Store(new(partitions.NodesOf(q.Voters)))
+		known.voters.Store(new(partitions.NodesOf(q.Voters)))
 	}
-	if voters := i.voters.Load(); voters != nil {
+	if voters := known.voters.Load(); voters != nil {
 		view.Evidence.Voters = *voters
 	}
 	if q.NotSeen == missing(describeCluster) { // the view may show that coordsvc has this permission
@@ -117,8 +119,8 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 
 // sharedQuorum returns the quorum from a request that was sent after the given time.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	sources := rotate(roll.sources, 1)                             // the view uses the first source, so starting at the next saves a connection
-	if first := roll.first.view; first != nil && !i.kraft.Load() { // only another broker's response shows a migration
+	sources := rotate(roll.sources, 1)                                       // the view uses the first source, so starting at the next saves a connection
+	if first := roll.first.view; first != nil && !i.learned().kraft.Load() { // only another broker's response shows a migration
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
 

@@ -60,7 +60,7 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 		// Record KRaft now, so that lookups can skip CheckCreation. Otherwise a lookup could wait behind this call twice:
 		// once for that check, and once for its keys.
 		if !lease.UsesZooKeeper() {
-			i.kraft.Store(true)
+			i.learned().kraft.Store(true)
 		}
 		first.node = lease.Node()
 		first.addr = lease.Addr()
