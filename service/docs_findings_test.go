@@ -35,7 +35,7 @@ var ruleMeanings = map[string]string{
 	"BROKER_CUT_OFF":       "A broker responds, but it lags behind the controller quorum, or the other brokers do not list it.",
 	"BROKER_DOWN":          "A broker is down. This includes a broker that is only the target of a reassignment.",
 	"VOTERS_LAGGING":       "A KRaft voter is down or lagging behind the quorum leader.",
-	"MIXED_CLUSTERS":       "The addresses in `kafka.brokers` belong to different clusters. coordsvc then checks nothing else.",
+	"MIXED_CLUSTERS":       "The addresses in `kafka.brokers` belong to different clusters, or have moved to another cluster. coordsvc then checks nothing else.",
 	"REDPANDA":             "The cluster is Redpanda, which chooses coordinators differently from Kafka.",
 	"NO_CONTROLLER":        "The cluster has no active controller, so Kafka can't elect leaders.",
 	"ZOOKEEPER_SILENT":     "A broker does not respond to a request that needs ZooKeeper, so [ZooKeeper is probably down](zookeeper.md#if-zookeeper-is-down).",

@@ -1564,7 +1564,8 @@ type AddressProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A stable name for programs. Later releases can add names.
 	//
-	//   - `MIXED_CLUSTERS`: the addresses in `kafka.brokers` belong to different clusters.
+	//   - `MIXED_CLUSTERS`: the addresses in `kafka.brokers` belong to different clusters, or have
+	//     moved to another cluster.
 	//   - `SHARED_ADDRESS`: several brokers advertise the same address.
 	//   - `WRONG_BROKER`: a different broker responds at this broker's address.
 	//   - `ADVERTISED_UNREACHABLE`: a broker is running, but coordsvc cannot reach the address that it
@@ -4433,7 +4434,7 @@ type Gap struct {
 	//   - `REASSIGNMENTS`: whether a replica is out of sync only because a reassignment is adding it.
 	//   - `QUORUM`: the KRaft controller quorum, or some of its voters.
 	//   - `CLUSTER`: which cluster to check, because the addresses in `kafka.brokers` belong to
-	//     different clusters.
+	//     different clusters, or have moved to another cluster.
 	//   - `DESCRIPTION`: whether a key exists, its state, whether a transaction blocks it, or whether
 	//     a group reads all of its topics.
 	//   - `POLICY`: the names of keys that coordsvc's policy hides from this caller.

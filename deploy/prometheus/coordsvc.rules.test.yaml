@@ -420,3 +420,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoordsvcPartitionsNotServed",job="hung"}', value: 1}
           - {labels: '{alertname="CoordsvcPartitionsNotChecked",job="blind"}', value: 1}
+
+  - name: only the instance that started before a move warns, until its restart
+    interval: 1m
+    input_series:
+      - {series: 'coordsvc_mixed_clusters{job="c",instance="a",cluster="eu"}', values: '0x4 1x10 0x10'}
+      - {series: 'coordsvc_mixed_clusters{job="c",instance="b",cluster="eu"}', values: '0x26'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: CoordsvcMixedClusters}
+      - eval_time: 11m
+        alertname: CoordsvcMixedClusters
+        exp_alerts:
+          - exp_labels: {severity: warning, job: c, instance: a, cluster: eu}
+            exp_annotations:
+              runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcmixedclusters
+              summary: a may be answering from the wrong Kafka cluster (cluster eu)
+              description: >-
+                The addresses in kafka.brokers have moved to another cluster, or belong to different clusters. The alerts about Kafka
+                can't fire for this instance. Run `coordsvc brokers --server URL` against it to see the cluster ids and what to do.
+      - {eval_time: 17m, alertname: CoordsvcMixedClusters}

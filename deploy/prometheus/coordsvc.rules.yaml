@@ -219,6 +219,17 @@ groups:
             coordsvc sends its lookups to the other brokers instead. Run `coordsvc is-whole` to see whether the broker is down. If
             it is up, `coordsvc brokers --server URL` shows the connection error.
 
+      - alert: CoordsvcMixedClusters
+        expr: max by (job, instance, cluster) (coordsvc_mixed_clusters) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: https://github.com/coordsvc/coordsvc/blob/main/docs/troubleshooting.md#coordsvcmixedclusters
+          summary: "{{ $labels.instance }} may be answering from the wrong Kafka cluster{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
+          description: >-
+            The addresses in kafka.brokers have moved to another cluster, or belong to different clusters. The alerts about Kafka
+            can't fire for this instance. Run `coordsvc brokers --server URL` against it to see the cluster ids and what to do.
+
       - alert: CoordsvcConnectionsFail
         expr: |
           sum by (job, cluster, outcome) (rate(coordsvc_pool_dials_total{outcome=~"tls_failed|sasl_failed|not_kafka|unsupported"}[10m])) > 0

@@ -94,7 +94,10 @@ func newInstance(loaded *config.Loaded, build Build, network Network, seen *obse
 	rpcs.SetName(loaded.Cluster)
 	rpcs.SetLogin(login)
 	if metrics != nil {
-		metrics.Collect(telemetry.Sources{Pool: cluster.Stats, Brokers: rpcs.Brokers, Finder: finder.Stats, KeyPartitions: rpcs.KeyPartitions, Health: rpcs.ClusterHealth})
+		metrics.Collect(telemetry.Sources{
+			Pool: cluster.Stats, Brokers: rpcs.Brokers, Finder: finder.Stats,
+			KeyPartitions: rpcs.KeyPartitions, Health: rpcs.ClusterHealth, Problems: cluster.AddressProblems,
+		})
 	}
 	return &instance{
 		CoordinatorService: rpcs,

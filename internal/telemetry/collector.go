@@ -17,9 +17,10 @@ type Sources struct {
 	Pool    func() pool.Stats
 	Brokers func() []pool.BrokerStatus
 	Finder  func() service.FinderStats
-	// KeyPartitions and Health may be nil.
+	// KeyPartitions, Health and Problems may be nil.
 	KeyPartitions func() []service.KeyPartitions
 	Health        func() service.ClusterHealth
+	Problems      func() []pool.AddressProblem
 }
 
 // Collect adds the metrics whose values come from the sources.
@@ -44,16 +45,18 @@ var (
 	poolWaits       = desc("pool_waits_total", "How often a batch had to wait because no connection was idle.")
 	poolExhausted   = desc("pool_exhausted_total", "How often a batch got no connection because all connections stayed busy for pool.acquire-timeout, or because the queue was full (pool.max-waiters).")
 	poolThrottles   = desc("pool_quota_throttles_total", "How often a broker throttled a connection because of a quota (KIP-219). The pool uses the connection again when its throttle time is over.")
-	poolDials       = desc("pool_dials_total", "Attempts to open a connection, including TLS, API version negotiation and SASL, by outcome.", "outcome")
+	poolDials       = desc("pool_dials_total", "Attempts to open a connection, including TLS, API version negotiation and SASL, by outcome. The regular visits to the bootstrap addresses don't count.", "outcome")
 	poolRetirements = desc("pool_retirements_total", "Closed connections, by reason.", "reason")
 	poolRenewals    = desc("pool_renewals_total", "Re-authentications on open connections (KIP-368), by outcome. After a failure, the pool replaces the connection.", "outcome")
 	kafkaRequests   = desc("kafka_requests_total", "Requests to brokers, by API and API version.", "api", "version")
 
 	brokerConnections = desc("broker_connections", "Open connections to a broker, by its node id and by state. The node is \"unknown\" for brokers without a known id, "+
 		"and \"other\" for brokers beyond the first "+strconv.Itoa(brokersShown)+".", "node", "state")
-	brokerReachable = desc("broker_reachable", "1 if coordsvc has a working connection to the broker, and 0 otherwise. A broker that is down keeps its series as long as it has replicas. "+
+	brokerReachable = desc("broker_reachable", "1 if coordsvc has a working connection to the broker, and 0 otherwise. A broker that is down keeps its series as long as it has replicas, or for up to 24 hours if ACLs hide them. "+
 		"For the nodes \"unknown\" and \"other\", the value is the number of reachable brokers.", "node")
 	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them. A bootstrap address that no broker advertises counts only while coordsvc depends on it.", "reachable")
+
+	mixedClusters = desc("mixed_clusters", "1 if the addresses in kafka.brokers belong to different clusters or have moved to another cluster, and 0 otherwise. If it is 1, the metrics about coordinator partitions, the quorum and disks disappear at their next check.")
 
 	waitingKeys    = desc("waiting_keys", "Keys in the lookup queue, which callers are waiting for.")
 	maxWaitingKeys = desc("waiting_keys_limit", "Capacity of the lookup queue in keys (limits.max-waiting-keys). When the queue is full, lookups fail with OVERLOADED.")
@@ -65,7 +68,7 @@ var (
 func (c collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		poolConnections, poolWaiters, poolAcquires, poolWaits, poolExhausted, poolThrottles, poolDials, poolRetirements, poolRenewals, kafkaRequests,
-		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches, keyPartitions, keyPartitionsLed, quorumUp, diskFailed,
+		brokerConnections, brokerReachable, brokers, waitingKeys, maxWaitingKeys, unsentKeys, batches, keyPartitions, keyPartitionsLed, quorumUp, diskFailed, mixedClusters,
 	} {
 		ch <- d
 	}
@@ -94,6 +97,10 @@ func (c collector) Collect(metrics chan<- prometheus.Metric) {
 	}
 	if c.Health != nil {
 		ch.health(c.Health())
+	}
+	if c.Problems != nil {
+		isMixed := func(p pool.AddressProblem) bool { return p.Kind == pool.MixedClusters }
+		ch.gauge(mixedClusters, oneIf(slices.ContainsFunc(c.Problems(), isMixed)))
 	}
 	f := c.Finder()
 	ch.gauge(waitingKeys, f.WaitingKeys)

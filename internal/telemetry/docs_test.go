@@ -32,8 +32,9 @@ func families(t *testing.T) map[string]*dto.MetricFamily {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, cluster.Close(t.Context())) }()
 	text := page(t, telemetry.Sources{
-		Pool:    cluster.Stats,
-		Brokers: func() []pool.BrokerStatus { return brokersOf(1) },
+		Pool:     cluster.Stats,
+		Problems: cluster.AddressProblems,
+		Brokers:  func() []pool.BrokerStatus { return brokersOf(1) },
 		Health: func() service.ClusterHealth {
 			return service.ClusterHealth{QuorumKnown: true, DiskFailed: map[int32]bool{1: false}}
 		},

@@ -1,0 +1,209 @@
+package main
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/democluster"
+	"github.com/coordsvc/coordsvc/kafkawire"
+)
+
+// A balancer is a bootstrap address that no broker advertises. It sends each new connection to its next target.
+type balancer struct {
+	targets atomic.Pointer[[]string]
+	dials   atomic.Int64
+}
+
+func (b *balancer) pointTo(targets ...string) { b.targets.Store(&targets) }
+
+// insertBalancer makes a balancer the only bootstrap address.
+func (s *stage) insertBalancer(t *testing.T) *balancer {
+	t.Helper()
+
+	b := new(balancer)
+	b.pointTo(s.cluster.Addrs()...)
+
+	own := s.network.freeAddress(t)
+	s.brokers = "--kafka-brokers=" + own
+
+	dial := s.network.Dial
+	s.network.Dial = func(ctx context.Context, protocol, addr string) (net.Conn, error) {
+		if addr == own {
+			targets := *b.targets.Load()
+			addr = targets[int(b.dials.Add(1))%len(targets)]
+		}
+
+		return dial(ctx, protocol, addr)
+	}
+
+	return b
+}
+
+// startGreen starts a new cluster with one broker and the id "green". The result counts its lookups of coordinators.
+func (n network) startGreen(t *testing.T) (addr string, lookups *atomic.Int32) {
+	t.Helper()
+
+	lookups = new(atomic.Int32)
+	green := n.startLayout(t, democluster.Layout{Brokers: 1, Voters: []int32{1}, Unused: true, Alter: func(_ int32, resp kafkawire.Response) {
+		switch resp := resp.(type) {
+		case *kafkawire.MetadataResponse:
+			resp.ClusterID = "green"
+		case *kafkawire.FindCoordinatorResponse:
+			lookups.Add(1)
+		}
+	}})
+
+	return green.cluster.Addrs()[0], lookups
+}
+
+func TestServiceWarnsAfterAMove(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		name := s.insertBalancer(t)
+		green, _ := n.startGreen(t)
+		s.serve(t, "--admin-key-partitions-interval=0s")
+		before := s.ask(t, "lookup", "orders")
+
+		requireState := func(gauge string, isWhole bool) {
+			_, metrics := n.get(t, s.admin+"/metrics")
+			require.Contains(t, metrics, "\ncoordsvc_mixed_clusters "+gauge+"\n")
+			require.Equal(t, isWhole, s.ask(t, "is-whole").code == exitOK)
+		}
+		requireState("0", true)
+
+		name.pointTo(green)
+		time.Sleep(time.Minute)
+		requireState("1", false)
+		require.Contains(t, s.ask(t, "ok-to-stop", "1", "-o", "json").out, "MIXED_CLUSTERS")
+
+		after := s.ask(t, "lookup", "orders")
+		require.Equal(t, before.out, after.out)
+		require.Regexp(t, `"green" .* "coordsvc-demo" .* restart coordsvc to switch`, after.err)
+
+		name.pointTo(s.cluster.Addrs()...)
+		time.Sleep(25 * time.Second)
+		requireState("0", true)
+		require.Equal(t, before, s.ask(t, "lookup", "orders"))
+	})
+}
+
+func TestServiceForgetsTheOldCluster(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		name := s.insertBalancer(t)
+		green, lookups := n.startGreen(t)
+		s.serve(t)
+		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+		require.Equal(t, "1\n2\n3\n", s.ask(t, "brokers", "-o", "name").out)
+
+		name.pointTo(green)
+		require.NoError(t, s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}))
+		for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+			n.get(t, s.url+"/v1/coordinators?keys=orders&readOnly=true")
+		}
+
+		require.Contains(t, s.ask(t, "lookup", "orders", "--read-only", "-o", "json").out, "INTERNAL_TOPIC_MISSING")
+		require.Zero(t, lookups.Load(), "a lookup would have created the topic")
+		require.NotRegexp(t, `"nodeId":\s*[23]`, s.ask(t, "brokers", "-o", "json").out)
+	})
+}
+
+func TestServiceForgetsNothingAfterAnOutage(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		var topicReads atomic.Int32
+		s := n.startLayout(t, democluster.Layout{Brokers: 3, Alter: func(_ int32, resp kafkawire.Response) {
+			if m, ok := resp.(*kafkawire.MetadataResponse); ok && len(m.Topics) > 0 {
+				topicReads.Add(1)
+			}
+		}})
+		s.insertBalancer(t)
+		s.serve(t, "--admin-key-partitions-interval=0s")
+		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+		time.Sleep(time.Second)
+
+		require.NoError(t, s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}))
+		time.Sleep(time.Minute)
+		require.NoError(t, s.cluster.Change(democluster.State{Down: []int32{3}}))
+		time.Sleep(10 * time.Second)
+
+		topicReads.Store(0)
+		require.Equal(t, exitOK, s.ask(t, "lookup", "orders", "--read-only").code)
+		require.Zero(t, topicReads.Load())
+		require.Regexp(t, `"departed":\s*\[\s*\{\s*"nodeId":\s*3`, s.ask(t, "brokers", "-o", "json").out)
+	})
+}
+
+// requireSameAnswers compares the service behind a balancer with a service that needs no visits, for several rounds.
+func requireSameAnswers(t *testing.T, visiting, direct *stage) {
+	t.Helper()
+
+	for range 3 {
+		time.Sleep(25 * time.Second)
+
+		for _, path := range []string{"lookup orders", "is-whole", "ok-to-stop 2"} {
+			want := direct.ask(t, wordsOf(path)...)
+			got := visiting.ask(t, wordsOf(path)...)
+
+			require.Equal(t, want.code, got.code, got)
+			require.Equal(t, want.out+want.err, strings.ReplaceAll(got.out+got.err, visiting.url, direct.url))
+		}
+	}
+}
+
+func TestVisitsChangeNoAnswerInARollingRestart(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		direct := n.startStage(t, "staging")
+		visiting := *direct
+		visiting.insertBalancer(t)
+		direct.serve(t)
+		visiting.serve(t)
+		time.Sleep(time.Second)
+
+		for _, down := range [][]int32{{1}, nil, {2}, nil, {3}, nil} {
+			require.NoError(t, direct.cluster.Change(democluster.State{Down: down}))
+			requireSameAnswers(t, &visiting, direct)
+		}
+
+		require.Equal(t, exitOK, visiting.ask(t, "brokers").code)
+	})
+}
+
+func TestVisitsToACutOffBrokerChangeNoAnswer(t *testing.T) {
+	t.Parallel()
+
+	simulate(t, func(t *testing.T, n network) {
+		var isCutOff atomic.Bool
+		direct := n.startLayout(t, democluster.Layout{Brokers: 3, Alter: func(node int32, resp kafkawire.Response) {
+			if m, ok := resp.(*kafkawire.MetadataResponse); ok && isCutOff.Load() && node != 3 {
+				m.Brokers = slices.DeleteFunc(slices.Clone(m.Brokers), func(b kafkawire.MetadataBroker) bool { return b.NodeID == 3 })
+			}
+		}})
+		visiting := *direct
+		name := visiting.insertBalancer(t)
+		direct.serve(t)
+		visiting.serve(t)
+		time.Sleep(time.Second)
+
+		isCutOff.Store(true)
+		name.pointTo(direct.cluster.Addrs()[2])
+		requireSameAnswers(t, &visiting, direct)
+
+		isCutOff.Store(false)
+		requireSameAnswers(t, &visiting, direct)
+	})
+}
