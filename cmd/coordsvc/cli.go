@@ -3,10 +3,13 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"math"
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -88,6 +91,7 @@ func run(ctx context.Context, args []string, std streams, environ []string, netw
 		kong.Writers(std.out, std.err),
 		kong.Exit(func(int) { printed = true }),
 		kong.KindMapper(reflect.String, kong.MapperFunc(text)),
+		kong.KindMapper(reflect.Int32, kong.MapperFunc(decimalNumber)),
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(duration)),
 		kong.Help(printHelp),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
@@ -232,6 +236,22 @@ func text(ctx *kong.DecodeContext, target reflect.Value) error {
 		given = spelling.Choose(given, ctx.Value.EnumSlice())
 	}
 	target.SetString(given)
+	return nil
+}
+
+// decimalNumber reads a node id or a partition number. kong itself would read 010 as octal.
+func decimalNumber(ctx *kong.DecodeContext, target reflect.Value) error {
+	var given string
+	if err := ctx.Scan.PopValueInto("number", &given); err != nil {
+		return err
+	}
+
+	n, err := strconv.ParseInt(strings.TrimSpace(given), 10, 32)
+	if err != nil {
+		return fmt.Errorf("expected a decimal number up to %d, but got %q", math.MaxInt32, given)
+	}
+
+	target.SetInt(n)
 	return nil
 }
 

@@ -118,11 +118,23 @@ func (f *requestFields) fill() error {
 		if err := checkList(field, len(values)); err != nil {
 			return err
 		}
+		if field.Kind() == protoreflect.Int32Kind {
+			dropLeadingZeros(values)
+		}
 		if err := runtime.PopulateQueryParameters(f.request, url.Values{name: values}, noFilter); err != nil {
 			return refuseField("INVALID_ARGUMENT", name, "%s is %q: it must be %s", field.JSONName(), clip(strings.Join(values, ",")), valueOf(field))
 		}
 	}
 	return nil
+}
+
+// dropLeadingZeros rewrites decimal numbers in the form that the gateway accepts. Scripts take ids such as 02 from host names.
+func dropLeadingZeros(numbers []string) {
+	for i, text := range numbers {
+		if n, err := strconv.Atoi(text); err == nil {
+			numbers[i] = strconv.Itoa(n)
+		}
+	}
 }
 
 var noFilter = utilities.NewDoubleArray(nil)
