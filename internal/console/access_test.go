@@ -169,6 +169,8 @@ func TestBehindAProxy(t *testing.T) {
 	for prefix, want := range map[string]string{
 		"/coordsvc": "/coordsvc/console", "/tools/kafka/": "/tools/kafka/console", "": "console", "/": "console",
 		"/tools /coordsvc": "/tools/coordsvc/console", "/tools/,/coordsvc": "/tools/coordsvc/console", "/ //other.example": "console",
+		"/coordsvc /coordsvc/": "/coordsvc/console", "/tools/coordsvc,/coordsvc": "/tools/coordsvc/console",
+		"/my-kafka /kafka": "/my-kafka/kafka/console", "/kafka/tools /kafka": "/kafka/tools/kafka/console",
 		"//other.example": "console", `/\other.example`: "console", "/\t/other.example": "console", "https://other.example": "console",
 	} {
 		browser := c.with("Accept", "text/html")

@@ -96,10 +96,14 @@ func reads(r *http.Request) bool { return r.Method == http.MethodGet || r.Method
 var plainPath = regexp.MustCompile(`^(/[\w.~%:@+=-]+)+$`)
 
 // forwardedPrefix returns the path that proxies have removed. Each adds its part, as a header of its own or after a comma.
+// Some proxies repeat what the prefix already ends with, so such a part counts only once.
 func forwardedPrefix(r *http.Request) string {
 	var prefix strings.Builder
 	for part := range strings.SplitSeq(strings.Join(r.Header.Values("X-Forwarded-Prefix"), ","), ",") {
-		prefix.WriteString(strings.TrimSuffix(strings.TrimSpace(part), "/"))
+		part = strings.TrimSuffix(strings.TrimSpace(part), "/")
+		if !strings.HasSuffix(prefix.String(), part) {
+			prefix.WriteString(part)
+		}
 	}
 
 	return prefix.String()
