@@ -37,6 +37,7 @@ const faults = `(() => {
     "no label": all("input, textarea").filter((e) => !e.labels.length),
     "no text": all("a, button, summary, th, h1, h2").filter((e) => !e.textContent.trim()),
     "under the wrong head": all("tbody tr:not(.why)").filter((e) => !["", columns(e)].includes(columns(e.closest("table").rows[0]))),
+    "under the diagram": all(".flow h2").filter((e) => e.scrollHeight > e.clientHeight),
     "heads above cards": all("thead").filter(() => innerWidth < 500),
     "read aloud": all("svg").filter((e) => !e.closest("[aria-hidden]")),
     "too small to touch": all("a[href]:not(.manual), button, summary, .choice").filter((e) => innerWidth < 500 && e.offsetHeight < 44),
