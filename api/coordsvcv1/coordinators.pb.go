@@ -466,7 +466,8 @@ type FindCoordinatorsResponse struct {
 	// if there is no such problem.
 	Warning *string `protobuf:"bytes,3,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	// A note for people if a key is probably not what the caller meant, such as `orders,payments`.
-	// The key is still looked up as it is. Only the GET routes of REST set this field.
+	// The key is still looked up as it is. Only REST sets this field, and a POST checks only its
+	// first 100 keys.
 	Hint          *string `protobuf:"bytes,4,opt,name=hint,proto3,oneof" json:"hint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -231,13 +232,14 @@ func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
 	}
 	c := onCall(t)
 	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
+	restOnly := regexp.MustCompile(`,"hint":".*"`) // the console shows its own warnings about odd keys
 	for _, path := range []string{"lookup?" + url.Values{"keys": consoletest.Hostile}.Encode(), "ok-to-stop?nodeIds=1,2", "keys?nodeIds=1&pageSize=2", "lookup?nodeIds=7&ignoreQuorum=true"} {
 		page := c.get(path + "&cluster=staging")
 		require.NotContains(t, page.html, consoletest.OnCall)
 		texts := page.all(`</summary><pre[^>]*>([^<]*)`)
 		out, err := exec.Command("bash", "-c", "TOKEN="+consoletest.OnCall+"; "+texts[1]).Output()
 		require.NoError(t, err)
-		require.JSONEq(t, anyBroker.Replace(texts[2]), anyBroker.Replace(string(out)))
+		require.JSONEq(t, anyBroker.Replace(texts[2]), anyBroker.Replace(restOnly.ReplaceAllString(string(out), "")))
 	}
 }
 

@@ -10,12 +10,15 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/keytext"
 )
 
-// addKeyHint sets the field hint of a lookup whose keys came in the URL, where a list easily turns into one key. Bulk
-// lookups use POST or gRPC, and don't pay for the check.
+// keysToCheck is how many keys of a POST get checked. A mistake in reading a file affects nearly every key.
+const keysToCheck = 100
+
+// addKeyHint sets the field hint of a lookup if a key is probably not what the caller meant.
 func addKeyHint(ctx context.Context, _ http.ResponseWriter, resp proto.Message) error {
 	call := restCallOf(ctx)
+	keyHint := hintForURL
 	if call.r.Method == http.MethodPost {
-		return nil
+		keyHint = hintForBody
 	}
 
 	_, keys := requestedKeys(call.request)
@@ -29,7 +32,7 @@ func addKeyHint(ctx context.Context, _ http.ResponseWriter, resp proto.Message) 
 	return nil
 }
 
-func keyHint(keys []string) *string {
+func hintForURL(keys []string) *string {
 	warnings := keytext.Warnings(keys)
 	if len(warnings) == 0 {
 		return nil
@@ -38,6 +41,21 @@ func keyHint(keys []string) *string {
 	w := warnings[0]
 	if w.Advice == keytext.ListAdvice {
 		w.Advice = "coordsvc treats it as one key. To look up several keys, repeat the parameter, as in /v1/coordinators?keys=a&keys=b"
+	}
+
+	return new(w.Text(keys[w.First]))
+}
+
+func hintForBody(keys []string) *string {
+	warnings := keytext.JSONWarnings(keys[:min(len(keys), keysToCheck)])
+	if len(warnings) == 0 {
+		return nil
+	}
+
+	w := warnings[0]
+	w.Count = 1 // a count from the sample would mislead
+	if w.Advice == keytext.ListAdvice {
+		w.Advice = "coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"
 	}
 
 	return new(w.Text(keys[w.First]))

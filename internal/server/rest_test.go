@@ -189,7 +189,8 @@ func TestREST(t *testing.T) {
 		{name: "GET with a copy of the path", method: "GET", target: "/v1/coordinators/transaction/orders", contentType: form, body: `keyType=TRANSACTION`, status: 200, want: oneFound},
 		{name: "hint for a list", method: "GET", target: "/v1/coordinators?keys=a,b", status: 200, want: `{"results":[` + listKeyFound + `],"failed":0,` + listHint + `}`},
 		{name: "hint in the path form", method: "GET", target: "/v1/coordinators/group/a,b", status: 200, want: `{"result":` + listKeyFound + `,` + listHint + `}`},
-		{name: "no hint in bulk", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a,b"]}`, status: 200, want: `{"results":[` + listKeyFound + `],"failed":0}`},
+		{name: "hint for a list in a body", method: "POST", target: find, contentType: asJSON, body: `{"keys":["a,b"]}`, status: 200, want: `{"results":[` + listKeyFound + `],"failed":0,` +
+			`"hint":"\"a,b\" looks like a list; coordsvc treats it as one key. To look up several keys, make each one a separate string in the array"}`},
 		{name: "too large", method: "POST", target: find, contentType: asJSON, body: `{"keys":["` + strings.Repeat("x", 5000) + `"]}`, status: 413, reason: "REQUEST_TOO_LARGE", says: []string{"4096", "limits.max-message-bytes"}},
 	}
 	const nested = 250_000 // room for the case that is nested beyond measure

@@ -55,8 +55,15 @@ var oddities = []oddity{
 // listOddities are those of lines. A comment comes first, because it may have commas or quotes too.
 var listOddities = slices.Concat([]oddity{{isComment, "looks like a comment", ListAdvice}}, oddities)
 
+// jsonOddities are those of a JSON array, whose strings may have kept the line ends of a file.
+var jsonOddities = slices.Insert(slices.Clone(oddities), 1,
+	oddity{containsAny("\r\n"), "has a line end", asIs + "strip the line ends, and send each line as a separate string"})
+
 // Warnings returns one warning for each kind of odd keys, the most specific one first.
 func Warnings(keys []string) []Warning { return warningsOf(keys, oddities) }
+
+// JSONWarnings is Warnings for the strings of a JSON array.
+func JSONWarnings(keys []string) []Warning { return warningsOf(keys, jsonOddities) }
 
 func warningsOf(keys []string, kinds []oddity) []Warning {
 	warnings := make([]Warning, len(kinds))
