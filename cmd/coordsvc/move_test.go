@@ -85,6 +85,12 @@ func TestServiceWarnsAfterAMove(t *testing.T) {
 		requireState("1", false)
 		require.Contains(t, s.ask(t, "ok-to-stop", "1", "-o", "json").out, "MIXED_CLUSTERS")
 
+		verdict := s.ask(t, "ok-to-stop", "1")
+		require.Equal(t, 1, strings.Count(verdict.out+verdict.err, `"green"`), verdict)
+
+		_, page := n.get(t, s.url+"/console/ok-to-stop?nodeIds=1")
+		require.Contains(t, copyAs.ReplaceAllString(page, ""), "now lead to another cluster")
+
 		after := s.ask(t, "lookup", "orders")
 		require.Equal(t, before.out, after.out)
 		require.Regexp(t, `"green" .* "coordsvc-demo" .* restart coordsvc to switch`, after.err)

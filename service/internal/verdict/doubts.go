@@ -223,6 +223,12 @@ func notCheckedClause(gaps []inspect.Gap) string {
 // gaps returns all facts that coordsvc could not see, whether they decide or not.
 func (s *Stop) gaps(reasons []Reason) []inspect.Gap {
 	gaps := slices.Clone(s.facts.Gaps)
+	for n := range gaps {
+		if s.facts.Mixed != nil && gaps[n].Kind == inspect.GapCluster { // the reason MIXED_CLUSTERS says the same
+			gaps[n].InSummary = true
+		}
+	}
+
 	if gap := s.facts.NotConfirmed; gap != nil {
 		gaps = append(gaps, *gap)
 	}
