@@ -11,18 +11,21 @@ import (
 
 func missingProblem(d *inspect.Description) keyProblem {
 	topics := topicsOf(d.Missing) + ", which " + english.Form(d.Missing.Topics, "does", "do") + " not exist"
-	create := "Create the " + english.Form(d.Missing.Topics, "topic", "topics")
+	theTopic := english.Form(d.Missing.Topics, "the topic", "the topics")
+	recreate := "stop the consumers first, create " + theTopic + ", and start them again, because running consumers can skip records. " +
+		"With auto.offset.reset=latest, start them before the producers write."
 
 	if d.Unassigned {
 		return keyProblem{
-			text:   "has no assigned " + workOf(d) + "s, and subscribes to " + topics,
-			advice: create + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing.",
+			text: "has no assigned " + workOf(d) + "s, and subscribes to " + topics,
+			advice: "Create " + theTopic + ", or correct the members' subscriptions. Some clients assign nothing at all while one of their topics is missing. " +
+				"After a deletion, " + recreate,
 		}
 	}
 
 	return keyProblem{
 		text:   "still has partitions of " + topics,
-		advice: create + " again if the deletion was a mistake. Otherwise update the members' subscriptions.",
+		advice: "If the deletion was intended, update the members' subscriptions. If it was a mistake, " + recreate,
 	}
 }
 
