@@ -18,11 +18,21 @@ func (e *hangUpError) Unwrap() error { return e.error }
 
 // hungUp returns the cause of a request that ended with an error for which isHangUp is true.
 func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
+	cause := ioCause(c.addr, err)
 	if errors.Is(err, io.EOF) {
-		return &hangUpError{fmt.Errorf("the broker closed the connection instead of answering%s", c.partly()), api}
+		cause = fmt.Errorf("the broker closed the connection instead of answering%s", c.partly())
 	}
-	return &hangUpError{ioCause(c.addr, err), api}
+
+	hasNegotiated := c.ready || c.session.Mechanism != ""
+	if hasNegotiated && api != kafkawire.APIKeyAPIVersions {
+		cause = fmt.Errorf("%w%s", cause, orProxyLacksVersion)
+	}
+
+	return &hangUpError{cause, api}
 }
+
+// orProxyLacksVersion is about proxies that pass on the broker's list of API versions, but can't parse all of them.
+const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
 // ClosedOn returns the API of a request that failed because the peer closed the connection. It doesn't look into
 // [Causes], which are the errors of earlier requests.

@@ -113,7 +113,7 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 	case isHangUp(err) && key == kafkawire.APIKeySaslAuthenticate:
 		return c.fail(Unreachable, key, v, Advise(ErrLoginClosed, "check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
-		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("%w (%s)", errMayRequireSASL, key),
+		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("%w (%s)%s", errMayRequireSASL, key, orProxyLacksVersion),
 			c.cfg.switchSASL()))
 	case isHangUp(err):
 		return c.fail(Unreachable, key, v, c.hungUp(key, err))

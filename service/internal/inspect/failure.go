@@ -88,7 +88,7 @@ func (c Cause) Advice() string {
 	case c.unsent:
 		return "Try again with a longer --timeout. If this persists, send fewer calls at once, or raise pool.max-connections-per-broker."
 	case c.Closed:
-		return "Try again. If this persists, check the broker's log, and whether a proxy blocks this request."
+		return "Try again. If this persists, check the broker's log, and whether a proxy blocks this request or doesn't support its API version."
 	default:
 		return "Try again. If this persists, check the broker and any proxy in front of it."
 	}
