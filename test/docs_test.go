@@ -1,6 +1,8 @@
 package test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -192,4 +194,29 @@ func anchorsOf(t *testing.T, document string) []string {
 		anchors = append(anchors, old[1])
 	}
 	return anchors
+}
+
+// People paste the recipes into a shell without pipefail, where a pipe hides the failure of its first command.
+func TestRecipesFailWithTheirCall(t *testing.T) {
+	t.Parallel()
+	requirePrograms(t, "bash", "curl", "jq")
+
+	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"code":14,"message":"no broker is reachable"}`, http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(failing.Close)
+
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "groups.txt"), []byte("orders\n"), 0o600))
+
+	for _, part := range []string{"{verdict, summary}", "pageToken=", "${GROUP:?}", "groups.txt"} {
+		recipe := strings.ReplaceAll(blockWith(t, "../docs/rest.md", part), "http://127.0.0.1:8080", failing.URL)
+		cmd := exec.CommandContext(t.Context(), "bash", "-c", recipe)
+		cmd.Dir = dir
+		cmd.Env = slices.Concat(command().Env, []string{"GROUP=orders"})
+
+		out, err := cmd.CombinedOutput()
+		require.Error(t, err, recipe)
+		require.Contains(t, string(out), "no broker is reachable", recipe)
+	}
 }
