@@ -6,8 +6,9 @@ import "github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 //
 //	Mechanism   one of [Mechanisms]
 //	Username    for PLAIN and SCRAM
-//	Credential  returns the password, or the token for OAUTHBEARER. The pool calls it for each
-//	            authentication, so that a new password is used without a restart. It has DialTimeout.
+//	Credential  a func(context.Context) (string, error) that returns the password, or the token for
+//	            OAUTHBEARER. The pool calls it for each authentication, so that a new password is used
+//	            without a restart. It has DialTimeout.
 //	Extensions  sent with the token of OAUTHBEARER (KIP-342)
 //	Sign        replaces Credential for AWS_MSK_IAM: returns the signed message for a broker's host
 //	Kerberos    replaces Credential for GSSAPI: begins an authentication at a broker's host

@@ -2232,11 +2232,11 @@ type ListPartitionsRequest struct {
 	// List only the coordinator partitions for this key type. Default: all types.
 	KeyType KeyType `protobuf:"varint,1,opt,name=key_type,json=keyType,proto3,enum=coordsvc.v1.KeyType" json:"key_type,omitempty"`
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
-	// `lookup.max-timeout` (30s). To confirm a good result, the call may take a fifth of the timeout
+	// `lookup.max-timeout` (30s). To confirm a SAFE, the call may take a fifth of the timeout
 	// more, or one second if that is longer. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Give no good result if coordsvc cannot check the user topics or the controller quorum, for
-	// example because it lacks an ACL.
+	// Return UNKNOWN instead of SAFE for each broker if coordsvc cannot check the user topics or the
+	// controller quorum, for example because it lacks an ACL.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
 	// Name patterns for topics that may be unavailable. `*` matches any text, and `?` matches one
 	// character. Only a pattern that begins with `__` can match an internal topic.
@@ -2245,8 +2245,9 @@ type ListPartitionsRequest struct {
 	// The node ids of brokers that are permanently lost. The check does not wait for their replicas.
 	// Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// Accept a KRaft controller quorum that has no voter to spare, or that coordsvc can't read. A
-	// quorum that is down still fails the check.
+	// Accept a stop that breaks the controller quorum, whether the quorum is too small or another
+	// controller is down. Also accept a quorum that coordsvc can't read. A quorum that is down still
+	// forbids stopping a broker.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// Do not check whether the partition count of an internal topic has changed.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`
@@ -2977,7 +2978,7 @@ type OkToStopRequest struct {
 	// The node ids of brokers, or of dedicated KRaft controllers. Example: `[2]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
-	// `lookup.max-timeout` (30s). The call looks at the cluster again before it gives a good result.
+	// `lookup.max-timeout` (30s). The call looks at the cluster again before it returns SAFE.
 	// That may take a fifth of the timeout more, or one second if that is longer, but ends before the
 	// call's deadline. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
@@ -2993,8 +2994,9 @@ type OkToStopRequest struct {
 	// The node ids of brokers that are permanently lost. The check does not wait for their replicas,
 	// but the verdict is still NOT_SAFE if too few replicas would remain. Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// Accept a KRaft controller quorum that is too small to lose a voter, or that coordsvc can't
-	// read. A quorum that is down still forbids stopping a broker.
+	// Accept a stop that breaks the controller quorum, whether the quorum is too small or another
+	// controller is down. Also accept a quorum that coordsvc can't read. A quorum that is down still
+	// forbids stopping a broker.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// The advertised hosts of the nodes, as `host` or `host:port`. You can leave out the domain, but
 	// each entry must match exactly one node. Example: `["kafka-2.example"]`.
@@ -3925,10 +3927,10 @@ type IsWholeRequest struct {
 	// broker has no replicas, coordsvc notices it only if you name it here. Example: `[1, 2, 3]`.
 	NodeIds []int32 `protobuf:"varint,1,rep,packed,name=node_ids,json=nodeIds,proto3" json:"node_ids,omitempty"`
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
-	// `lookup.max-timeout` (30s). To confirm a good result, the call may take a fifth of the timeout
-	// more, or one second if that is longer. Example: `2.5s`.
+	// `lookup.max-timeout` (30s). To confirm a healthy result, the call may take a fifth of the
+	// timeout more, or one second if that is longer. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Give no good result if coordsvc cannot check the user topics or the controller quorum, for
+	// Set `whole` to false if coordsvc cannot check the user topics or the controller quorum, for
 	// example because it lacks an ACL.
 	Strict bool `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`
 	// Name patterns for topics that may be unavailable. `*` matches any text, and `?` matches one
@@ -3938,8 +3940,8 @@ type IsWholeRequest struct {
 	// The node ids of brokers that are permanently lost. The check does not wait for their replicas.
 	// Example: `[7]`.
 	IgnoreBrokers []int32 `protobuf:"varint,6,rep,packed,name=ignore_brokers,json=ignoreBrokers,proto3" json:"ignore_brokers,omitempty"`
-	// Accept a KRaft controller quorum that has no voter to spare, or that coordsvc can't read. A
-	// quorum that is down still fails the check.
+	// Accept a controller quorum in which a controller is down or lagging, or that coordsvc can't
+	// read. A quorum that is down still fails the check.
 	IgnoreQuorum bool `protobuf:"varint,7,opt,name=ignore_quorum,json=ignoreQuorum,proto3" json:"ignore_quorum,omitempty"`
 	// Do not check whether the partition count of an internal topic has changed.
 	IgnorePartitionCount bool `protobuf:"varint,10,opt,name=ignore_partition_count,json=ignorePartitionCount,proto3" json:"ignore_partition_count,omitempty"`

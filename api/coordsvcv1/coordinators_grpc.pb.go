@@ -77,6 +77,9 @@ type CoordinatorServiceClient interface {
 	// leader of that partition is the key's coordinator. For each partition, the response has the
 	// number of keys and the broker that takes over if the leader stops.
 	//
+	// Without `key_type`, `brokers` also says whether it is safe to stop each broker. `strict` and
+	// the `ignore_*` fields apply to these verdicts.
+	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(ctx context.Context, in *ListPartitionsRequest, opts ...grpc.CallOption) (*ListPartitionsResponse, error)
@@ -104,9 +107,9 @@ type CoordinatorServiceClient interface {
 	// every KRaft voter has caught up. Call it after the last broker of a rolling restart. The call
 	// also succeeds if the cluster is not healthy, so check `whole`.
 	//
-	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
-	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
-	// 30 seconds without a break.
+	// One healthy result isn't enough in a rolling restart, because Kafka takes a few seconds to
+	// report a node that has just stopped. Repeat the call every 3 seconds until `whole` has been
+	// true for 30 seconds without a break.
 	IsWhole(ctx context.Context, in *IsWholeRequest, opts ...grpc.CallOption) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist.
 	//
@@ -255,6 +258,9 @@ type CoordinatorServiceServer interface {
 	// leader of that partition is the key's coordinator. For each partition, the response has the
 	// number of keys and the broker that takes over if the leader stops.
 	//
+	// Without `key_type`, `brokers` also says whether it is safe to stop each broker. `strict` and
+	// the `ignore_*` fields apply to these verdicts.
+	//
 	// The call never creates an internal topic. A topic that does not exist yet has no
 	// partitions.
 	ListPartitions(context.Context, *ListPartitionsRequest) (*ListPartitionsResponse, error)
@@ -282,9 +288,9 @@ type CoordinatorServiceServer interface {
 	// every KRaft voter has caught up. Call it after the last broker of a rolling restart. The call
 	// also succeeds if the cluster is not healthy, so check `whole`.
 	//
-	// One good answer isn't enough in a rolling restart, because Kafka takes a few seconds to report
-	// a node that has just stopped. Repeat the call every 3 seconds until `whole` has been true for
-	// 30 seconds without a break.
+	// One healthy result isn't enough in a rolling restart, because Kafka takes a few seconds to
+	// report a node that has just stopped. Repeat the call every 3 seconds until `whole` has been
+	// true for 30 seconds without a break.
 	IsWhole(context.Context, *IsWholeRequest) (*IsWholeResponse, error)
 	// ListKeys lists the groups or the transactional ids that exist.
 	//

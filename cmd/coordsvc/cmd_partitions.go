@@ -95,6 +95,10 @@ func (c *partitionsCmd) print(inv *invocation, resp *coordsvcv1.ListPartitionsRe
 
 	if len(resp.GetPartitions()) == 0 {
 		empty = "No internal topic is visible."
+		if c.Type != (keyType{}) {
+			empty = "The internal topic for this key type is not visible."
+		}
+
 		if len(resp.GetGaps()) == 0 && len(resp.GetWarnings()) == 0 {
 			empty += " Kafka tries to create each internal topic when a client first needs it. If a client is already waiting, run coordsvc explain for its id to find out why."
 		}

@@ -22,9 +22,9 @@ type gateFlags struct {
 	StableFor    *time.Duration `placeholder:"TIME" help:"How long the check must keep passing before --wait succeeds. Default: 30s."`
 	IgnoreTopic  []string       `placeholder:"PATTERN" help:"Exclude these topics from the check. * matches any text. A pattern matches internal topics only if it begins with __."`
 	IgnoreBroker []int32        `placeholder:"ID" help:"Don't wait for the replicas of a broker that won't come back."`
-	IgnoreQuorum bool           `help:"Accept a stop that breaks the quorum, even if another controller is down, or an unreadable quorum. A quorum that is down still fails the check."`
+	IgnoreQuorum bool           `help:"Accept a stop that breaks the controller quorum, whether the quorum is too small or another controller is down. Also accept a quorum that coordsvc can't read, but not a quorum that is down."`
 
-	IgnorePartitionCount bool `help:"Accept that a restart loses offsets if partitions were added to an internal topic. Save the offsets first."`
+	IgnorePartitionCount bool `help:"Accept that a restart loses offsets if partitions were added to an internal topic. Save offsets first."`
 }
 
 const (

@@ -106,7 +106,7 @@ func (s *keysScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	}
 	if topicMissing(err) {
 		return &answer{Headline: say("No " + plural + " yet"), Cause: "Kafka tries to create their internal topic when a client first needs it. " +
-			"If a client is already waiting, enter its id under Explain to find out why."}, nil
+			"If a client is already waiting, look up its id on the Overview page to find out why."}, nil
 	}
 	if err != nil {
 		for _, node := range s.req.GetNodeIds() {

@@ -51,7 +51,7 @@ func (r *Report) goOnWithout(who string) string {
 		state = "stay under-replicated, and some writes will keep failing"
 	}
 
-	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. The affected partitions will then %s.", commas(r.ignorable), who, state)
+	return fmt.Sprintf("You can add --ignore-broker %s to proceed without %s. Any affected partitions will then %s.", commas(r.ignorable), who, state)
 }
 
 // awaitsLeader reports whether a partition without a leader keeps the cluster from being healthy in spite of

@@ -281,7 +281,7 @@ func TestWhole(t *testing.T) {
 		"a broker is down": {whole(topic("a", "4", "4", 1)), Wait, "BROKER_DOWN ALREADY_FAILING", true,
 			notWhole + `broker 4 is not running, and 1 partition of topic "a" already has no leader or too few in-sync replicas.`,
 			"Start broker 4. Wait until every broker is up. Wait until every partition has a leader, and reassignments have finished." +
-				" You can add --ignore-broker 4 to proceed without broker 4. The affected partitions will then stay offline or under-replicated."},
+				" You can add --ignore-broker 4 to proceed without broker 4. Any affected partitions will then stay offline or under-replicated."},
 		"it will not return": {whole(topic("a", "4", "4", 1), ignoreFour), Safe, "", false, "The cluster is healthy, but this check ignored broker 4.", ""},
 		"a named broker has no replica": {newJudge().Whole(nodes("14"), nil), Wait, "BROKER_DOWN", true,
 			notWhole + "broker 4 is not running.", "Wait until every broker is up. Or check the id, because coordsvc sees no replicas on broker 4."},

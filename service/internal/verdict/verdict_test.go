@@ -182,7 +182,7 @@ func TestRules(t *testing.T) {
 		}), Unknown, "FACT_NOT_SEEN", false, unknown + "coordsvc could not check the racks.", "Upgrade Kafka."},
 		"no leader, and the stop changes nothing": {judge(two, lastReplicaIsDown), Wait, "ALREADY_FAILING", true,
 			"Do not stop broker 2 yet: 1 partition of topic __consumer_offsets already has no leader or too few in-sync replicas.",
-			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. You can add --ignore-broker 3 to proceed without broker 3. The affected partitions will then stay offline or under-replicated."},
+			"Start broker 3. Wait until every partition has a leader, and reassignments have finished. You can add --ignore-broker 3 to proceed without broker 3. Any affected partitions will then stay offline or under-replicated."},
 		"no leader yet": {judge(two, inSync(1, 2), func(c *cluster) {
 			c.parts[1].Leader, c.survey.Counts[kafkawire.KeyTypeGroup].Keys = kafkawire.NoNode, nil
 		}), NotSafe, "NO_LEADER", true,
