@@ -24,11 +24,7 @@ var shellBlocks = regexp.MustCompile("(?s)```sh\n(.*?)```")
 // addresses and waits. A service already runs, so `config` checks the settings that the guide gives to `serve`.
 func TestDocumentedCommands(t *testing.T) {
 	t.Parallel()
-	for _, tool := range []string{"bash", "curl", "jq"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the documented commands need %s", tool)
-		}
-	}
+	requirePrograms(t, "bash", "curl", "jq")
 	cluster, err := democluster.Start(democluster.Scene("staging"))
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)

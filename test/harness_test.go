@@ -64,6 +64,16 @@ func command(args ...string) *exec.Cmd {
 	return cmd
 }
 
+// requirePrograms skips the test unless the programs are installed.
+func requirePrograms(t *testing.T, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skipf("this test needs %s", name)
+		}
+	}
+}
+
 // A process is a running coordsvc.
 type process struct {
 	cmd *exec.Cmd

@@ -71,15 +71,6 @@ func probeFromPage(t *testing.T, coordsvc, broker string) startupProbe {
 	}
 }
 
-func requirePrograms(t *testing.T, names ...string) {
-	t.Helper()
-	for _, name := range names {
-		if _, err := exec.LookPath(name); err != nil {
-			t.Skipf("the probe needs %s", name)
-		}
-	}
-}
-
 func withAddresses(t *testing.T, script, coordsvc, broker string) string {
 	t.Helper()
 	script = replaceInScript(t, script, brokerOnPage, devTCP(broker))

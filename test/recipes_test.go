@@ -34,9 +34,7 @@ kubectl() {
 // A recipe must fail if its gate, its lock or a restart fails, also that of the last broker.
 func TestRestartRecipes(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("the recipes need bash")
-	}
+	requirePrograms(t, "bash")
 	for name, c := range map[string]struct {
 		scene, fails string
 		locked       bool

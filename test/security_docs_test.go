@@ -19,11 +19,7 @@ import (
 // the ports, which others may use.
 func TestSecurityDocs(t *testing.T) {
 	t.Parallel()
-	for _, tool := range []string{"bash", "openssl", "curl"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("the steps of docs/security.md need %s, which is not here", tool)
-		}
-	}
+	requirePrograms(t, "bash", "openssl", "curl")
 	text, err := os.ReadFile("../docs/security.md")
 	require.NoError(t, err)
 	var steps strings.Builder
@@ -68,6 +64,7 @@ func TestSecurityDocs(t *testing.T) {
 
 func TestSecurityDocsStopWaitingIfServeFails(t *testing.T) {
 	t.Parallel()
+	requirePrograms(t, "bash")
 	start := regexp.MustCompile(`(?s)start\(\) \{.*?\n\}\n`).FindString(blockWith(t, "../docs/security.md", "start()"))
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -48,6 +48,7 @@ func onlyAURLAndAToken(t *testing.T, o operator, cluster *kafkatest.Cluster) {
 
 func TestTheReadmeWorksWithTheDemo(t *testing.T) {
 	t.Parallel()
+	requirePrograms(t, "bash")
 	demo := command("demo", "--http-address=127.0.0.1:0", "--grpc-address=127.0.0.1:0", "--admin-address=127.0.0.1:0")
 	printed, err := demo.StdoutPipe()
 	require.NoError(t, err)

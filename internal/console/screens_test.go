@@ -227,9 +227,12 @@ func TestHostileNames(t *testing.T) {
 }
 
 func TestCopiedCurlReturnsTheCopiedJSON(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("the copied commands need curl")
+	for _, program := range []string{"bash", "curl"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("the copied commands need %s", program)
+		}
 	}
+
 	c := onCall(t)
 	anyBroker := strings.NewReplacer(`By":"kafka-2`, `By":"kafka-1`, `By":"kafka-3`, `By":"kafka-1`)
 	restOnly := regexp.MustCompile(`,"hint":".*"`) // the console shows its own warnings about odd keys
