@@ -139,7 +139,7 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 	}
 	before := a.differences(b)
 	if len(before) == 0 {
-		return nil, nil //nolint:nilnil // nil is the good result
+		return nil, nil // nothing suggests two clusters
 	}
 	select {
 	case <-time.After(comparePause):

@@ -113,7 +113,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
-		return nil, nil //nolint:nilnil // no error of the connection
+		return nil, nil // the connection still works
 	}
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
 		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(node)), Settings: settings},
@@ -123,7 +123,7 @@ func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, sett
 		return nil, err
 	}
 	if len(resp.Resources) != 1 {
-		return nil, nil //nolint:nilnil // no error of the connection
+		return nil, nil // the connection still works
 	}
 	return &resp.Resources[0], nil
 }

@@ -56,7 +56,7 @@ func TestTLSErrorsNameTheParty(t *testing.T) {
 			[]string{"the broker's certificate is not valid for server authentication"}, ""},
 		"no common cipher": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}}, trusting(root),
 			[]string{"no cipher in common", "ssl.cipher.suites"}, "certificate"},
-		"old TLS": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, trusting(root), //nolint:gosec // old on purpose
+		"old TLS": {&tls.Config{Certificates: []tls.Certificate{good}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, trusting(root),
 			[]string{"supports only TLS versions older than 1.2", "ssl.enabled.protocols"}, ""},
 		"only TLS 1.3 here": {&tls.Config{Certificates: []tls.Certificate{good}, MaxVersion: tls.VersionTLS12}, &tls.Config{RootCAs: root.Pool(), MinVersion: tls.VersionTLS13},
 			[]string{"does not support TLS 1.3", "kafka.tls.version", "allow TLSv1.3"}, "older"},

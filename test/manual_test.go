@@ -83,7 +83,7 @@ func newTerminal(o operator) *terminal {
 	bin := o.t.TempDir()
 	for name, words := range tools {
 		script := "#!/bin/sh\nexec " + shell.Line(words...) + ` "$@"`
-		require.NoError(o.t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o700)) //nolint:gosec // a program
+		require.NoError(o.t, os.WriteFile(filepath.Join(bin, name), []byte(script), 0o700))
 	}
 	term := &terminal{t: o.t, dir: o.t.TempDir(), env: command().Env}
 	term.set("PATH", bin+":"+os.Getenv("PATH"))

@@ -91,7 +91,7 @@ func runLoop(t *testing.T, w *workload, flags string) (code int, restarted []int
 		"coordsvc": fmt.Sprintf(`exec %s "$@" --stable-for 1s %s`, program, flags),
 		"ssh":      fmt.Sprintf(`[ "$2" != sudo ] || exec curl -fsS --noproxy '*' "%s?$(echo "$1" | tr -cd 0-9)"`, restarts.URL),
 	} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700)) //nolint:gosec // a program
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o700))
 	}
 	recipe := exampleBrokers.ReplaceAllString(blockWith(t, "../docs/rolling-restart.md", "systemctl"), strings.Join(w.o.cluster.Bootstrap(), ","))
 	loop := exec.CommandContext(t.Context(), "sh", "-c", recipe)

@@ -21,7 +21,7 @@ type workload struct {
 	topic    string
 	producer *kgo.Client
 	// refused ends at the first NOT_ENOUGH_REPLICAS.
-	refused context.Context //nolint:containedctx // an event
+	refused context.Context
 	refuse  context.CancelFunc
 
 	next         atomic.Int64

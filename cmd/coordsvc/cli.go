@@ -30,7 +30,7 @@ type streams struct {
 // invocation has the arguments and the environment of a command.
 type invocation struct {
 	streams
-	ctx     context.Context //nolint:containedctx // has the lifetime of the command
+	ctx     context.Context // has the lifetime of the command
 	program string
 	environ []string
 	network app.Network       // for the questions and for serve

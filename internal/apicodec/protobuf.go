@@ -170,7 +170,7 @@ func (w *protoWriter) string(tag byte, s string) {
 
 // int32 writes a negative number as an int64, in ten bytes.
 func (w *protoWriter) int32(tag byte, v int32) {
-	w.varint(tag, uint64(int64(v))) //nolint:gosec // protobuf uses two's complement
+	w.varint(tag, uint64(int64(v))) // protobuf uses two's complement
 }
 
 func (w *protoWriter) varint(tag byte, v uint64) {

@@ -52,5 +52,5 @@ func (c *collections) adjust() {
 // gcPercent returns the growth of the live heap, in percent, at which Go collects.
 func gcPercent(live uint64) int {
 	const usual = 100
-	return int(min(mostGCPercent, max(usual, heapRoom*100/max(live, 1)))) //nolint:gosec // at most mostGCPercent
+	return int(min(mostGCPercent, max(usual, heapRoom*100/max(live, 1))))
 }

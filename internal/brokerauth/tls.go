@@ -30,7 +30,7 @@ func TLS(kafka config.Kafka, logger *slog.Logger) (func() *tls.Config, error) {
 	cert, key := reload.File{Setting: certFile, Path: settings.CertFile}, reload.File{Setting: keyFile, Path: settings.KeyFile}
 	current, err := follow(&kafka, append(caFiles(ca), cert, key, crl), logger, func(found contents) (cfg *tls.Config, err error) {
 		version := versions[settings.Version]
-		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} //nolint:gosec // the default is TLS 1.2
+		cfg = &tls.Config{ServerName: settings.ServerName, MinVersion: version, MaxVersion: version} // the default is TLS 1.2
 		if ca.Path != "" {
 			if cfg.RootCAs, err = found.roots(ca, logger); err != nil {
 				return nil, err
@@ -68,7 +68,7 @@ var versions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.Ver
 // verifyBrokers sets the checks of the brokers' certificates. Package tls knows no revoked
 // certificates, and can skip the check of the host name only together with that of the chain.
 func verifyBrokers(cfg *tls.Config, settings *config.KafkaTLS, revoked pemfile.CRLs) {
-	cfg.InsecureSkipVerify = settings.InsecureSkipVerify || settings.SkipHostNameCheck //nolint:gosec // the user asked for it, and TLS warns
+	cfg.InsecureSkipVerify = settings.InsecureSkipVerify || settings.SkipHostNameCheck // the function TLS logs a warning about this
 	if settings.InsecureSkipVerify || !settings.SkipHostNameCheck && revoked == nil {
 		return
 	}

@@ -39,7 +39,7 @@ func (c *copies) json() template.HTML {
 	}
 	body, _ := apicodec.MarshalJSON(c.resp) // fails only if a broker sent text that is not UTF-8
 	body = keytext.EscapeJSON(body)
-	return template.HTML(elementText.Replace(string(body))) //nolint:gosec // escaped here
+	return template.HTML(elementText.Replace(string(body))) // elementText has escaped it
 }
 
 // command returns a command line of coordsvc that asks this service about this cluster. The command takes

@@ -31,7 +31,7 @@ type Cluster struct {
 	groups       map[int32][]kafkawire.ListedGroup
 	transactions map[int32][]kafkawire.ListedTransaction
 
-	ctx  context.Context //nolint:containedctx // ends with Close
+	ctx  context.Context // ends with Close
 	stop context.CancelFunc
 	work sync.WaitGroup
 }

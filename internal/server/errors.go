@@ -101,7 +101,7 @@ func causeOf(err error) string { return errorInfoOf(status.Convert(err)).GetMeta
 
 // codeName returns the name of a code as the protocol writes it, such as INVALID_ARGUMENT.
 func codeName(c codes.Code) string {
-	if name, ok := rpccode.Code_name[int32(c)]; ok { //nolint:gosec // 0 to 16
+	if name, ok := rpccode.Code_name[int32(c)]; ok {
 		return name
 	}
 	return "CODE_" + strconv.FormatUint(uint64(c), 10)

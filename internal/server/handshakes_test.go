@@ -41,7 +41,7 @@ func TestFailedHandshakesNameTheParty(t *testing.T) {
 		"does not trust us":     {&tls.Config{RootCAs: strangers.Pool()}, "the client refused the certificate in tls.cert-file"},
 		"no common cipher": {&tls.Config{RootCAs: ca.Pool(), MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_AES_128_CBC_SHA}},
 			"the client supports no cipher that coordsvc accepts"},
-		"old TLS": {&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}, //nolint:gosec // old on purpose
+		"old TLS": {&tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11},
 			"the client supports only TLS versions older than 1.2"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -154,7 +154,7 @@ func TestTLSIsNotGoneAround(t *testing.T) {
 	})
 	t.Run("old TLS", func(t *testing.T) {
 		for _, at := range []net.Addr{r.GRPCAddr(), r.HTTPAddr()} {
-			_, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}) //nolint:gosec // old on purpose
+			_, err := tls.Dial("tcp", at.String(), &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11})
 			require.ErrorContains(t, err, "protocol version")
 		}
 	})

@@ -72,8 +72,8 @@ func TestDocs(t *testing.T) {
 		t.Run(helmName, func(t *testing.T) {
 			work, bin, rendered := t.TempDir(), t.TempDir(), t.TempDir()
 			log := filepath.Join(t.TempDir(), "kubectl")
-			require.NoError(t, os.WriteFile(bin+"/helm", []byte(helmOfDocs), 0o700))       //nolint:gosec // the test runs it
-			require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(kubectlOfDocs), 0o700)) //nolint:gosec // the test runs it
+			require.NoError(t, os.WriteFile(bin+"/helm", []byte(helmOfDocs), 0o700))
+			require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(kubectlOfDocs), 0o700))
 			require.NoError(t, os.CopyFS(work+"/coordsvc-VERSION.tgz", os.DirFS(chart)))
 			require.NoError(t, os.WriteFile(work+"/values.yaml", []byte(values[kafkaSection][0]), 0o600))
 			absolute, err := filepath.Abs(program)

@@ -235,7 +235,7 @@ esac
 func runNotes(t *testing.T, text, work string, secrets map[string]map[string][]byte, environ ...string) string {
 	t.Helper()
 	bin, secretsDir := t.TempDir(), t.TempDir()
-	require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(kubectl), 0o700)) //nolint:gosec // it is to be run
+	require.NoError(t, os.WriteFile(bin+"/kubectl", []byte(kubectl), 0o700))
 	for name, files := range secrets {
 		require.NoError(t, os.Mkdir(filepath.Join(secretsDir, name), 0o700))
 		for key, content := range files {

@@ -35,7 +35,7 @@ type Absence struct {
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
-		return nil, nil //nolint:nilnil // nil is the good result
+		return nil, nil // the topic exists
 	}
 	view, err := i.bareView(ctx, nil, []kafkawire.KeyType{t})
 	if err == nil {
@@ -74,7 +74,7 @@ func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Ab
 		a.Denied = search.denied
 	}
 	if exists {
-		return nil, nil //nolint:nilnil // nil is the good result
+		return nil, nil // the topic exists
 	}
 	return a, i.checkKeyType(ctx, topic.KeyType, keys[0])
 }

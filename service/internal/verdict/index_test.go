@@ -10,7 +10,7 @@ import (
 )
 
 func TestIndexChangesNoVerdict(t *testing.T) {
-	r := rand.New(rand.NewPCG(31, 1)) //nolint:gosec // a test that can be repeated
+	r := rand.New(rand.NewPCG(31, 1))
 	summarized := 0
 	for range 1000 {
 		m := drawModel(r)

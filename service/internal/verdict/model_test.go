@@ -122,7 +122,7 @@ func (m model) facts() *inspect.Facts {
 }
 
 func TestVerdictAgreesWithAModel(t *testing.T) {
-	r := rand.New(rand.NewPCG(29, 1)) //nolint:gosec // a test that can be repeated
+	r := rand.New(rand.NewPCG(29, 1))
 	seen := map[Verdict]int{}
 	for range 20_000 {
 		m := drawModel(r)
