@@ -10,13 +10,13 @@ import (
 	"text/template"
 )
 
-// The marks around the figures in a document that is otherwise written by hand.
+// These marks enclose the generated figures in a document whose other text is not generated.
 const (
 	measuredBegins = "<!-- measured:begin -->\n"
 	measuredEnds   = "<!-- measured:end -->"
 )
 
-// documents maps each file with figures to whether its template fills only the space between the marks.
+// documents lists the files that contain figures. The value is true if only the text between the marks is generated.
 var documents = map[string]bool{"../docs/performance.md": false, "../README.md": true}
 
 // writePages writes the saved results into the documents.
@@ -61,7 +61,7 @@ func (r *results) pages() (map[string]string, error) {
 	return pages, nil
 }
 
-// withMeasured returns the text of a file with found between its marks.
+// withMeasured returns the text of a file, after replacing the part between its marks with the argument found.
 func withMeasured(file, found string) (string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
