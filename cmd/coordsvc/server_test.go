@@ -83,6 +83,7 @@ func TestBadInputForAService(t *testing.T) {
 				http.Error(w, refusalBody("NOT_FOUND", ""), http.StatusNotFound)
 			}
 		})
+		otherCA := consoletest.File(t, string(kafkatest.NewAuthority(t, "other").PEM))
 		trusted := " --ca-file=" + caFile + " --server=https://"
 		for _, c := range []struct {
 			args, token string
@@ -99,7 +100,8 @@ func TestBadInputForAService(t *testing.T) {
 			{"keys --token-file=" + consoletest.Billing + trusted + secure, "", 2, "cannot read the token file"},
 			{"explain orders" + trusted + secure, consoletest.Billing, 1, `may not look up "orders"; see the policy`},
 			{"explain billing-1 orders" + trusted + secure, consoletest.Billing, 1, `may not look up 1 of the 2 keys; the first is "orders"`},
-			{"watch k --server=https://" + secure, "", 3, "give the CA with --ca-file"},
+			{"watch k --ca-file=" + otherCA + " --server=https://" + secure, "", 3, "give the CA with --ca-file"},
+			{"keys --server=https://" + secure, "", 3, "certificate"}, // the rest depends on the system's verifier
 			{"keys --server=http://" + secure, "", 3, "write https://"},
 			{"keys --server=https://" + plain, "", 3, "write http:// only if the service runs without TLS"},
 			{"watch k --server=http://" + plainGRPC, "", 3, "is a gRPC port"},

@@ -244,7 +244,7 @@ func TestIssuerThatStaysDownIsNotFlooded(t *testing.T) {
 }
 
 func TestIssuersThatAreNotBelieved(t *testing.T) {
-	weak, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // weak on purpose
+	weak, err := rsa.GenerateKey(rand.Reader, 1024)
 	if err != nil {
 		t.Skip("this Go makes no weak keys") // GODEBUG rsa1024min
 	}
@@ -278,12 +278,14 @@ func TestIssuersThatAreNotBelieved(t *testing.T) {
 	}
 }
 
-// The issuer's certificate is checked. With the CAs of the system, this
-// one is not valid.
 func TestIssuerCertificateIsChecked(t *testing.T) {
 	i := newIssuer(t, true)
-	keys := newKeySet(i.URL, nil, quickKeys)
-	_, err := keys.fetch(t.Context())
+
+	_, err := newKeySet(i.URL, nil, quickKeys).fetch(t.Context())
+	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
+
+	other := kafkatest.NewAuthority(t, "other")
+	_, err = newKeySet(i.URL, other.Pool, quickKeys).fetch(t.Context())
 	require.ErrorContains(t, err, "add the CA to auth.oidc.ca-file")
 	require.Zero(t, i.fetches.Load())
 }

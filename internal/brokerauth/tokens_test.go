@@ -308,7 +308,7 @@ func TestCAOfTheTokenEndpoint(t *testing.T) {
 	endpoint := newStrictEndpoint(t, true)
 	settings := oauthSettings(endpoint.URL, oidctest.ClientSecret).OAuth
 	_, err := endpoint.asks(t, startTokens(t, &settings, slog.New(slog.DiscardHandler)))
-	require.ErrorContains(t, err, "add the CA to kafka.sasl.oauth.ca-file")
+	require.ErrorContains(t, err, "certificate") // the rest depends on the system's verifier
 
 	settings.CAFile = f.write("ca.pem", kafkatest.NewAuthority(t, "another").PEM)
 	tokens := startTokens(t, &settings, slog.New(slog.DiscardHandler))
