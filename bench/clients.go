@@ -19,10 +19,10 @@ import (
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
 )
 
-// asker asks a question as one of the callers, and checks the answer.
+// An asker looks up the keys in q on behalf of one caller, and checks the results.
 type asker func(ctx context.Context, caller int, q *keyset) error
 
-// grpcAsker asks over gRPC. Callers share connections, as those of one program do.
+// grpcAsker returns an asker that uses gRPC. The callers share connections, as they would within one client program.
 func grpcAsker(address string, connections int, want *coordinator) (asker, func(), error) {
 	var conns []*grpc.ClientConn
 	stop := func() {
@@ -66,7 +66,7 @@ func grpcAsker(address string, connections int, want *coordinator) (asker, func(
 	}, stop, nil
 }
 
-// checkProto checks a row; want, if set, is the answer to every key.
+// checkProto checks the result for the i-th key. If want isn't nil, it is accepted as the coordinator of every key.
 func checkProto(q *keyset, i int, r *coordsvcv1.CoordinatorResult, want *coordinator) error {
 	if e := r.GetError(); e != nil {
 		return fmt.Errorf("%s: %s", e.GetReason(), e.GetMessage())
@@ -79,7 +79,7 @@ func checkProto(q *keyset, i int, r *coordsvcv1.CoordinatorResult, want *coordin
 	return q.check(i, r.GetKey(), got)
 }
 
-// restRow is a row of a REST answer.
+// A restRow is the result for one key in a REST response.
 type restRow struct {
 	Key         string
 	Coordinator struct {
@@ -142,7 +142,8 @@ func restAsker(address string) (asker, func()) {
 	}, transport.CloseIdleConnections
 }
 
-// kgoAsker asks Kafka itself, each caller with a client of its own; over kadm or not.
+// kgoAsker returns an asker that queries Kafka directly, with one kgo client per caller. If overKadm is set, the
+// lookups go through kadm.
 func kgoAsker(bootstrap []string, callers int, overKadm bool, count *requestCount) (asker, func(), error) {
 	var clients []*kgo.Client
 	var finders []finder

@@ -19,14 +19,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// The services that coordsvc is compared with, by name: the same gRPC API, written
-// as one would write it in an afternoon.
+// These are the names of the baseline services, which are minimal implementations of coordsvc's gRPC API.
 const (
 	noopService = "no-op gRPC service"
 	kadmService = "kadm service"
 )
 
-// noopAnswer is what the no-op service says of every key.
+// noopAnswer is the coordinator that the no-op service returns for every key.
 var noopAnswer = coordinator{1, "127.0.0.1", 9092}
 
 // requestCount counts FindCoordinator requests.
@@ -34,15 +33,15 @@ type requestCount struct{ atomic.Int64 }
 
 var _ kgo.HookBrokerWrite = (*requestCount)(nil)
 
-// OnBrokerWrite implements the hook of kgo.
+// OnBrokerWrite implements [kgo.HookBrokerWrite].
 func (n *requestCount) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
 	if key == int16(kafkawire.APIKeyFindCoordinator) {
 		n.Add(1)
 	}
 }
 
-// runContender serves until stdin ends. It prints its address, and the number of
-// requests whenever it is asked by a line.
+// runContender runs a baseline service until stdin is closed. It first prints its address. Then, for each line on
+// stdin, it prints how many FindCoordinator requests it has sent.
 func runContender(kind string, bootstrap []string) error {
 	count := new(requestCount)
 	svc, err := newContender(kind, bootstrap, count)
@@ -77,7 +76,7 @@ func newContender(kind string, bootstrap []string, count *requestCount) (coordsv
 	return nil, fmt.Errorf("there is no service %q", kind)
 }
 
-// finder finds the coordinators of group ids, in their order.
+// A finder returns the coordinators of consumer groups, in the order of keys.
 type finder func(ctx context.Context, keys []string) ([]coordinator, error)
 
 func findNothing(_ context.Context, keys []string) ([]coordinator, error) {
@@ -118,7 +117,7 @@ func kgoFinder(client *kgo.Client) finder {
 			return nil, fmt.Errorf("kgo: %d answers for %d keys", len(resp.Coordinators), len(keys))
 		}
 		found := make([]coordinator, len(keys))
-		var misplaced map[string]int // the answers of requests that kgo split come in any order
+		var misplaced map[string]int // if kgo splits a request, the results may come back in any order
 		for i := range resp.Coordinators {
 			c := &resp.Coordinators[i]
 			if err := kerr.ErrorForCode(c.ErrorCode); err != nil {
@@ -140,7 +139,7 @@ func kgoFinder(client *kgo.Client) finder {
 	}
 }
 
-// plainService is the API over a finder, with nothing else.
+// plainService serves the lookup RPCs by calling a finder directly.
 type plainService struct {
 	coordsvcv1.UnimplementedCoordinatorServiceServer
 	find finder

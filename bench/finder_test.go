@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// BenchmarkFind is the Finder without gRPC, on stub brokers in the same process: for
-// profiles, and for what a lookup takes from the heap.
+// BenchmarkFind measures the Finder without gRPC, against stub brokers in the same process. Use it to take profiles and
+// to count the allocations per lookup.
 func BenchmarkFind(b *testing.B) {
 	for _, perKey := range []bool{false, true} {
 		for _, callers := range []int{1, 64} {
@@ -62,7 +62,7 @@ func benchmarkFind(b *testing.B, perKey bool, callers, keys int) {
 		b.Fatal(err)
 	}
 	b.ReportAllocs()
-	b.SetParallelism(callers) // times GOMAXPROCS
+	b.SetParallelism(callers) // RunParallel multiplies this by GOMAXPROCS
 	b.ResetTimer()
 	var caller atomic.Int32
 	if callers == 1 {

@@ -13,10 +13,10 @@ const (
 	keysOfRows    = 20_000
 )
 
-// A setup is how Apache Kafka is run.
+// A setup describes the version and configuration of an Apache Kafka cluster.
 type setup struct {
 	release    string
-	batched    bool // takes many keys a request
+	batched    bool // the brokers accept several keys per request
 	authorizer bool // checks ACLs, and allows everything
 }
 
@@ -26,8 +26,8 @@ var (
 	perKeyKafka  = setup{release: "2.4.1"}
 )
 
-// jvmOfKafka are the JVM settings of Kafka's own start script (kafka-run-class.sh, kafka-server-start.sh), in place of
-// those of tests, where brokers are to start fast and to be small.
+// jvmOfKafka holds the JVM settings of Kafka's own start scripts (kafka-run-class.sh, kafka-server-start.sh). They
+// override the settings for tests, which favor a fast start and low memory use.
 var jvmOfKafka = []string{
 	"-XX:TieredStopAtLevel=4", "-XX:-UseSerialGC", "-Xms1G", "-Xmx1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
 	"-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
@@ -71,8 +71,7 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 	return c, nil
 }
 
-// rawOracle asks one broker for one key after the other, in bytes that share no
-// code with the product.
+// rawOracle asks one broker for each key in turn, using a protocol implementation that shares no code with coordsvc.
 type rawOracle struct {
 	addr    string
 	batched bool
@@ -102,7 +101,7 @@ type stubOptions struct {
 	perKey bool
 }
 
-// stubCluster is the fast stub as a cluster.
+// stubCluster starts stub brokers, and generates the given number of keys for them.
 func stubCluster(brokers int, options stubOptions, keys int) (*cluster, error) {
 	s, err := newStub(brokers, options.delay, options.perKey)
 	if err != nil {
@@ -119,7 +118,7 @@ func stubCluster(brokers int, options stubOptions, keys int) (*cluster, error) {
 	return c, nil
 }
 
-// cluster is real Kafka, or a stub in its place.
+// cluster starts real Kafka, or stub brokers in a smoke run.
 func (b *bench) cluster(ctx context.Context, s setup) (*cluster, error) {
 	if b.smoke {
 		return stubCluster(brokersOfRows, stubOptions{perKey: !s.batched}, keysOfRows)
@@ -128,18 +127,18 @@ func (b *bench) cluster(ctx context.Context, s setup) (*cluster, error) {
 	return realCluster(ctx, s)
 }
 
-// warmJVM asks until the brokers have compiled what they do: until, with each number
-// of keys a request, they get no faster.
+// warmJVM sends lookups so that the brokers' JIT compiler has done its work before the measurements. For each request
+// size, it continues until throughput stops improving, but for at most six rounds.
 func (b *bench) warmJVM(c *cluster) error {
 	if b.smoke {
 		return nil
 	}
 	const window, most, gain = 4 * time.Second, 6, 1.03
-	t := &team{b: b, c: c}
-	defer t.stop()
-	x := t.direct("warm-up", 16, false)
-	if t.err != nil {
-		return t.err
+	set := &contenderSet{b: b, c: c}
+	defer set.stop()
+	x := set.direct("warm-up", 16, false)
+	if set.err != nil {
+		return set.err
 	}
 	sizes := []int{1, 30, 500}
 	if !c.batched {

@@ -2,25 +2,25 @@ package main
 
 import "fmt"
 
-// coordinator is an answer for one key.
+// A coordinator is the result of looking up one key.
 type coordinator struct {
 	node int32
 	host string
 	port int32
 }
 
-// oracle knows the right answers without what is measured.
+// An oracle provides the expected coordinators, without using the code that is being measured.
 type oracle interface {
 	coordinators(keys []string) ([]coordinator, error)
 }
 
-// keyset is keys with the right answer to each.
+// A keyset holds keys and the expected coordinator of each key.
 type keyset struct {
 	keys []string
 	want []coordinator
 }
 
-// newKeyset makes n different group ids and asks the oracle for each.
+// newKeyset generates n distinct group IDs and asks the oracle for their coordinators.
 func newKeyset(n int, o oracle) (*keyset, error) {
 	k := &keyset{keys: make([]string, n)}
 	for i := range k.keys {
@@ -33,11 +33,11 @@ func newKeyset(n int, o oracle) (*keyset, error) {
 	return k, nil
 }
 
-// question is the i-th of n keys that one of so many callers asks. Callers never
-// ask for the same key at one time, if there are enough keys for all.
+// question returns the n keys for a caller's i-th call. If there are enough keys, each caller gets its own range, so
+// that no two callers look up the same key.
 func (k *keyset) question(caller, callers, i, n int) *keyset {
 	own := len(k.keys) / callers
-	if own < n { // not enough for all: they begin at different places
+	if own < n { // too few keys, so the callers share them and start at different offsets
 		start := (caller*len(k.keys)/callers + i*n) % (len(k.keys) - n + 1)
 		return &keyset{k.keys[start : start+n], k.want[start : start+n]}
 	}
@@ -45,7 +45,7 @@ func (k *keyset) question(caller, callers, i, n int) *keyset {
 	return &keyset{k.keys[start : start+n], k.want[start : start+n]}
 }
 
-// check is an error where got is not the answer to the i-th key.
+// check returns an error unless key is the i-th key and got is its expected coordinator.
 func (k *keyset) check(i int, key string, got coordinator) error {
 	if key != k.keys[i] || got != k.want[i] {
 		return fmt.Errorf("wrong answer: asked for %q, got %q at %+v, want %+v", k.keys[i], key, got, k.want[i])

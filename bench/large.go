@@ -20,10 +20,10 @@ var (
 	hugeSizes  = []clusterSize{{150, 300_000, 100_000, true}, {500, 500_000, 100_000, false}, {500, 1_000_000, 20_000, false}}
 )
 
-// large measures the calls for operators.
+// large measures the operator commands, such as ok-to-stop, on large simulated clusters.
 func (b *bench) large(context.Context) error { return b.callsOnEach(largeSizes) }
 
-// huge is not part of a normal run, because each round takes minutes.
+// huge is like large, with even bigger clusters. It isn't part of a normal run, because each round takes minutes.
 func (b *bench) huge(context.Context) error { return b.callsOnEach(hugeSizes) }
 
 func (b *bench) callsOnEach(sizes []clusterSize) (err error) {
@@ -40,7 +40,7 @@ type operatorCall struct {
 	isRight       func(answer) bool
 }
 
-// An answer has the fields of all responses that show success.
+// An answer holds the response fields that show whether an operatorCall succeeded.
 type answer struct {
 	Verdict string
 	Whole   bool
@@ -59,7 +59,8 @@ var operatorCalls = []operatorCall{
 	{"explain", lookupPath + "&explain=true", func(a answer) bool { return len(a.Results) == 1 && a.Results[0].Explanation.Finding == "SERVING" }},
 }
 
-// callsOn gives each round a new instance, so that its first verdict has to open the connections.
+// callsOn measures the operator commands on a cluster of the given size. Each round starts a new coordsvc, so that the
+// first ok-to-stop call has to open its connections.
 func (b *bench) callsOn(size clusterSize) error {
 	name := size.String()
 	if b.smoke {
@@ -97,7 +98,7 @@ func (b *bench) callsOn(size clusterSize) error {
 	return nil
 }
 
-// measureCalls measures the first verdict with lookups beside it, and then each call alone.
+// measureCalls measures the slowest lookup during the first ok-to-stop call, and then each operator command alone.
 func measureCalls(s *server, add func(string, figure, float64)) error {
 	slowest, err := slowestLookupDuring(s, func() error { return operatorCalls[0].send(s) })
 	if err != nil {
@@ -123,7 +124,7 @@ func measureCalls(s *server, add func(string, figure, float64)) error {
 	return nil
 }
 
-// measureInstance notes the peak memory so far after each kind of load.
+// measureInstance puts several kinds of load on one instance, and records the peak memory so far after each load.
 func measureInstance(s *server, add func(string, figure, float64)) error {
 	for _, load := range []struct {
 		name string
@@ -162,7 +163,8 @@ func repeatVerdicts(s *server) error {
 	return nil
 }
 
-// overlapVerdicts starts six verdicts, of which some share their reads and some don't. They may be told to retry.
+// overlapVerdicts makes six calls to ok-to-stop, is-whole and partitions. Their starts are staggered, so that only some
+// calls share their requests to Kafka. OVERLOADED doesn't count as a failure.
 func overlapVerdicts(s *server) error {
 	verdicts := operatorCalls[:3]
 	errs := make([]error, 6)

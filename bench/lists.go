@@ -28,10 +28,10 @@ const (
 	callTime       figure = "ms"
 )
 
-// podHeap is the GOMEMLIMIT of a container of 256 MiB.
+// podHeap is the GOMEMLIMIT for a container with a memory limit of 256 MiB.
 const podHeap = "224MiB"
 
-// lists measures lists and explanations in large clusters.
+// lists measures listing and explaining consumer groups in clusters that have many of them.
 func (b *bench) lists(context.Context) error {
 	for _, groups := range []int{10_000, 100_000} {
 		name := number(float64(groups)) + " groups"
@@ -45,7 +45,7 @@ func (b *bench) lists(context.Context) error {
 	return nil
 }
 
-// A largeCluster is scripted brokers that count the bytes they send.
+// A largeCluster is a cluster of scripted brokers that count the bytes they send.
 type largeCluster struct {
 	*democluster.Cluster
 
@@ -85,7 +85,7 @@ func (c sentConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// kilobytes returns what the brokers have sent since the last call.
+// kilobytes returns how many kB the brokers have sent, and resets the count.
 func (c *largeCluster) kilobytes() float64 { return float64(c.sent.Swap(0)) / 1000 }
 
 func (b *bench) listsOf(name string, groups int) error {
@@ -142,7 +142,7 @@ func (b *bench) verdicts(name string, s *server) error {
 	return nil
 }
 
-// print runs a program that prints all groups, and records its cost.
+// print runs a program that prints all groups, and records its CPU time and the kB that the brokers sent to it.
 func (c *largeCluster) print(kilobytes, cpu *series, argv ...string) error {
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = append(cleanEnviron(), "XDG_CONFIG_HOME=/none")
@@ -156,7 +156,7 @@ func (c *largeCluster) print(kilobytes, cpu *series, argv ...string) error {
 	return nil
 }
 
-// listWithKadm prints the groups as one would with kadm.
+// listWithKadm prints all consumer groups using kadm. It is the baseline for coordsvc keys.
 func listWithKadm(broker string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker))
 	if err != nil {
@@ -175,7 +175,7 @@ func listWithKadm(broker string) error {
 	return err
 }
 
-// inPod calls use with a new instance that has the memory of a small Pod.
+// inPod starts coordsvc with the GOMEMLIMIT of a small Pod, passes it to use, and then stops it.
 func (b *bench) inPod(c *largeCluster, use func(*server) error) error {
 	s, err := startCoordsvc(b.program, c.Addrs(), []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
 	if err != nil {
@@ -207,7 +207,7 @@ func (c *largeCluster) readPages(s *server) error {
 	return nil
 }
 
-// peaks measures the memory under concurrent calls.
+// peaks measures coordsvc's peak memory during concurrent list and explain calls.
 func (b *bench) peaks(name string, c *largeCluster) error {
 	explain, err := json.Marshal(map[string]any{"keys": c.groups[:min(10_000, len(c.groups))], "explain": true, "timeout": "30s"})
 	if err != nil {
@@ -241,7 +241,7 @@ func (b *bench) peaks(name string, c *largeCluster) error {
 	return nil
 }
 
-// atOnce returns how many of the concurrent calls succeed. The others must get OVERLOADED.
+// atOnce makes concurrent calls and returns how many succeed. Any failure other than OVERLOADED is an error.
 func atOnce(callers int, call func() (*http.Response, error)) (float64, error) {
 	var answered atomic.Int32
 	var all errgroup.Group

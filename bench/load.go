@@ -10,32 +10,32 @@ import (
 	"time"
 )
 
-// load is callers who ask one question after the other, each of so many keys.
+// A load describes the number of concurrent callers, the keys per call, and how long the callers keep calling.
 type load struct {
 	callers, keys int
 	duration      time.Duration
 }
 
-// patience is the deadline of the calls, beyond the time that a load is put on: below
-// lookup.max-timeout, as the deadlines of callers are, and coordsvc need not shorten it.
-const patience = 20 * time.Second
+// gracePeriod is how long calls may continue after the load's duration. It keeps their deadline below
+// lookup.max-timeout, as with real callers, so coordsvc doesn't have to shorten the deadline.
+const gracePeriod = 20 * time.Second
 
-// leastCalls of each caller are made, however long they take.
+// leastCalls is the minimum number of calls per caller, even if they outlast the load's duration.
 const leastCalls = 2
 
-// contender is one way to learn coordinators.
+// A contender is one of the compared ways to look up coordinators: coordsvc, a baseline service or a Kafka client.
 type contender struct {
 	name   string
 	ask    asker
-	server *server       // nil where the callers ask Kafka themselves
-	count  *requestCount // of those; nil where requests are not counted
+	server *server       // nil if the callers query Kafka directly
+	count  *requestCount // counts the requests of callers that query Kafka directly; otherwise nil
 	stop   func()
 }
 
-// figures are what a round found, by figure.
+// figures holds the values measured in one round.
 type figures map[figure]float64
 
-// figure names a quantity. It is an alias so that templates can pass one on.
+// A figure names a measured quantity. It is an alias so that templates can pass plain strings as figures.
 type figure = string
 
 const (
@@ -49,25 +49,25 @@ const (
 	keysAnswered  figure = "keys"
 )
 
-// cluster is what the contenders ask.
+// A cluster is the set of real or stub brokers that the contenders query.
 type cluster struct {
 	name      string
 	bootstrap []string
-	batched   bool  // takes many keys a request
-	pids      []int // of the brokers; none for stubs, which are part of this process
+	batched   bool  // the brokers accept several keys per request
+	pids      []int // the brokers' process IDs; empty for stubs, which run in this process
 	keyset    *keyset
 	stop      func()
 }
 
-// run puts a load on a contender and measures.
+// run measures a contender under a load for one round.
 func run(c *cluster, x *contender, l load, keys *keyset) (figures, error) {
-	runtime.GC() // of what others left
+	runtime.GC() // collect the garbage of earlier rounds before measuring
 	before, err := c.meter(x)
 	if err != nil {
 		return nil, err
 	}
 	if x.server != nil {
-		if err := forgetPeak(x.server.cmd.Process.Pid); err != nil {
+		if err := resetPeak(x.server.cmd.Process.Pid); err != nil {
 			return nil, err
 		}
 	}
@@ -102,7 +102,7 @@ func run(c *cluster, x *contender, l load, keys *keyset) (figures, error) {
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// meter reads what only grows.
+// meter reads the cumulative counters: the CPU time of the server and the brokers, and the number of requests.
 func (c *cluster) meter(x *contender) (figures, error) {
 	f := figures{}
 	if x.server != nil {
@@ -132,9 +132,9 @@ func (c *cluster) meter(x *contender) (figures, error) {
 	return f, nil
 }
 
-// drive has the callers ask, and returns how long each call took.
+// drive runs the callers of the load, and returns how long each call took.
 func (x *contender) drive(l load, keys *keyset) ([]time.Duration, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), l.duration+patience)
+	ctx, cancel := context.WithTimeout(context.Background(), l.duration+gracePeriod)
 	defer cancel()
 	var over atomic.Bool
 	timer := time.AfterFunc(l.duration, func() { over.Store(true) })
@@ -165,7 +165,7 @@ func (x *contender) drive(l load, keys *keyset) ([]time.Duration, error) {
 	return slices.Concat(took...), failed
 }
 
-// compare records a measurement: the contenders take turns, after a turn each to warm up.
+// compare warms up each contender, measures the contenders in turn, and records the results under name.
 func (b *bench) compare(name string, c *cluster, l load, contenders ...*contender) error {
 	b.progress("%s (%s)", name, c.name)
 	warm := l
@@ -182,7 +182,7 @@ func (b *bench) compare(name string, c *cluster, l load, contenders ...*contende
 	return err
 }
 
-// takeTurns measures each of the list, rounds times; who is first changes with the round.
+// takeTurns measures every item of list once per round. Each round starts with the next item.
 func takeTurns[T comparable](rounds int, list []T, measure func(T) (figures, error)) (map[T]map[figure]series, error) {
 	all := map[T]map[figure]series{}
 	for round := range rounds {

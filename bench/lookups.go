@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// ourName is the contender coordsvc, called over gRPC.
+// ourName is the name in the results for coordsvc when it is called over gRPC.
 const ourName = "coordsvc"
 
 func (b *bench) load(callers, keys int) load { return load{callers, keys, b.duration} }
 
-// lookups measures everything except lists.
+// lookups measures the speed and cost of coordinator lookups, on real Kafka and on stub brokers.
 func (b *bench) lookups(ctx context.Context) error {
 	if err := b.onKafka(ctx, batchedKafka, b.oneKey, b.manyCallers, b.manyKeys, b.replicas); err != nil {
 		return err
@@ -48,72 +48,74 @@ func (b *bench) onKafka(ctx context.Context, s setup, measurements ...func(*clus
 	return nil
 }
 
-// match compares coordsvc under a load with the kadm service, and with the contenders that others adds.
-func (b *bench) match(name string, c *cluster, l load, others func(*team)) error {
-	t := &team{b: b, c: c}
-	defer t.stop()
-	t.coordsvc(ourName, connectionsOfCallers, logQuiet...)
-	t.service(kadmService, connectionsOfCallers)
+// compareWithKadm compares coordsvc with the kadm service under a load. The optional function others adds more
+// contenders.
+func (b *bench) compareWithKadm(name string, c *cluster, l load, others func(*contenderSet)) error {
+	set := &contenderSet{b: b, c: c}
+	defer set.stop()
+	set.coordsvc(ourName, connectionsOfCallers, logQuiet...)
+	set.service(kadmService, connectionsOfCallers)
 	if others != nil {
-		others(t)
+		others(set)
 	}
-	if t.err != nil {
-		return t.err
+	if set.err != nil {
+		return set.err
 	}
-	return b.compare(name, c, l, t.members...)
+	return b.compare(name, c, l, set.members...)
 }
 
 func (b *bench) oneKey(c *cluster) error {
-	return b.match("one key", c, b.load(1, 1), func(t *team) {
-		t.rest("REST")
-		t.direct("direct kgo", 1, false)
+	return b.compareWithKadm("one key", c, b.load(1, 1), func(set *contenderSet) {
+		set.rest("REST")
+		set.direct("direct kgo", 1, false)
 	})
 }
 
 func (b *bench) manyCallers(c *cluster) error {
-	if err := b.match("4 callers", c, b.load(4, 1), nil); err != nil {
+	if err := b.compareWithKadm("4 callers", c, b.load(4, 1), nil); err != nil {
 		return err
 	}
-	if err := b.match("64 callers", c, b.load(64, 1), func(t *team) {
-		t.direct("direct kgo", 64, false)
-		t.service(noopService, connectionsOfCallers)
-		t.oneThread(connectionsOfCallers)
-		t.coordsvc("log.level info", connectionsOfCallers)
+	if err := b.compareWithKadm("64 callers", c, b.load(64, 1), func(set *contenderSet) {
+		set.direct("direct kgo", 64, false)
+		set.service(noopService, connectionsOfCallers)
+		set.oneThread(connectionsOfCallers)
+		set.coordsvc("log.level info", connectionsOfCallers)
 	}); err != nil {
 		return err
 	}
-	return b.match("256 callers", c, b.load(256, 1), func(t *team) { t.direct("direct kgo", 256, false) })
+	return b.compareWithKadm("256 callers", c, b.load(256, 1), func(set *contenderSet) { set.direct("direct kgo", 256, false) })
 }
 
 func (b *bench) manyKeys(c *cluster) error {
-	if err := b.match("100 keys", c, b.load(4, 100), nil); err != nil {
+	if err := b.compareWithKadm("100 keys", c, b.load(4, 100), nil); err != nil {
 		return err
 	}
-	if err := b.match("1,000 keys", c, b.load(1, 1000), nil); err != nil {
+	if err := b.compareWithKadm("1,000 keys", c, b.load(1, 1000), nil); err != nil {
 		return err
 	}
-	return b.match("10,000 keys", c, b.load(1, 10_000), func(t *team) {
-		t.rest("REST")
-		t.direct("direct kadm", 1, true)
+	return b.compareWithKadm("10,000 keys", c, b.load(1, 10_000), func(set *contenderSet) {
+		set.rest("REST")
+		set.direct("direct kadm", 1, true)
 	})
 }
 
-// mainLoads returns the measurements of 64 callers and of 10,000 keys for another kind of cluster.
+// mainLoads returns a function that measures the two main loads: 64 callers, and 10,000 keys per call. The names of the
+// measurements end with kind, which describes the cluster.
 func (b *bench) mainLoads(kind string) func(*cluster) error {
 	return func(c *cluster) error {
-		if err := b.match("64 callers, "+kind, c, b.load(64, 1), nil); err != nil {
+		if err := b.compareWithKadm("64 callers, "+kind, c, b.load(64, 1), nil); err != nil {
 			return err
 		}
-		return b.match("10,000 keys, "+kind, c, b.load(1, 10_000), func(t *team) { t.direct("direct kadm", 1, true) })
+		return b.compareWithKadm("10,000 keys, "+kind, c, b.load(1, 10_000), func(set *contenderSet) { set.direct("direct kadm", 1, true) })
 	}
 }
 
-// distant measures 64 callers on stub brokers with a round trip of trip.
+// distant measures 64 callers against stub brokers that simulate the given round-trip time.
 func (b *bench) distant(trip time.Duration) error {
 	c, err := stubCluster(brokersOfRows, stubOptions{delay: trip}, keysOfRows)
 	if err != nil {
 		return err
 	}
 	defer c.stop()
-	return b.match(fmt.Sprintf("64 callers, %v", trip), c, b.load(64, 1), nil)
+	return b.compareWithKadm(fmt.Sprintf("64 callers, %v", trip), c, b.load(64, 1), nil)
 }

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A machine describes where and when a part was measured.
+// A machine describes where and when a part of the benchmark was measured.
 type machine struct {
 	Date, Commit, Hardware, System, Java, Modules string
 	Rounds                                        int
@@ -21,7 +21,8 @@ type machine struct {
 	Stolen int
 }
 
-// describe returns the machine after a part that began at began, with the CPU times before.
+// describe returns the conditions under which a part of the benchmark has just run. Its arguments are the time and the
+// CPU counters at the start of that part.
 func (b *bench) describe(began time.Time, before processors) (machine, error) {
 	now, err := processorTime()
 	used, stolen := now.used-before.used, now.stolen-before.stolen
@@ -63,7 +64,7 @@ func kernel() string {
 	return unix.ByteSliceToString(name.Sysname[:]) + " " + unix.ByteSliceToString(name.Release[:]) + " " + runtime.GOARCH
 }
 
-// commit is what was measured; "modified" where the tree was not as committed.
+// commit returns the current Git commit, followed by "(modified)" if there are uncommitted changes.
 func commit() string {
 	out, err := exec.Command("git", "describe", "--always", "--dirty= (modified)", "--exclude=*", "--abbrev=12").Output()
 	if err != nil {
@@ -81,7 +82,7 @@ func java() string {
 	return strings.ReplaceAll(first, `"`, "")
 }
 
-// modules are the versions of what coordsvc is compared with.
+// modules returns the versions of the libraries that the baselines use.
 func modules() []string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// The kernel kills a child when the thread that started it ends, so children are
-// started in the main goroutine, on the main thread, which ends last.
+// init pins the main goroutine, which starts the servers, to the main thread. The kernel kills a server when the thread
+// that started it exits (see Pdeathsig in start), and the main thread exits last.
 func init() { runtime.LockOSThread() }
 
 func main() {
@@ -33,7 +33,7 @@ func main() {
 	b.warm = b.duration / 2
 	if b.smoke {
 		b.rounds, b.duration, b.warm = 1, 50*time.Millisecond, time.Millisecond
-		*measure += ",huge" // the pages need its figures
+		*measure += ",huge" // the page templates need the figures of this part too
 	} else {
 		exitOn(b.results.load())
 	}
@@ -53,14 +53,14 @@ func exitOn(err error) {
 	}
 }
 
-// bench is one run.
+// bench holds the options and results of one benchmark run.
 type bench struct {
 	smoke    bool // short rounds, and no real Kafka
 	rounds   int
 	duration time.Duration
 	warm     time.Duration
 	program  string // the coordsvc binary
-	commit   string // of that binary: the tree may change during the run
+	commit   string // the binary's commit, read at the start because the checkout may change
 	results  *results
 	began    time.Time
 }
@@ -69,7 +69,7 @@ func (b *bench) progress(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(b.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// run measures the parts. It saves the results after each part, so a failure loses only one.
+// run measures the given parts. It saves the results after each part, so a failure doesn't lose the earlier parts.
 func (b *bench) run(ctx context.Context, parts []string) error {
 	b.began, b.commit = time.Now(), commit()
 	dir, err := os.MkdirTemp("", "coordsvc-bench-")

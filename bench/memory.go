@@ -36,14 +36,15 @@ func (b *bench) memory() error {
 	return nil
 }
 
-// residentUnder is what a fresh coordsvc comes to under a load; with no load, idle.
+// residentUnder starts a new coordsvc and returns its peak resident memory under load l, in MiB. If l has no callers,
+// it returns the memory of the idle process.
 func (b *bench) residentUnder(c *cluster, l load) (float64, error) {
 	b.progress("memory: %d callers, %d keys", l.callers, l.keys)
-	t := &team{b: b, c: c}
-	defer t.stop()
-	x := t.coordsvc("coordsvc", connectionsOfCallers, logQuiet...)
-	if t.err != nil {
-		return 0, t.err
+	set := &contenderSet{b: b, c: c}
+	defer set.stop()
+	x := set.coordsvc("coordsvc", connectionsOfCallers, logQuiet...)
+	if set.err != nil {
+		return 0, set.err
 	}
 	if l.callers == 0 {
 		time.Sleep(b.duration)

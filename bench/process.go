@@ -20,24 +20,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTime is the CPU time that a process has used, all its threads together, to the
-// nanosecond: /proc/PID/stat counts in steps of 10 ms.
+// cpuTime returns the CPU time that all threads of a process have used. It reads the process's CPU clock, which counts
+// nanoseconds, because /proc/PID/stat counts only in steps of 10 ms.
 func cpuTime(pid int) (time.Duration, error) {
-	const cpuClockSched = 2 // of the process with this id, see MAKE_PROCESS_CPUCLOCK in the kernel
+	const cpuClockSched = 2 // the clock type; MAKE_PROCESS_CPUCLOCK in the kernel combines it with a PID
 	var ts unix.Timespec
-	if err := unix.ClockGettime(int32(^pid<<3|cpuClockSched), &ts); err != nil { //nolint:gosec // pids have 22 bits
+	if err := unix.ClockGettime(int32(^pid<<3|cpuClockSched), &ts); err != nil { // a PID has at most 22 bits, so this fits
 		return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 	}
 	return time.Duration(ts.Nano()), nil
 }
 
-// processors is what has become of the time of the machine's processors, all together:
-// they were used, or were stolen, which a virtual machine calls the time
-// that its host gave to others while it had something to do.
+// processors holds the used time and the steal time of all CPUs together. Steal time is when a virtual machine was
+// ready to run, but its host gave the CPU to another machine.
 type processors struct{ used, stolen time.Duration }
 
 func processorTime() (processors, error) {
-	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux of today
+	const tick = 10 * time.Millisecond // USER_HZ is 100 on current Linux systems
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return processors{}, err
@@ -49,7 +48,8 @@ func processorTime() (processors, error) {
 	return processors{used: (user + nice + system + irq + softirq) * tick, stolen: steal * tick}, nil
 }
 
-// memory is what a process holds resident, in MiB: now, or at its peak since forgetPeak.
+// memory returns the resident memory of a process in MiB. Pass residentNow for the current value, or residentPeak for
+// the peak since the last resetPeak.
 func memory(pid int, field string) (float64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -69,8 +69,8 @@ const (
 	residentPeak = "VmHWM"
 )
 
-// forgetPeak makes the peak begin at what is resident now.
-func forgetPeak(pid int) error {
+// resetPeak resets the peak resident memory of a process to the current value.
+func resetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }
 
@@ -84,21 +84,21 @@ func build(program string) error {
 	return nil
 }
 
-// server is a process that answers callers.
+// A server is a child process that runs coordsvc or a baseline service.
 type server struct {
 	name   string
 	cmd    *exec.Cmd
 	stdin  io.WriteCloser
 	stdout *bufio.Reader
-	// grpc, rest and admin are the addresses it answers on; the last two only coordsvc.
+	// grpc, rest and admin are the listen addresses. Only coordsvc has rest and admin.
 	grpc, rest, admin string
 
-	mu   sync.Mutex
-	said bytes.Buffer // the end of its stderr
+	mu     sync.Mutex
+	stderr bytes.Buffer // roughly the first 64 KiB of the process's stderr
 }
 
-// start runs a program that ends when its stdin does, or when this one does; env is
-// added to the environment. It must be called in the main goroutine, see main.
+// start starts a child process with env added to its environment. The child is killed when bench exits, and a baseline
+// service also exits when its stdin is closed. Call start only from the main goroutine; init in main.go explains why.
 func start(name string, env []string, argv ...string) (*server, error) {
 	s := &server{name: name, cmd: exec.Command(argv[0], argv[1:]...)}
 	s.cmd.Stderr = s
@@ -119,17 +119,17 @@ func start(name string, env []string, argv ...string) (*server, error) {
 	return s, nil
 }
 
-// cleanEnviron is the environment without settings of coordsvc.
+// cleanEnviron returns the environment without the COORDSVC_ variables.
 func cleanEnviron() []string {
 	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "COORDSVC_") })
 }
 
-// Write takes what the process says on stderr.
+// Write collects the process's stderr for error messages.
 func (s *server) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.said.Len() < 64<<10 {
-		s.said.Write(p)
+	if s.stderr.Len() < 64<<10 {
+		s.stderr.Write(p)
 	}
 	return len(p), nil
 }
@@ -137,10 +137,10 @@ func (s *server) Write(p []byte) (int, error) {
 func (s *server) log() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.said.String()
+	return s.stderr.String()
 }
 
-// startCoordsvc runs the binary with its default settings but for flags.
+// startCoordsvc starts coordsvc with its default settings plus flags, and waits until it is ready.
 func startCoordsvc(program string, bootstrap, env []string, flags ...string) (*server, error) {
 	ports, err := freeAddresses(3)
 	if err != nil {
@@ -162,8 +162,7 @@ func startCoordsvc(program string, bootstrap, env []string, flags ...string) (*s
 	return s, nil
 }
 
-// freeAddresses are addresses that nobody listens on, for a program that does not
-// say which it took.
+// freeAddresses returns n unused loopback addresses, for a program that doesn't report which ports it chose.
 func freeAddresses(n int) ([]string, error) {
 	var list []string
 	for range n {
@@ -171,13 +170,13 @@ func freeAddresses(n int) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer l.Close() // not before all are chosen: they must differ
+		defer l.Close() // keep each port open until all are chosen, so that they differ
 		list = append(list, l.Addr().String())
 	}
 	return list, nil
 }
 
-// startContender runs this program as one of the other services.
+// startContender starts a baseline service by running the bench binary as a child process.
 func startContender(kind string, bootstrap []string) (*server, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -196,8 +195,8 @@ func startContender(kind string, bootstrap []string) (*server, error) {
 	return s, nil
 }
 
-// requests is how many FindCoordinator requests a server has sent: coordsvc has it in
-// its metrics, the others are asked.
+// requests returns how many FindCoordinator requests the server has sent. It reads coordsvc's metrics, or asks a
+// baseline service over stdin.
 func (s *server) requests() (n float64, err error) {
 	if s.admin != "" {
 		err = s.scrape(func(series string, value float64) {
@@ -240,14 +239,14 @@ func (s *server) scrape(each func(series string, value float64)) error {
 }
 
 func (s *server) await(ready func() error) error {
-	const patience = 30 * time.Second
+	const timeout = 30 * time.Second
 	for begin := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		err := ready()
 		if err == nil {
 			return nil
 		}
-		if time.Since(begin) > patience {
-			return fmt.Errorf("%s is not ready after %v: %w\n%s", s.name, patience, err, s.log())
+		if time.Since(begin) > timeout {
+			return fmt.Errorf("%s is not ready after %v: %w\n%s", s.name, timeout, err, s.log())
 		}
 	}
 }
@@ -257,7 +256,7 @@ func (s *server) stop() {
 	s.cmd.Wait()
 }
 
-// javaProcesses are the JVMs whose command line names a folder: a cluster's brokers.
+// javaProcesses returns the process IDs of the Kafka brokers whose command line contains the cluster directory dir.
 func javaProcesses(dir string) ([]int, error) {
 	all, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
@@ -277,5 +276,5 @@ func javaProcesses(dir string) ([]int, error) {
 	return pids, nil
 }
 
-// asksKafka says whether the server asks Kafka at all.
+// asksKafka reports whether the server sends requests to Kafka.
 func (s *server) asksKafka() bool { return s.name != noopService }

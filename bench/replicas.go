@@ -8,8 +8,7 @@ import (
 	"sync/atomic"
 )
 
-// deployment is some instances of coordsvc, each call going to the next of them, as
-// a balancer in the client does it.
+// A deployment is a group of coordsvc instances that receive calls round-robin, as with client-side load balancing.
 type deployment struct {
 	*contender
 	instances []*server
@@ -52,7 +51,7 @@ const (
 	residentSum     figure = "total memory" // MiB
 )
 
-// meter reads what the instances have used together.
+// meter adds up the CPU time, memory, requests and broker connections of all instances.
 func (d *deployment) meter() (figures, error) {
 	f := figures{}
 	for _, s := range d.instances {
@@ -82,7 +81,7 @@ func (d *deployment) meter() (figures, error) {
 	return f, nil
 }
 
-// measure puts the load on a deployment.
+// measure measures the deployment under a load for one round.
 func (d *deployment) measure(c *cluster, l load) (figures, error) {
 	before, err := d.meter()
 	if err != nil {
@@ -105,7 +104,7 @@ func (d *deployment) measure(c *cluster, l load) (figures, error) {
 	return f, nil
 }
 
-// replicas measures the same callers over 1, 2 and 4 instances.
+// replicas measures 64 callers spread over 1, 2 and 4 coordsvc instances.
 func (b *bench) replicas(c *cluster) error {
 	b.progress("instances (%s)", c.name)
 	var deployments []*deployment

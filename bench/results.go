@@ -29,7 +29,7 @@ func (b *bench) record(measurement, contender string, found map[figure]series) {
 	all[measurement][contender] = found
 }
 
-// series returns a figure, or an error if no run has measured it.
+// series returns the values of a figure, or an error if no run has measured it.
 func (r *results) series(measurement, contender string, f figure) (series, error) {
 	found, ok := r.Figures[measurement][contender]
 	if !ok || len(found[f]) == 0 && f != brokersCPU { // stub brokers have no CPU time of their own

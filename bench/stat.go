@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// series is one figure, a value a round.
+// A series holds the values of one figure, with one value per round.
 type series []float64
 
 func (s series) median() float64 {
@@ -45,7 +45,7 @@ func (s *series) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// String is the median and, behind it, the least and the greatest.
+// String formats the series as "median (min–max)", or as the median alone if all values round to the same number.
 func (s series) String() string {
 	if len(s) == 0 {
 		return "–"
@@ -66,7 +66,8 @@ func rounded(x float64) string {
 	return number(math.Round(x/unit) * unit)
 }
 
-// number has three digits that count, and commas.
+// number formats x with up to three significant digits if it is below 100, and otherwise as an integer with thousands
+// separators.
 func number(x float64) string {
 	switch {
 	case math.IsNaN(x) || math.IsInf(x, 0):

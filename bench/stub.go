@@ -11,25 +11,23 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// stub is a cluster of brokers that cost next to nothing: for what Java must not
-// limit. It answers as a warm cluster does, each answer delay after its question
-// came; questions on one connection do not wait for one another's delay, as they
-// do not on a long line.
+// A stub is a cluster of fake brokers that use almost no CPU, for measurements in which real brokers would be the
+// bottleneck. It responds like a warmed-up cluster. The delay simulates network latency, so it applies to each request
+// separately, and the delays of pipelined requests don't add up.
 type stub struct {
 	brokers   []stubBroker
 	listeners []net.Listener
 	delay     time.Duration
-	highest   kafkawire.Version // of FindCoordinator
+	highest   kafkawire.Version // the highest supported FindCoordinator version
 }
 
 type stubBroker struct {
 	coordinator
-	// row is what follows the key in a row of an answer of v4 and later.
+	// row holds the encoded fields that follow each key in a FindCoordinator response of v4 or later.
 	row []byte
 }
 
-// newStub starts n brokers. perKey makes them brokers that take one key a request,
-// as Kafka did before 3.0.
+// newStub starts n brokers. If perKey is set, they accept only one key per request, as Kafka did before 3.0.
 func newStub(n int, delay time.Duration, perKey bool) (*stub, error) {
 	s := &stub{delay: delay, highest: kafkawire.Supported(kafkawire.APIKeyFindCoordinator).Max}
 	if perKey {
@@ -68,7 +66,7 @@ func (s *stub) bootstrap() []string {
 	return list
 }
 
-// find is the broker that coordinates a key.
+// find returns the broker that coordinates a key.
 func (s *stub) find(key []byte) *stubBroker {
 	h := uint32(2166136261) // FNV-1a
 	for _, c := range key {
@@ -100,25 +98,25 @@ type delayed struct {
 	answer []byte
 }
 
-// serve answers what comes on a connection until it ends.
+// serve responds to the requests on a connection until it is closed.
 func (s *stub) serve(nc net.Conn) {
 	defer nc.Close()
 	var later chan delayed
 	if s.delay > 0 {
-		bell, err := newAlarm()
+		timer, err := newPreciseTimer()
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "stub broker:", err)
 			return
 		}
 		later = make(chan delayed, 1<<14)
 		defer close(later)
-		go writeLater(nc, later, bell)
+		go writeLater(nc, later, timer)
 	}
 	in := make([]byte, 64<<10)
 	var out []byte
 	r, w := 0, 0
 	for {
-		for w-r < 4 || w-r < 4+int(binary.BigEndian.Uint32(in[r:])) { // a frame is not whole
+		for w-r < 4 || w-r < 4+int(binary.BigEndian.Uint32(in[r:])) { // read until a complete frame is buffered
 			if len(out) > 0 {
 				if _, err := nc.Write(out); err != nil {
 					return
@@ -148,28 +146,28 @@ func (s *stub) serve(nc net.Conn) {
 			out, err = s.answer(out, in[r+4:end])
 		}
 		if err != nil {
-			return // as Kafka does with what it cannot read
+			return // Kafka also closes the connection after an invalid request
 		}
 		r = end
 	}
 }
 
-func writeLater(w io.Writer, later <-chan delayed, bell *alarm) {
-	defer bell.close()
+func writeLater(w io.Writer, later <-chan delayed, timer *preciseTimer) {
+	defer timer.close()
 	for d := range later {
-		err := bell.sleepUntil(d.due)
+		err := timer.sleepUntil(d.due)
 		if err == nil {
 			_, err = w.Write(d.answer)
 		}
 		if err != nil {
-			for range later { // drained, so that serve does not block
+			for range later { // drain the channel, so that serve doesn't block
 			}
 			return
 		}
 	}
 }
 
-// answer appends the frame of the answer to a request.
+// answer decodes the request in frame, and appends the response to dst.
 func (s *stub) answer(dst, frame []byte) ([]byte, error) {
 	key, h, body, err := kafkawire.DecodeRequestHeader(frame)
 	if err != nil {
@@ -206,8 +204,8 @@ func (s *stub) answer(dst, frame []byte) ([]byte, error) {
 	}
 }
 
-// answerBatch copies each key into its row. The body is a key type, an array of
-// strings, tags.
+// answerBatch appends a FindCoordinator response of v4 or later to dst, copying the encoded keys straight from the
+// request. The request body consists of a key type, an array of keys, and tagged fields.
 func (s *stub) answerBatch(dst []byte, id int32, body []byte) ([]byte, error) {
 	start := len(dst)
 	dst = append(dst, 0, 0, 0, 0)

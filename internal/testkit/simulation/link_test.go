@@ -12,14 +12,14 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// dialsInASecond bounds the TCP dials to one address within any second:
+// dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - Backoff allows five failed attempts (after 80, 160, 320 and 640 ms at the
-//     least), each of up to three connections (see negotiation in the pool). A broker
-//     to which some connections are open is dialled for the others at once.
-//   - In place of each connection that carried a lookup and was lost there may be
-//     another, at the same cost: lookups have a backoff of their own.
-//   - Refreshes and pings lose some, too, and have their own pauses.
+//   - The backoff (at least 80, 160, 320 and 640 ms) allows five failed attempts, and version negotiation opens up to
+//     three connections per attempt. This applies to each connection that the pool may have, because once some
+//     connections to a broker are open, the pool dials the rest concurrently.
+//   - Each lost connection that was used for a lookup may be replaced, which takes another negotiation. Lookups have
+//     their own backoff.
+//   - Metadata refreshes and pings also lose a few connections, and have their own backoff.
 func (p *plan) dialsInASecond(addr string, lost int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {
@@ -28,7 +28,8 @@ func (p *plan) dialsInASecond(addr string, lost int) int {
 	return 5*3*p.pool.MaxConnectionsPerBroker + each*lost + 15
 }
 
-// dial is the network as the pool sees it.
+// dial is the pool's dial function. It connects over the simulated network, and checks the limits on dials and
+// connections.
 func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	w.countDial(addr)
 	if bp := w.plan.brokerAt(addr); bp != nil {
@@ -36,7 +37,7 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 		defer handshake.Stop()
 		select {
 		case <-handshake.C:
-		case <-ctx.Done(): // as the network tells it
+		case <-ctx.Done(): // DialContext returns the error below
 		}
 	}
 	nc, err := w.network.DialContext(ctx, network, addr)
@@ -50,7 +51,7 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 	w.links[nc.LocalAddr().String()] = l
 	w.open[addr]++
 	w.mostOpen = max(w.mostOpen, w.open[addr])
-	// Beside those in use each attempt may hold two that met silence.
+	// While the pool negotiates a connection, it may keep two earlier connections open that got no response.
 	if limit := 3 * w.plan.pool.MaxConnectionsPerBroker; w.open[addr] > limit {
 		w.violateLocked("%d connections to %s are open at once; %d are allowed", w.open[addr], addr, limit)
 	}
@@ -86,8 +87,7 @@ func (p *plan) brokerAt(addr string) *brokerPlan {
 	return nil
 }
 
-// link is the client's end of a connection. It watches that the pool uses it as a
-// Kafka connection may be used.
+// A link is the client's end of a connection. It checks that the pool follows the rules of the Kafka protocol.
 type link struct {
 	net.Conn
 	w    *world
@@ -98,8 +98,8 @@ type link struct {
 	answers  frames
 	lastID   int32
 	lookups  int
-	written  map[int32]uint64 // correlation id: its place in the order of things
-	over     string           // why it may not be written to any more
+	written  map[int32]uint64 // each request's sequence number (see world.place), by correlation ID
+	over     string           // why no more requests may be written; empty while the connection is usable
 	closed   bool
 }
 
@@ -141,12 +141,12 @@ func (l *link) Read(p []byte) (int, error) {
 	defer l.mu.Unlock()
 	before := l.answers.count
 	l.answers.add(p[:n], func([]byte) {})
-	if l.answers.bad && l.answers.count == before { // else they lie behind answers, which are worked off first
+	if l.answers.bad && l.answers.count == before { // the client handles any responses before the invalid bytes first
 		l.over = noFrames
 	}
 	owed := l.requests.count > l.answers.count
 	if l.over == givenUp && l.answers.count > before {
-		l.over = "" // who waited left, or looked after something else, and it was waited for again
+		l.over = "" // the client resumed the interrupted read, and got the response
 	}
 	switch {
 	case err == nil || l.over != "":
@@ -158,11 +158,11 @@ func (l *link) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// noFrames is why a connection is over that had something else to read: what follows is
-// not counted in frames.
+// noFrames marks a connection as unusable because it received bytes that aren't a Kafka frame. Later responses can't be
+// counted.
 const noFrames = "bytes that are no frame came on it"
 
-// givenUp is why a connection is over where an answer was not waited for to the end.
+// givenUp marks a connection as unusable because the client stopped waiting for a response.
 const givenUp = "an answer was given up on it"
 
 func (l *link) Close() error {

@@ -12,21 +12,21 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A plan is all that a seed decides before anything runs: the cluster, its faults,
-// its leaders, the settings and the callers.
+// A plan holds everything that a seed determines before the run starts: the cluster, its faults, its partition leaders,
+// the settings and the calls.
 type plan struct {
-	seed    uint64
-	horizon time.Duration // faults and leader moves end here
-	truth   truth
-	brokers []*brokerPlan
-	calls   []*callPlan
+	seed      uint64
+	faultsEnd time.Duration // no fault or leader change happens after this time
+	truth     truth
+	brokers   []*brokerPlan
+	calls     []*callPlan
 
-	bootstrap  []int // indexes of brokers
+	bootstrap  []int // indexes into brokers
 	advertised advertised
-	closeAt    time.Duration // the Finder is closed under its callers; 0: at the end
-	cursed     bool          // some keys fail whole requests
-	// Metadata counts so many partitions too many for each internal topic, from a moment on:
-	// somebody has enlarged the topics, and the brokers use the old number until they restart.
+	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
+	malformed  bool          // calls may have malformed keys, which fail the whole request
+	// added is how many extra partitions Metadata reports per topic after addedAt. This happens when an operator adds
+	// partitions, because the brokers map keys with the old partition count until they restart.
 	added   int
 	addedAt time.Duration
 
@@ -34,55 +34,55 @@ type plan struct {
 	finder service.FinderConfig
 }
 
-// advertised is which addresses Metadata names.
+// advertised selects the broker addresses that Metadata returns.
 type advertised uint8
 
 const (
 	advertiseReal    advertised = iota
-	advertiseRefused            // nobody listens there: an address of another network
-	advertiseSilent             // dials are swallowed
+	advertiseRefused            // addresses that refuse connections, as if meant for another network
+	advertiseSilent             // addresses where dials hang
 	advertiseNothing            // Metadata has no brokers
 )
 
 var advertisedNames = [...]string{"real", "refused", "silent", "none"}
 
-// How brokers answer ApiVersions.
+// A generation determines how a broker responds to ApiVersions. Error 35 is UNSUPPORTED_VERSION.
 type generation uint8
 
 const (
-	modern      generation = iota // refuses a version it does not know with 35, naming ApiVersions (2.4 and later)
-	emptyRefuse                   // refuses with 35 and no list (0.10 to 2.3)
-	fullRefuse                    // refuses with 35 and the whole list (Redpanda)
-	resetsNewer                   // resets on a version it does not know (Azure Event Hubs)
-	closes                        // does not know ApiVersions and closes (0.8.2)
-	neverSays                     // does not know it and says nothing (0.9.0.1)
-	controller                    // knows no FindCoordinator
+	modern      generation = iota // rejects an unknown version with error 35 and lists only ApiVersions (2.4 and later)
+	emptyRefuse                   // rejects an unknown version with error 35 and lists no APIs (0.10 to 2.3)
+	fullRefuse                    // rejects an unknown version with error 35 and lists all APIs (Redpanda)
+	resetsNewer                   // drops the connection on an unknown version (Azure Event Hubs)
+	closes                        // doesn't support ApiVersions, and closes the connection (0.8.2)
+	neverSays                     // doesn't support ApiVersions, and never responds to it (0.9.0.1)
+	controller                    // doesn't support FindCoordinator
 )
 
 var generationNames = [...]string{"modern", "35-empty", "35-full", "resets-newer", "closes", "never-answers", "no-key-10"}
 
-// brokerPlan is one broker.
+// A brokerPlan describes one broker: its API versions, its latency and its faults.
 type brokerPlan struct {
-	node        int32
-	generation  generation
-	find        kafkawire.VersionRange
-	apiVersions kafkawire.Version
-	metadata    kafkawire.Version // -1: not offered
-	wire        time.Duration     // one way
-	service     time.Duration     // a request
-	open        bool              // has no authorizer
-	spells      []spell
+	node         int32
+	generation   generation
+	find         kafkawire.VersionRange
+	apiVersions  kafkawire.Version
+	metadata     kafkawire.Version // the highest version, or -1 if Metadata isn't supported
+	wire         time.Duration     // one-way network latency
+	service      time.Duration     // processing time per request
+	open         bool              // has no authorizer
+	faultPeriods []faultPeriod
 }
 
-// carries reports whether the broker can be asked for keys of the type.
-func (b *brokerPlan) carries(t kafkawire.KeyType) bool {
+// supports reports whether the broker can look up keys of type t.
+func (b *brokerPlan) supports(t kafkawire.KeyType) bool {
 	least := map[kafkawire.KeyType]kafkawire.Version{kafkawire.KeyTypeTransaction: 1, kafkawire.KeyTypeShare: 6}[t]
 	return b.generation != controller && b.find.Max >= least
 }
 
-// well reports whether nothing is wrong with the broker throughout.
-func (b *brokerPlan) well(s span) bool {
-	for _, sp := range b.spells {
+// healthy reports whether the broker has no fault at any time during s.
+func (b *brokerPlan) healthy(s span) bool {
+	for _, sp := range b.faultPeriods {
 		if sp.overlaps(s) {
 			return false
 		}
@@ -90,72 +90,72 @@ func (b *brokerPlan) well(s span) bool {
 	return true
 }
 
-// spell is a stretch of time in which something is wrong with a broker.
-type spell struct {
+// A faultPeriod is a time span during which a broker has a fault.
+type faultPeriod struct {
 	span
 	fault fault
-	odds  float64 // of each request
+	odds  float64 // the probability that a request is affected
 }
 
 type fault uint8
 
 const (
-	down        fault = iota // resets connections, refuses dials
-	unreachable              // swallows dials and requests
-	paused                   // answers everything when the spell ends
-	slow                     // seconds
-	silent                   // drops requests
-	wrongID                  // answers with another correlation id, and rows that nobody may see
-	lossy                    // leaves rows out
-	chatty                   // adds rows that were not asked for, in any order
-	reordered                // rows in another order
-	nodeless                 // code 0 with node -1, no host, or no port
-	unavailable              // 15 or 14 for all keys
-	cutShort                 // a part of the answer, then the end or nothing
-	shrunk                   // a whole frame with a part of the answer
-	garbage                  // bytes of another protocol, or of none
-	resets                   // resets the connection instead of answering
-	halfClosed               // ends its side and goes on reading
-	splits                   // answers in pieces
-	twice                    // answers twice
-	disconnects              // resets all connections at the beginning, once
-	sullen                   // closes on ApiVersions
+	down           fault = iota // resets connections, refuses dials
+	unreachable                 // lets dials hang and drops requests
+	paused                      // holds its responses until the fault ends
+	slow                        // delays responses by 0.2 to 3 s
+	silent                      // drops requests
+	wrongID                     // responds with a wrong correlation ID; no caller may get these results
+	lossy                       // omits keys from the response
+	extraRows                   // adds keys that weren't requested, and shuffles the response (logged as "chatty")
+	reordered                   // shuffles the keys in the response
+	nodeless                    // returns no error, but omits the node ID, host or port
+	unavailable                 // returns COORDINATOR_NOT_AVAILABLE or COORDINATOR_LOAD_IN_PROGRESS
+	cutShort                    // sends part of the response, then closes the connection or hangs
+	shrunk                      // truncates the response, and adjusts the size prefix to match
+	garbage                     // sends another protocol's bytes, an invalid frame or random bytes
+	resets                      // resets the connection instead of answering
+	halfClosed                  // closes its sending side and keeps reading
+	splits                      // answers in pieces
+	twice                       // answers twice
+	disconnects                 // resets all connections once, when the fault starts
+	dropsHandshake              // closes the connection when it receives ApiVersions (logged as "sullen")
 	faults
 )
 
 var faultNames = [faults]string{"down", "unreachable", "paused", "slow", "silent", "wrong-id", "lossy", "chatty", "reordered", "nodeless",
 	"unavailable", "cut-short", "shrunk", "garbage", "resets", "half-closed", "splits", "twice", "disconnects", "sullen"}
 
-// callPlan is one call of Find.
+// A callPlan describes one call to Find.
 type callPlan struct {
 	at      time.Duration
 	timeout time.Duration
-	leaves  time.Duration // after how long the caller goes away; 0: it stays
+	leaves  time.Duration // how long until the caller cancels; 0 means never
 	keyType kafkawire.KeyType
 	keys    []string
 }
 
 func newPlan(seed uint64) *plan {
 	r := rand.New(rand.NewPCG(seed, 0x5eed))
-	p := &plan{seed: seed, horizon: between(r, 6*time.Second, 25*time.Second)}
+	p := &plan{seed: seed, faultsEnd: between(r, 6*time.Second, 25*time.Second)}
 	p.settings(r)
 	p.cluster(r)
 	if odds(r, 0.2) {
 		defer p.toGrid()
 	}
-	p.truth = newTruth(r, len(p.brokers), p.horizon)
+	p.truth = newTruth(r, len(p.brokers), p.faultsEnd)
 	p.callers(r)
 	p.authorizers(rand.New(rand.NewPCG(seed, 0xac1)))
 	if odds(r, 0.07) {
-		p.closeAt = between(r, 0, p.horizon)
+		p.closeAt = between(r, 0, p.faultsEnd)
 	}
 	return p
 }
 
-// authorizers draws the brokers without an authorizer, and what Metadata says of partitions. It has
-// a source of its own, so that the rest of a plan does not depend on it.
+// authorizers chooses which brokers have no authorizer, how keys map to partitions, and whether Metadata reports extra
+// partitions. It gets its own random source, so that these choices don't affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
-	if p.cursed || odds(r, 0.4) {
+	if p.malformed || odds(r, 0.4) {
 		return
 	}
 	all := odds(r, 0.8)
@@ -164,12 +164,12 @@ func (p *plan) authorizers(r *rand.Rand) {
 	}
 	p.truth.java = odds(r, 0.8)
 	if odds(r, 0.2) {
-		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.horizon)
+		p.added, p.addedAt = 1+r.IntN(6), between(r, 0, p.faultsEnd)
 	}
 }
 
-// toGrid rounds the times of brokers and callers, so that much happens at once: an
-// answer at the deadline, a connection that comes free as the wait for it ends.
+// toGrid rounds the times of brokers and calls so that events coincide. For example, a response arrives exactly at the
+// deadline, or a connection is released just as the wait for it times out.
 func (p *plan) toGrid() {
 	const grid = 50 * time.Millisecond
 	for _, b := range p.brokers {
@@ -181,8 +181,8 @@ func (p *plan) toGrid() {
 	}
 }
 
-// settings draws limits far below the defaults as well: bounds that are never met
-// prove nothing.
+// settings chooses the settings of the pool and the Finder. Some limits are far below the defaults, because a limit
+// that is never reached isn't tested.
 func (p *plan) settings(r *rand.Rand) {
 	cfg := pool.DefaultConfig()
 	cfg.DiscoverBrokers = odds(r, 0.85)
@@ -205,7 +205,7 @@ func (p *plan) settings(r *rand.Rand) {
 func (p *plan) cluster(r *rand.Rand) {
 	n := 1 + r.IntN(5)
 	mixed, base := odds(r, 0.4), newGeneration(r)
-	calm, wild := odds(r, 0.1), odds(r, 0.3)
+	noFaults, frequentFaults := odds(r, 0.1), odds(r, 0.3)
 	for i := range n {
 		b := base(r)
 		if mixed {
@@ -217,8 +217,8 @@ func (p *plan) cluster(r *rand.Rand) {
 		b.node = int32(i + 1)
 		b.wire = between(r, 50*time.Microsecond, pick(r, time.Millisecond, 20*time.Millisecond, 100*time.Millisecond))
 		b.service = between(r, 10*time.Microsecond, pick(r, time.Millisecond, 5*time.Millisecond))
-		if !calm {
-			b.fall(r, p.horizon, wild)
+		if !noFaults {
+			b.drawFaults(r, p.faultsEnd, frequentFaults)
 		}
 		p.brokers = append(p.brokers, b)
 	}
@@ -231,7 +231,7 @@ func (p *plan) cluster(r *rand.Rand) {
 	}
 }
 
-// newGeneration chooses what a release answers; each use of it is one broker.
+// newGeneration chooses the behavior of a Kafka version, and returns a function that creates brokers of that version.
 func newGeneration(r *rand.Rand) func(*rand.Rand) *brokerPlan {
 	highest := kafkawire.Version(r.IntN(7))
 	if odds(r, 0.4) {
@@ -262,37 +262,37 @@ func newGeneration(r *rand.Rand) func(*rand.Rand) *brokerPlan {
 	}
 }
 
-// fall draws the broker's spells.
-func (b *brokerPlan) fall(r *rand.Rand, horizon time.Duration, wild bool) {
+// drawFaults chooses when the broker misbehaves, and how.
+func (b *brokerPlan) drawFaults(r *rand.Rand, faultsEnd time.Duration, frequentFaults bool) {
 	pause := pick(r, 4*time.Second, 12*time.Second)
-	if wild {
+	if frequentFaults {
 		pause = 2 * time.Second
 	}
-	favourite := fault(r.IntN(int(faults)))
-	for at := between(r, 0, pause); at < horizon; at += between(r, 0, pause) {
-		s := spell{fault: fault(r.IntN(int(faults))), odds: pick(r, 0.1, 0.5, 1)}
+	commonFault := fault(r.IntN(int(faults)))
+	for at := between(r, 0, pause); at < faultsEnd; at += between(r, 0, pause) {
+		s := faultPeriod{fault: fault(r.IntN(int(faults))), odds: pick(r, 0.1, 0.5, 1)}
 		if odds(r, 0.3) {
-			s.fault = favourite
+			s.fault = commonFault
 		}
 		length := between(r, 10*time.Millisecond, pick(r, 300*time.Millisecond, 2*time.Second, 8*time.Second))
-		s.span = span{at, min(at+length, horizon)}
+		s.span = span{at, min(at+length, faultsEnd)}
 		if s.fault == disconnects {
 			s.to = s.from
 		}
-		b.spells = append(b.spells, s)
+		b.faultPeriods = append(b.faultPeriods, s)
 		at = s.to
 	}
 }
 
 func (p *plan) callers(r *rand.Rand) {
-	keys := newKeyring(r)
-	p.cursed = keys.cursed
-	last := p.horizon + time.Second
+	keys := newKeyGenerator(r)
+	p.malformed = keys.malformed
+	last := p.faultsEnd + time.Second
 	for range 1 + r.IntN(50) {
 		c := p.newCall(r, keys, between(r, 0, last))
 		p.calls = append(p.calls, c)
 	}
-	for range r.IntN(4) { // crowds: many at one moment
+	for range r.IntN(4) { // bursts of concurrent calls
 		first := p.newCall(r, keys, between(r, 0, last))
 		for range r.IntN(60) {
 			c := p.newCall(r, keys, first.at)
@@ -305,13 +305,13 @@ func (p *plan) callers(r *rand.Rand) {
 			p.calls = append(p.calls, c)
 		}
 	}
-	for _, t := range keyTypes { // once all is well again
-		recovered := p.horizon + p.recovery()
-		p.calls = append(p.calls, &callPlan{at: recovered, timeout: 5 * time.Second, keyType: t, keys: []string{newKeyring(r).key(t)}})
+	for _, t := range keyTypes { // one last call per key type, after the cluster has recovered
+		recovered := p.faultsEnd + p.recovery()
+		p.calls = append(p.calls, &callPlan{at: recovered, timeout: 5 * time.Second, keyType: t, keys: []string{newKeyGenerator(r).key(t)}})
 	}
 }
 
-func (p *plan) newCall(r *rand.Rand, keys *keyring, at time.Duration) *callPlan {
+func (p *plan) newCall(r *rand.Rand, keys *keyGenerator, at time.Duration) *callPlan {
 	c := &callPlan{at: at, keyType: keys.keyType()}
 	longest := pick(r, 50*time.Millisecond, time.Second, 5*time.Second, 10*time.Second, 10*time.Second)
 	c.timeout = between(r, time.Millisecond, longest)
@@ -336,36 +336,36 @@ func (p *plan) newCall(r *rand.Rand, keys *keyring, at time.Duration) *callPlan 
 	return c
 }
 
-// A keyring draws keys: some often, most once.
-type keyring struct {
-	r       *rand.Rand
-	types   []kafkawire.KeyType
-	popular int
-	cursed  bool // malformed keys, which fail the batches they are in
-	unique  int
+// A keyGenerator produces a random mix of a few popular keys and many unique keys.
+type keyGenerator struct {
+	r         *rand.Rand
+	types     []kafkawire.KeyType
+	popular   int
+	malformed bool // also produce malformed keys, which fail their whole batch
+	unique    int
 }
 
 const (
-	deniedPrefix    = "denied-"    // the broker refuses it, alone
-	malformedPrefix = "malformed-" // the broker refuses all keys of the request
+	deniedPrefix    = "denied-"    // an authorizer denies this key, but not the rest of the request
+	malformedPrefix = "malformed-" // the broker rejects every key in a request that has this key
 )
 
-func newKeyring(r *rand.Rand) *keyring {
-	k := &keyring{r: r, popular: 1 + r.IntN(20), cursed: odds(r, 0.1), types: keyTypes}
+func newKeyGenerator(r *rand.Rand) *keyGenerator {
+	k := &keyGenerator{r: r, popular: 1 + r.IntN(20), malformed: odds(r, 0.1), types: keyTypes}
 	if odds(r, 0.5) {
 		k.types = keyTypes[:1]
 	}
 	return k
 }
 
-func (k *keyring) keyType() kafkawire.KeyType { return pick(k.r, k.types...) }
+func (k *keyGenerator) keyType() kafkawire.KeyType { return pick(k.r, k.types...) }
 
-func (k *keyring) key(t kafkawire.KeyType) string {
+func (k *keyGenerator) key(t kafkawire.KeyType) string {
 	name := ""
 	switch {
 	case odds(k.r, 0.02):
 		name = deniedPrefix
-	case k.cursed && odds(k.r, 0.02):
+	case k.malformed && odds(k.r, 0.02):
 		name = malformedPrefix
 	}
 	if odds(k.r, 0.6) {
@@ -380,17 +380,17 @@ func (k *keyring) key(t kafkawire.KeyType) string {
 	return name
 }
 
-// String is the plan in short.
+// String summarizes the plan.
 func (p *plan) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "faults for %v; bootstrap %v; Metadata names %s; Finder closed at %v\n", round(p.horizon), p.bootstrapNodes(), advertisedNames[p.advertised], round(p.closeAt))
+	fmt.Fprintf(&b, "faults for %v; bootstrap %v; Metadata names %s; Finder closed at %v\n", round(p.faultsEnd), p.bootstrapNodes(), advertisedNames[p.advertised], round(p.closeAt))
 	fmt.Fprintf(&b, "pool: discover %v, dial %v, request %v, acquire %v, idle %v, lifetime %v, %d connections a broker, %d waiters, ApiVersions up to v%d; finder: chunk %d, window %d\n",
 		p.pool.DiscoverBrokers, p.pool.DialTimeout, p.pool.RequestTimeout, p.pool.AcquireTimeout, p.pool.MaxIdleTime, p.pool.MaxLifetime,
 		p.pool.MaxConnectionsPerBroker, p.pool.MaxWaiters, p.pool.MaxAPIVersions, p.finder.ChunkKeys, p.finder.PipelineWindow)
 	for _, bp := range p.brokers {
 		fmt.Fprintf(&b, "broker %d: %s, FindCoordinator v%d-v%d, ApiVersions v%d, Metadata v%d, wire %v, service %v, open %v:",
 			bp.node, generationNames[bp.generation], bp.find.Min, bp.find.Max, bp.apiVersions, bp.metadata, bp.wire, bp.service, bp.open)
-		for _, s := range bp.spells {
+		for _, s := range bp.faultPeriods {
 			fmt.Fprintf(&b, " %s %v", faultNames[s.fault], s.span)
 			if s.odds < 1 {
 				fmt.Fprintf(&b, " (%.0f%%)", 100*s.odds)
@@ -401,8 +401,8 @@ func (p *plan) String() string {
 	}
 	moves, keys := 0, 0
 	for _, partitions := range p.truth.partitions {
-		for _, reigns := range partitions {
-			moves += len(reigns) - 1
+		for _, terms := range partitions {
+			moves += len(terms) - 1
 		}
 	}
 	for _, c := range p.calls {

@@ -21,12 +21,11 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // with a heap this small, the default spends a third of the time on collections
+	debug.SetGCPercent(400) // the heap is so small that by default GC takes a third of the time
 	goleak.VerifyTestMain(m)
 }
 
-// TestSimulation plays plan after plan. See the package's documentation for what it
-// asserts and how a seed is replayed.
+// TestSimulation runs one plan per seed. The package documentation lists what it checks and how to replay a seed.
 func TestSimulation(t *testing.T) {
 	first, count := *from, *seeds
 	if *seed != 0 {
@@ -49,12 +48,12 @@ func TestSimulation(t *testing.T) {
 	t.Log(&sum)
 }
 
-// playSeed runs one seed in a bubble of its own.
+// playSeed runs one seed in its own synctest bubble.
 func playSeed(t *testing.T, number uint64, sum *sums) {
 	p := newPlan(number)
 	defer watchdog(p)()
 	defer func() {
-		if r := recover(); r != nil { // synctest panics where goroutines are left, or all are blocked
+		if r := recover(); r != nil { // synctest panics on a goroutine leak or a deadlock
 			t.Fatalf("%s\n%v", p.headline(), r)
 		}
 	}()
@@ -75,36 +74,37 @@ func (p *plan) headline() string {
 	return fmt.Sprintf("seed %d fails; replay it with\n\tgo test ./internal/testkit/simulation -run TestSimulation -seed=%d -v", p.seed, p.seed)
 }
 
-// watchdog ends the process if a plan's time does not pass, because it spins, or waits for a mutex whose holder waits
-// for time. The stacks show who waits for what. The watchdog runs outside of the bubble. It counts ticks instead of
-// reading the clock, because a process with a low priority may get no CPU for minutes, and then it gets no ticks either.
+// watchdog crashes the process with all stack traces if a run doesn't finish. Simulated time stops advancing when a
+// goroutine spins, or waits for a mutex whose holder is sleeping, so the watchdog runs outside the synctest bubble. It
+// counts ticks instead of reading the clock, so that it doesn't fire when a low-priority process gets no CPU for
+// minutes.
 func watchdog(p *plan) (stop func()) {
 	const (
-		tick     = 50 * time.Millisecond
-		patience = 3 * time.Minute
+		tick    = 50 * time.Millisecond
+		timeout = 3 * time.Minute
 	)
 	ended := make(chan struct{})
 	go func() {
-		for range patience / tick {
+		for range timeout / tick {
 			select {
 			case <-ended:
 				return
 			case <-time.After(tick):
 			}
 		}
-		fmt.Fprintf(os.Stderr, "%s\nit has run for at least %v\n%v\n", p.headline(), patience, p)
+		fmt.Fprintf(os.Stderr, "%s\nit has run for at least %v\n%v\n", p.headline(), timeout, p)
 		debug.SetTraceback("all")
 		panic("simulation: a seed does not end")
 	}()
 	return func() { close(ended) }
 }
 
-// sums is what all seeds together were made of.
+// sums holds the combined statistics of all seeds.
 type sums struct {
-	mu     sync.Mutex
-	seeds  int
-	stormy uint64 // the seed with the most dials
-	total  tally
+	mu            sync.Mutex
+	seeds         int
+	mostDialsSeed uint64 // the seed with the highest dial rate
+	total         tally
 }
 
 func (s *sums) add(w *world) {
@@ -118,7 +118,7 @@ func (s *sums) add(w *world) {
 	s.total.simulated += w.simulated
 	s.total.mostOpen = max(s.total.mostOpen, w.mostOpen)
 	if w.mostDials > s.total.mostDials {
-		s.total.mostDials, s.stormy = w.mostDials, w.plan.seed
+		s.total.mostDials, s.mostDialsSeed = w.mostDials, w.plan.seed
 	}
 	if s.total.reasons == nil {
 		s.total.reasons = w.reasons
@@ -134,5 +134,5 @@ func (s *sums) String() string {
 	defer s.mu.Unlock()
 	t := s.total
 	return fmt.Sprintf("%d seeds, %v of simulated time: %d calls, of which %d had to succeed, %d keys, %d coordinators found; failures %v; at most %d connections and %d dials a second to one broker (seed %d)",
-		s.seeds, t.simulated.Round(time.Second), t.calls, t.promised, t.keys, t.found, t.reasons, t.mostOpen, t.mostDials, s.stormy)
+		s.seeds, t.simulated.Round(time.Second), t.calls, t.promised, t.keys, t.found, t.reasons, t.mostOpen, t.mostDials, s.mostDialsSeed)
 }

@@ -9,89 +9,87 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A truth is the record of who coordinated what, for all simulated time. As in
-// Kafka, a key belongs to a partition of its type's internal topic and the
-// partition's leader is the coordinator.
+// A truth is the history of partition leaders for the whole run, against which results are checked. As in Kafka, a key
+// belongs to a partition of its type's internal topic, and the partition's leader is the coordinator.
 type truth struct {
-	partitions map[kafkawire.KeyType][][]reign
-	java       bool // keys belong to partitions by the rule of Apache Kafka, not by another vendor's
+	partitions map[kafkawire.KeyType][][]leaderTerm
+	java       bool // keys map to partitions with Apache Kafka's hash, rather than another vendor's
 }
 
-// A reign is one leader of a partition, from then until the next reign. Without a
-// leader the answer is the error code.
-type reign struct {
+// A leaderTerm is a period in which a partition has the same leader, or no leader. It lasts until the next term starts.
+type leaderTerm struct {
 	from time.Duration
 	node int32
-	code kafkawire.ErrorCode // 15 or 14 where there is no leader to name
+	code kafkawire.ErrorCode // the error that brokers return if the term has no leader
 }
 
 var keyTypes = []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction, kafkawire.KeyTypeShare}
 
-// newTruth lets leaders move until horizon. Afterwards every partition has one.
-func newTruth(r *rand.Rand, nodes int, horizon time.Duration) truth {
-	t := truth{partitions: map[kafkawire.KeyType][][]reign{}}
+// newTruth generates random leader changes until faultsEnd. After that, every partition has a leader.
+func newTruth(r *rand.Rand, nodes int, faultsEnd time.Duration) truth {
+	t := truth{partitions: map[kafkawire.KeyType][][]leaderTerm{}}
 	pace := pick(r, 200*time.Millisecond, time.Second, 4*time.Second, time.Hour)
 	for _, keyType := range keyTypes {
-		partitions := make([][]reign, 1+r.IntN(6))
+		partitions := make([][]leaderTerm, 1+r.IntN(6))
 		for i := range partitions {
-			partitions[i] = newReigns(r, nodes, pace, horizon)
+			partitions[i] = newTerms(r, nodes, pace, faultsEnd)
 		}
 		t.partitions[keyType] = partitions
 	}
 	return t
 }
 
-func newReigns(r *rand.Rand, nodes int, pace, horizon time.Duration) []reign {
+func newTerms(r *rand.Rand, nodes int, pace, faultsEnd time.Duration) []leaderTerm {
 	leader := func() int32 { return 1 + r.Int32N(int32(nodes)) }
-	reigns := []reign{{node: leader()}}
-	for at := between(r, 0, 2*pace); at < horizon; at += between(r, pace/4, 2*pace) {
+	terms := []leaderTerm{{node: leader()}}
+	for at := between(r, 0, 2*pace); at < faultsEnd; at += between(r, pace/4, 2*pace) {
 		if r.IntN(3) > 0 {
-			reigns = append(reigns, reign{from: at, node: leader()})
+			terms = append(terms, leaderTerm{from: at, node: leader()})
 			continue
 		}
 		code := pick(r, kafkawire.ErrCoordinatorNotAvailable, kafkawire.ErrCoordinatorLoadInProgress)
-		reigns = append(reigns, reign{from: at, code: code})
+		terms = append(terms, leaderTerm{from: at, code: code})
 		at += between(r, 0, pick(r, 100*time.Millisecond, time.Second, 4*time.Second))
-		reigns = append(reigns, reign{from: min(at, horizon), node: leader()})
+		terms = append(terms, leaderTerm{from: min(at, faultsEnd), node: leader()})
 	}
-	return reigns
+	return terms
 }
 
-func (t truth) reigns(keyType kafkawire.KeyType, key string) []reign {
+func (t truth) terms(keyType kafkawire.KeyType, key string) []leaderTerm {
 	return t.partitions[keyType][t.partition(keyType, key)]
 }
 
 func (t truth) partition(keyType kafkawire.KeyType, key string) int {
 	n := len(t.partitions[keyType])
 	if !t.java {
-		return int(hash(keyType, key) >> 32 % uint64(n)) // the lowest bit is that of Java's hash, too
+		return int(hash(keyType, key) >> 32 % uint64(n)) // use the high bits, because the lowest bit correlates with Java's hash
 	}
 	var h int32 // Java's String.hashCode, for ASCII
 	for _, c := range []byte(key) {
 		h = 31*h + int32(c)
 	}
-	return int(max(h, -h)) % n // no key here has the smallest hash
+	return int(max(h, -h)) % n // no key here hashes to MinInt32, which can't be negated
 }
 
-// at is the reign over a key at one moment.
-func (t truth) at(keyType kafkawire.KeyType, key string, when time.Duration) reign {
-	return current(t.reigns(keyType, key), when)
+// at returns the leader term of the key's partition at the given time.
+func (t truth) at(keyType kafkawire.KeyType, key string, when time.Duration) leaderTerm {
+	return current(t.terms(keyType, key), when)
 }
 
-func current(reigns []reign, when time.Duration) reign {
-	for i := len(reigns) - 1; i > 0; i-- {
-		if reigns[i].from <= when {
-			return reigns[i]
+func current(terms []leaderTerm, when time.Duration) leaderTerm {
+	for i := len(terms) - 1; i > 0; i-- {
+		if terms[i].from <= when {
+			return terms[i]
 		}
 	}
-	return reigns[0]
+	return terms[0]
 }
 
-// ever reports whether some reign between two moments, both included, satisfies is.
-func (t truth) ever(keyType kafkawire.KeyType, key string, s span, is func(reign) bool) bool {
-	reigns := t.reigns(keyType, key)
-	for i, g := range reigns {
-		if ends := i+1 < len(reigns) && reigns[i+1].from < s.from; !ends && g.from <= s.to && is(g) {
+// ever reports whether any leader term of the key's partition during s matches the predicate. Both ends of s count.
+func (t truth) ever(keyType kafkawire.KeyType, key string, s span, is func(leaderTerm) bool) bool {
+	terms := t.terms(keyType, key)
+	for i, g := range terms {
+		if ends := i+1 < len(terms) && terms[i+1].from < s.from; !ends && g.from <= s.to && is(g) {
 			return true
 		}
 	}
@@ -105,7 +103,7 @@ func hash(keyType kafkawire.KeyType, key string) uint64 {
 	return h.Sum64()
 }
 
-// A span is a stretch of simulated time, counted from its beginning.
+// A span is an interval of simulated time, measured from the start of the run.
 type span struct{ from, to time.Duration }
 
 func (s span) contains(at time.Duration) bool { return s.from <= at && at < s.to }
@@ -130,5 +128,5 @@ func between(r *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(r.Int64N(int64(high-low)))
 }
 
-// odds is true with probability p.
+// odds returns true with probability p.
 func odds(r *rand.Rand, p float64) bool { return r.Float64() < p }

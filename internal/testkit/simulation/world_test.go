@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A world is one run of a plan, in one bubble.
+// A world holds the state of one run of a plan, inside one synctest bubble.
 type world struct {
 	t       *testing.T
 	plan    *plan
@@ -26,34 +26,34 @@ type world struct {
 	cluster *pool.Cluster
 	finder  *service.Finder
 
-	place      atomic.Uint64 // the order of things: asking and writing
+	place      atomic.Uint64 // a sequence number that orders the starts of calls and the writes of requests
 	callers    sync.WaitGroup
 	background sync.WaitGroup
 
 	mu         sync.Mutex
 	links      map[string]*link // by the client's address
 	open       map[string]int
-	dials      map[string][]time.Duration // of the last second; and
-	losses     map[string][]time.Duration // ends of connections that carried lookups
+	dials      map[string][]time.Duration // the times of the last second's dials, by address
+	losses     map[string][]time.Duration // when connections used for lookups were closed, by address
 	events     []event
 	violations []string
 	tally
 }
 
-// tally is what a run was made of.
+// A tally holds the statistics of a run.
 type tally struct {
 	calls, keys, found int
 	promised           int // calls that had to succeed
 	reasons            map[service.Reason]int
 	mostOpen           int
-	mostDials          int // within a second, to one broker
+	mostDials          int // the peak number of dials per second to one broker
 	simulated          time.Duration
 }
 
-// step is how often the bounds are looked at.
+// step is how often the pool's limits are checked.
 const step = 50 * time.Millisecond
 
-// play runs the plan and returns what was violated.
+// play runs the plan and returns the finished world, which holds any violations.
 func play(t *testing.T, p *plan, tracing bool) *world {
 	w := &world{
 		t: t, plan: p, tracing: tracing, begin: time.Now(), network: kafkatest.NewNetwork(),
@@ -65,7 +65,7 @@ func play(t *testing.T, p *plan, tracing bool) *world {
 	w.watch(calls)
 	w.end()
 	for _, c := range calls {
-		w.judgeLater(c)
+		w.checkUnchanged(c)
 	}
 	w.simulated = w.now()
 	return w
@@ -109,9 +109,9 @@ func (w *world) callAll() []*call {
 	return calls
 }
 
-// watch steps through the plan's time, and on until every caller must be back.
+// watch checks the pool's limits at every step, until the faults have ended and every call should have returned.
 func (w *world) watch(calls []*call) {
-	last := w.plan.horizon
+	last := w.plan.faultsEnd
 	for _, c := range calls {
 		last = max(last, c.at+c.timeout+time.Second)
 	}
@@ -131,10 +131,10 @@ func (w *world) watch(calls []*call) {
 	}
 }
 
-// closedBy reports whether the Finder may have been closed by then.
+// closedBy reports whether the Finder may have been closed by the given time.
 func (w *world) closedBy(at time.Duration) bool { return w.plan.closeAt > 0 && at >= w.plan.closeAt }
 
-// checkBounds looks at the pool while nothing moves.
+// checkBounds checks the pool's counters against its limits. All other goroutines must be blocked.
 func (w *world) checkBounds() {
 	limit := w.plan.pool.MaxConnectionsPerBroker
 	for _, b := range w.cluster.Brokers() {
@@ -143,8 +143,8 @@ func (w *world) checkBounds() {
 		}
 	}
 	s := w.cluster.Stats()
-	// One acquire may be the refresh of the view, which is never refused. Who was given a
-	// connection that turned out to be worn waits again, in addition to the others.
+	// The queue may exceed MaxWaiters for two reasons: the metadata refresh is never rejected, and a waiter that was given
+	// an unusable connection rejoins the queue.
 	if most := w.plan.pool.MaxWaiters + 1 + limit*len(w.plan.brokers); s.Waiting > most || s.Waiting < 0 {
 		w.violate("%d wait for a connection; %d may", s.Waiting, most)
 	}
@@ -157,13 +157,13 @@ func (w *world) checkBounds() {
 	}
 }
 
-// maxWaiting is two batches for each of the three key types, one of them of suspects, and one
-// refresh of the metadata.
+// maxWaiting is the most waiters that the pool should ever have: one metadata refresh, and two batches for each of the
+// three key types. The second batch holds the keys that the Finder suspects of breaking connections.
 const maxWaiting = 3*2 + 1
 
-// end closes everything and checks that nothing is left.
+// end closes the Finder, the pool and the brokers, and checks for leaks.
 func (w *world) end() {
-	w.awaitRest()
+	w.awaitIdle()
 	w.closeFinder()
 	before := w.now()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
@@ -191,17 +191,17 @@ func (w *world) end() {
 	w.background.Wait()
 }
 
-// awaitRest waits until nothing is in use any more: without callers, batches end
-// with the exchange that they are in.
-func (w *world) awaitRest() {
-	patience := w.plan.finder.RequestTimeout + w.plan.pool.AcquireTimeout + 2*time.Second
-	for until := w.now() + patience; ; {
+// awaitIdle waits until no connection is in use or waited for. A batch whose callers are gone must stop after its
+// current request.
+func (w *world) awaitIdle() {
+	timeout := w.plan.finder.RequestTimeout + w.plan.pool.AcquireTimeout + 2*time.Second
+	for until := w.now() + timeout; ; {
 		s := w.cluster.Stats()
 		if s.InUse == 0 && s.Waiting == 0 {
 			return
 		}
 		if w.now() > until {
-			w.violate("%v after the last caller %d connections are in use and %d wait for one", patience, s.InUse, s.Waiting)
+			w.violate("%v after the last caller %d connections are in use and %d wait for one", timeout, s.InUse, s.Waiting)
 			return
 		}
 		time.Sleep(step / 4)
@@ -267,7 +267,7 @@ func (w *world) violateLocked(format string, args ...any) {
 	w.violations = append(w.violations, fmt.Sprintf("%.3fs: ", w.now().Seconds())+fmt.Sprintf(format, args...))
 }
 
-// report is the violations, the first of them in full.
+// report lists the first ten violations, and counts the rest.
 func (w *world) report() string {
 	const shown = 10
 	list := w.violations
