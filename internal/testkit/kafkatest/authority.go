@@ -15,35 +15,36 @@ import (
 	"time"
 )
 
-// Authority signs certificates for a test.
+// Authority is a certificate authority (CA) for a test.
 type Authority struct {
 	t    testing.TB
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 
-	// PEM is its own certificate.
+	// PEM is the CA's own certificate.
 	PEM []byte
 }
 
-// NewAuthority makes a CA of that name.
+// NewAuthority creates a root CA with the given common name.
 func NewAuthority(t testing.TB, name string) *Authority {
 	t.Helper()
 	return NewAuthorityUntil(t, time.Now().Add(24*time.Hour), name)
 }
 
-// NewAuthorityUntil is NewAuthority with an end; one in the past gives an expired CA.
+// NewAuthorityUntil is like NewAuthority, but the CA expires at end, which may be in the past.
 func NewAuthorityUntil(t testing.TB, end time.Time, name string) *Authority {
 	t.Helper()
 	return newAuthority(t, end, name, newKey(t), nil)
 }
 
-// Subordinate makes a CA that a has signed. What it issues comes with its certificate.
+// Subordinate creates an intermediate CA that is signed by this CA. The certificates that the intermediate CA issues
+// include it in their chain.
 func (a *Authority) Subordinate(name string) *Authority {
 	a.t.Helper()
 	return a.SubordinateUntil(time.Now().Add(24*time.Hour), name)
 }
 
-// SubordinateUntil is Subordinate with an end.
+// SubordinateUntil is like Subordinate, but the intermediate CA expires at end.
 func (a *Authority) SubordinateUntil(end time.Time, name string) *Authority {
 	a.t.Helper()
 	return newAuthority(a.t, end, name, newKey(a.t), a)
@@ -78,14 +79,14 @@ func newAuthority(t testing.TB, end time.Time, name string, key *ecdsa.PrivateKe
 	return a
 }
 
-// Pool is the authority as one to trust.
+// Pool returns a certificate pool that trusts only this CA.
 func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)
 	return pool
 }
 
-// Revoke returns a list of revoked certificates in PEM format, which expires at end.
+// Revoke returns a certificate revocation list in PEM format. The list expires at end.
 func (a *Authority) Revoke(end time.Time, revoked ...*x509.Certificate) []byte {
 	a.t.Helper()
 	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: end.Add(-48 * time.Hour), NextUpdate: end}
@@ -104,14 +105,14 @@ type Certificate struct {
 	CertPEM, KeyPEM []byte
 }
 
-// Issue makes a certificate for a name and for hosts (names and IP addresses), for
-// clients and servers, with an hour to live.
+// Issue creates a certificate with the given common name and hosts (DNS names or IP addresses). It is valid for an
+// hour, for both clients and servers.
 func (a *Authority) Issue(name string, hosts ...string) Certificate {
 	a.t.Helper()
 	return a.IssueWith(func(*x509.Certificate) {}, name, hosts...)
 }
 
-// IssueUntil is Issue with an end; one in the past gives an expired certificate.
+// IssueUntil is like Issue, but the certificate expires at end, which may be in the past.
 func (a *Authority) IssueUntil(end time.Time, name string, hosts ...string) Certificate {
 	a.t.Helper()
 	return a.IssueWith(func(template *x509.Certificate) {
@@ -119,7 +120,7 @@ func (a *Authority) IssueUntil(end time.Time, name string, hosts ...string) Cert
 	}, name, hosts...)
 }
 
-// IssueWith is Issue with a change to the certificate before it is signed.
+// IssueWith is like Issue, but calls change on the certificate before signing it.
 func (a *Authority) IssueWith(change func(*x509.Certificate), name string, hosts ...string) Certificate {
 	a.t.Helper()
 	key := newKey(a.t)
@@ -147,8 +148,8 @@ func (a *Authority) IssueWith(change func(*x509.Certificate), name string, hosts
 	return Certificate{CertPEM: slices.Concat(pemOf("CERTIFICATE", der), a.PEM), KeyPEM: pemOf("PRIVATE KEY", keyDER)}
 }
 
-// Server is what a listener with a new certificate for those hosts secures its
-// connections with. Client certificates are checked where they are given.
+// Server returns a server's TLS config with a new certificate for hosts. The server verifies a client certificate if
+// the client sends one.
 func (a *Authority) Server(t testing.TB, hosts ...string) *tls.Config {
 	t.Helper()
 	return &tls.Config{
@@ -157,7 +158,7 @@ func (a *Authority) Server(t testing.TB, hosts ...string) *tls.Config {
 	}
 }
 
-// Pair is the certificate for package tls.
+// Pair returns the certificate and its key as a [tls.Certificate].
 func (c Certificate) Pair(t testing.TB) tls.Certificate {
 	t.Helper()
 	pair, err := tls.X509KeyPair(c.CertPEM, c.KeyPEM)

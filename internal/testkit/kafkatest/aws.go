@@ -14,17 +14,17 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// The AWS keys of every test. A [SASL] with them in Users accepts AWS_MSK_IAM.
+// All tests use these AWS keys. A stub accepts them for AWS_MSK_IAM if they are in [SASL.Users].
 const (
 	AWSAccessKeyID     = testenv.AWSAccessKeyID
 	AWSSecretAccessKey = testenv.AWSSecretAccessKey
 )
 
-// awsParameters are the signed query parameters, in the order of the signature.
+// awsParameters are the signed query parameters, in the order in which they are signed.
 var awsParameters = []string{"Action", "X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Expires", "X-Amz-Security-Token", "X-Amz-SignedHeaders"}
 
-// verifyAWS checks a message of AWS_MSK_IAM as Amazon MSK does: it computes the signature from the secret key. It returns
-// the access key id and the region.
+// verifyAWS checks an AWS_MSK_IAM message as Amazon MSK does, by computing the signature from the secret key. It
+// returns the access key id and the region.
 func verifyAWS(message, host string, secretOf func(accessKeyID string) string) (accessKeyID, region string, err error) {
 	var fields map[string]string
 	if err := json.Unmarshal([]byte(message), &fields); err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/aws"
 )
 
-// The stub accepts the messages of another client, with and without a session token, and nothing that was changed.
+// The stub accepts messages that franz-go has signed, with or without a session token. It rejects a wrong host, a
+// changed message and a wrong secret key.
 func TestAWSSignatures(t *testing.T) {
 	const host = "b-1.demo.abc123.c2.kafka.eu-west-1.amazonaws.com"
 	secretOf := func(id string) string { return map[string]string{AWSAccessKeyID: AWSSecretAccessKey}[id] }

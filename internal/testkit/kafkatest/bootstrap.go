@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// lostBootstrapRecords reports whether a new KRaft cluster runs with the oldest metadata.version by accident. This
-// happens with Kafka 3.x on a busy machine, if the first quorum leader resigns before it has committed the records
-// from the storage format. Such a cluster lacks features, such as SCRAM.
+// lostBootstrapRecords reports whether a new KRaft cluster is running with the oldest metadata.version by accident.
+// This happens with Kafka 3.x on a busy machine, if the first quorum leader resigns before it has committed the
+// bootstrap records that the storage tool wrote. Such a cluster lacks features, such as SCRAM.
 func (c *Cluster) lostBootstrapRecords() bool {
 	return slices.ContainsFunc(c.nodes, func(b *Broker) bool {
 		log, err := os.ReadFile(b.Log())

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// CheckRelease compares the first broker of a warm cluster with ReleaseAPIs, and looks up a
-// key of each type. Then it closes the cluster and checks that no process and no file remains.
+// CheckRelease checks that broker 1 supports the API versions in ReleaseAPIs, and looks up a key of each type. Then it
+// closes the cluster and checks that no processes or files remain. Call [Cluster.Warm] first.
 func (c *Cluster) CheckRelease(t testing.TB) {
 	t.Helper()
 	b, r := c.Broker(1), c.oldest
@@ -24,7 +24,7 @@ func (c *Cluster) CheckRelease(t testing.TB) {
 		coordinator := c.Broker(got.Node)
 		require.Equal(t, RawCoordinator{Node: coordinator.ID, Host: "127.0.0.1", Port: int32(coordinator.ports[plaintext])}, got)
 	}
-	if r.atLeast(0, 10) { // older releases do not have ApiVersions
+	if r.atLeast(0, 10) { // older Kafka versions don't have ApiVersions
 		offered := offeredBy(t, b.Addr())
 		for key, versions := range r.offers() {
 			require.Equal(t, versions, offered[key], "%v", key)
@@ -36,7 +36,7 @@ func (c *Cluster) CheckRelease(t testing.TB) {
 	require.NoDirExists(t, c.Dir())
 }
 
-// offeredBy asks a broker for the versions of the APIs that this project speaks.
+// offeredBy asks a broker which versions it supports of the APIs that a lookup needs.
 func offeredBy(t testing.TB, addr string) map[kafkawire.APIKey]kafkawire.VersionRange {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr)
@@ -60,7 +60,7 @@ func offeredBy(t testing.TB, addr string) map[kafkawire.APIKey]kafkawire.Version
 	return offered
 }
 
-// processesIn lists the processes whose command line names a folder.
+// processesIn lists the processes whose command line contains dir.
 func processesIn(t testing.TB, dir string) []string {
 	t.Helper()
 	files, err := filepath.Glob("/proc/[0-9]*/cmdline")

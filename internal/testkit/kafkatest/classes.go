@@ -10,10 +10,11 @@ import (
 	"path/filepath"
 )
 
-// A JVM that maps Kafka's classes from an archive starts with half of the CPU time. The first cluster of a
-// release records the classes that its brokers load, and Close makes the archive beside the jars.
+// A JVM needs half the CPU time to start if it loads Kafka's classes from a class data sharing archive. The first
+// cluster of each Kafka version records which classes its brokers load, and Close creates the archive next to the jars.
 
-// classArchive returns the path of the archive for a folder of jars. An archive fits only one build of Java.
+// classArchive returns the path of the archive for a directory of jars. The path depends on the Java build, because an
+// archive works only with the build that created it.
 func (c *Cluster) classArchive(jars string) (path string, exists bool) {
 	build := c.java
 	if info, err := os.Stat(c.java); err == nil {
@@ -39,7 +40,7 @@ func (b *Broker) recordClasses(ctx context.Context) ([]string, error) {
 	return []string{"-XX:DumpLoadedClassList=" + b.classList()}, nil
 }
 
-// archiveClasses makes the archive for the broker's release, unless it exists. The broker must have ended.
+// archiveClasses creates the archive for the broker's Kafka version, unless it exists. The broker must have exited.
 func (b *Broker) archiveClasses(ctx context.Context) error {
 	dir, err := jars(ctx, b.release)
 	if err != nil {
@@ -53,11 +54,11 @@ func (b *Broker) archiveClasses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	list = list[:bytes.LastIndexByte(list, '\n')+1] // a kill can cut the last line
+	list = list[:bytes.LastIndexByte(list, '\n')+1] // a killed JVM may leave the last line incomplete
 	if err := os.WriteFile(b.classList(), list, 0o644); err != nil {
 		return err
 	}
-	// Another cluster must never see half of an archive.
+	// Write to a temporary directory first, so that other clusters never see an incomplete archive.
 	work, err := os.MkdirTemp(filepath.Dir(archive), ".archive-")
 	if err != nil {
 		return err

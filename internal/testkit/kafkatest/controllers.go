@@ -12,8 +12,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Controller returns the KRaft voter with an id, and panics if there is none. A controller-only
-// node has no listener for clients, so its Addr is of no use.
+// Controller returns the KRaft voter with the given id, and panics if there is none. Don't use Addr on a
+// controller-only node, because it has no client listener.
 func (c *Cluster) Controller(id int32) *Broker {
 	for _, voter := range c.voters() {
 		if voter.ID == id {
@@ -49,7 +49,7 @@ func (c *Cluster) checkControllerOnly(brokers int) error {
 	return nil
 }
 
-// prepareControllerOnly makes the directories and takes the ports of the controller-only nodes.
+// prepareControllerOnly creates directories and reserves ports for the controller-only nodes.
 func (c *Cluster) prepareControllerOnly() error {
 	for _, id := range c.options.ControllerOnly {
 		port, err := c.reserve()
@@ -65,8 +65,8 @@ func (c *Cluster) prepareControllerOnly() error {
 	return nil
 }
 
-// caughtUpSince returns nil if the voter leads the quorum, or if it had the leader's whole log
-// at some time after start. All nodes share our clock.
+// caughtUpSince returns nil if the voter is the quorum leader, or was fully caught up with the leader at some time
+// after start. The timestamps are comparable because all nodes run on this machine.
 func (b *Broker) caughtUpSince(start time.Time) error {
 	quorum, err := b.cluster.quorum()
 	if err != nil {
@@ -81,8 +81,8 @@ func (b *Broker) caughtUpSince(start time.Time) error {
 	return nil
 }
 
-// quorum returns the leader's view of the quorum. It sends the request to the voters, because
-// a broker holds it for a minute if there is no leader.
+// quorum returns the leader's view of the controller quorum. It asks the voters directly, because a broker would hold
+// the request for a minute if there is no leader.
 func (c *Cluster) quorum() (*kafkawire.QuorumPartition, error) {
 	var errs []error
 	for _, voter := range c.voters() {
@@ -98,7 +98,7 @@ func (c *Cluster) quorum() (*kafkawire.QuorumPartition, error) {
 // describeQuorum fails unless the controller at addr is the leader.
 func describeQuorum(addr string) (*kafkawire.QuorumPartition, error) {
 	const (
-		version = 1 // the first with timestamps; Kafka 3.3 has it
+		version = 1 // the first version with timestamps, supported since Kafka 3.3
 		timeout = 2 * time.Second
 	)
 	frame, err := kafkawire.AppendRequest(nil, kafkawire.RequestHeader{Version: version}, new(kafkawire.DescribeQuorumRequest))
@@ -118,7 +118,7 @@ func describeQuorum(addr string) (*kafkawire.QuorumPartition, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.tags() // of the header
+	in.tags() // skip the header's tagged fields
 	var resp kafkawire.DescribeQuorumResponse
 	switch err := resp.Decode(in.rest, version); {
 	case err != nil:

@@ -7,9 +7,10 @@ import (
 	"time"
 )
 
-// A Firewall can forget connections. They stay open, but nothing gets through in either direction.
+// A Firewall simulates a stateful firewall that forgets connections. A forgotten connection stays open, but its traffic
+// is dropped in both directions.
 type Firewall struct {
-	// Dropped reports that a forgotten connection has lost bytes.
+	// Dropped is set once the firewall has dropped any data.
 	Dropped atomic.Bool
 
 	mu    sync.Mutex
@@ -32,10 +33,10 @@ func (f *Firewall) Pass(conn net.Conn, err error) (net.Conn, error) {
 	return c, nil
 }
 
-// Forget forgets all connections that are open now.
+// Forget starts dropping the traffic of all connections that are open now.
 func (f *Firewall) Forget() { f.ForgetIdle(time.Now()) }
 
-// ForgetIdle forgets the connections that have not been used after the given time.
+// ForgetIdle starts dropping the traffic of the connections that have been idle since the given time.
 func (f *Firewall) ForgetIdle(since time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// RequireReal is the first line of every test that starts real Kafka, with the
-// releases that it needs. Such tests run with KAFKATEST_REAL=1 only, and
-// where KAFKA_VERSIONS selects those releases. Where Java or Maven is missing
-// they are skipped, or fail with KAFKATEST_REQUIRED=1, which make
-// test-kafka and CI set.
+// RequireReal skips the test unless KAFKATEST_REAL=1 is set and KAFKA_VERSIONS selects all the given Kafka versions.
+// Call it first in every test that starts real Kafka.
+//
+// If Java or Maven is missing, the test is skipped too. With KAFKATEST_REQUIRED=1, which "make test-kafka" and CI set,
+// it fails instead.
 func RequireReal(t testing.TB, versions ...string) {
 	t.Helper()
 	if os.Getenv("KAFKATEST_REAL") != "1" {
@@ -37,8 +37,7 @@ func RequireReal(t testing.TB, versions ...string) {
 	}
 }
 
-// EachRelease runs a test once for each release that KAFKA_VERSIONS selects, as
-// a subtest named after it.
+// EachRelease runs test once for each Kafka version that KAFKA_VERSIONS selects, in a subtest named after the version.
 func EachRelease(t *testing.T, test func(t *testing.T, version string)) {
 	t.Helper()
 	RequireReal(t)
@@ -56,8 +55,8 @@ func EachRelease(t *testing.T, test func(t *testing.T, version string)) {
 	}
 }
 
-// noteSkipped adds a line to the file that KAFKATEST_SKIPPED names: go test says
-// nothing of skips unless it is asked for everything.
+// noteSkipped records a skipped test in the file named by KAFKATEST_SKIPPED, because "go test" reports skips only in
+// verbose mode.
 func noteSkipped(t testing.TB, what string) {
 	t.Helper()
 	name := os.Getenv("KAFKATEST_SKIPPED")

@@ -7,25 +7,25 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// verdict is a testing.TB that notes how a test would have ended.
-type verdict struct {
+// outcomeRecorder is a testing.TB that records whether a test would have been skipped or would have failed.
+type outcomeRecorder struct {
 	testing.TB
 	outcome string
 }
 
-func (v *verdict) Helper() {}
+func (v *outcomeRecorder) Helper() {}
 
-func (v *verdict) end(how, text string) {
+func (v *outcomeRecorder) end(how, text string) {
 	v.outcome = how + ": " + text
-	panic(v) // as runtime.Goexit would, but for one function only
+	panic(v) // stops the caller like runtime.Goexit, but can be recovered
 }
 
-func (v *verdict) Skip(args ...any)              { v.end("skip", fmt.Sprint(args...)) }
-func (v *verdict) Skipf(format string, a ...any) { v.end("skip", fmt.Sprintf(format, a...)) }
-func (v *verdict) Fatal(args ...any)             { v.end("fail", fmt.Sprint(args...)) }
+func (v *outcomeRecorder) Skip(args ...any)              { v.end("skip", fmt.Sprint(args...)) }
+func (v *outcomeRecorder) Skipf(format string, a ...any) { v.end("skip", fmt.Sprintf(format, a...)) }
+func (v *outcomeRecorder) Fatal(args ...any)             { v.end("fail", fmt.Sprint(args...)) }
 
-func judge(t *testing.T, versions ...string) string {
-	v := &verdict{TB: t}
+func requireRealOutcome(t *testing.T, versions ...string) string {
+	v := &outcomeRecorder{TB: t}
 	func() {
 		defer func() {
 			if r := recover(); r != nil && r != any(v) {
@@ -63,7 +63,7 @@ func TestRequireReal(t *testing.T) {
 				t.Setenv(name, test.env[name])
 			}
 			t.Setenv("PATH", t.TempDir())
-			require.Equal(t, test.want, judge(t, test.versions...))
+			require.Equal(t, test.want, requireRealOutcome(t, test.versions...))
 		})
 	}
 }

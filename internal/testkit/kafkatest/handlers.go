@@ -10,16 +10,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Handlers for what tests need most. They nest: First(2, After(time.Second,
+// This file has the handlers that tests need most often. They can be nested, as in First(2, After(time.Second,
 // Hangup)).
 
 // Silent never answers; the connection stays open.
 func Silent(*Request) {}
 
-// Hangup closes the connection in place of an answer.
+// Hangup closes the connection instead of responding.
 func Hangup(r *Request) { r.Conn.Close() }
 
-// At has h see to requests with a key that begins so, and answers others.
+// At uses h for requests in which any key starts with prefix, and Default for all other requests.
 func At(prefix string, h Handler) Handler {
 	return func(r *Request) {
 		if slices.ContainsFunc(r.Keys, func(key string) bool { return strings.HasPrefix(key, prefix) }) {
@@ -30,15 +30,15 @@ func At(prefix string, h Handler) Handler {
 	}
 }
 
-// Reset resets the connection in place of an answer.
+// Reset resets the connection instead of responding.
 func Reset(r *Request) { r.Conn.Reset() }
 
-// Raw sends bytes in place of an answer.
+// Raw sends the bytes b instead of a response.
 func Raw(b []byte) Handler {
 	return func(r *Request) { r.Conn.Write(b) }
 }
 
-// After has h answer when d is over.
+// After waits for d and then calls h, unless the connection closes first.
 func After(d time.Duration, h Handler) Handler {
 	return func(r *Request) {
 		if r.Conn.Sleep(d) {
@@ -47,7 +47,7 @@ func After(d time.Duration, h Handler) Handler {
 	}
 }
 
-// InPieces has the answer of h arrive in pieces of n bytes.
+// InPieces splits the response from h into writes of n bytes.
 func InPieces(n int, h Handler) Handler {
 	return func(r *Request) {
 		r.Conn.Split(n)
@@ -56,8 +56,7 @@ func InPieces(n int, h Handler) Handler {
 	}
 }
 
-// First has h answer the first n requests, whatever connection they come by, and
-// then lets the stub behave well.
+// First uses h for the first n requests, counted across all connections, and Default after that.
 func First(n int, h Handler) Handler {
 	var seen atomic.Int64
 	return func(r *Request) {
@@ -69,7 +68,7 @@ func First(n int, h Handler) Handler {
 	}
 }
 
-// Fail answers every key of a FindCoordinator request with one error.
+// Fail returns the given error code for every key of a FindCoordinator request.
 func Fail(code kafkawire.ErrorCode) Handler {
 	return Alter(func(row *kafkawire.Coordinator) {
 		key := row.Key
@@ -78,8 +77,7 @@ func Fail(code kafkawire.ErrorCode) Handler {
 	})
 }
 
-// Alter sends what Default would answer to a FindCoordinator request, with each
-// row changed by f.
+// Alter sends the default FindCoordinator response, after calling f to change the result for each key.
 func Alter(f func(row *kafkawire.Coordinator)) Handler {
 	return func(r *Request) {
 		answer, ok := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
@@ -94,7 +92,7 @@ func Alter(f func(row *kafkawire.Coordinator)) Handler {
 	}
 }
 
-// Gate holds answers back until it is opened.
+// Gate delays responses until the test opens it.
 type Gate struct {
 	once sync.Once
 	open chan struct{}
@@ -103,8 +101,8 @@ type Gate struct {
 // NewGate returns a closed gate.
 func NewGate() *Gate { return &Gate{open: make(chan struct{})} }
 
-// Hold lets h answer once the gate is open, or never if the connection ends
-// before. Stub.Await tells when requests have arrived at it.
+// Hold calls h once the gate is open, unless the connection closes first. Use [Stub.Await] to wait until the requests
+// have arrived.
 func (g *Gate) Hold(h Handler) Handler {
 	return func(r *Request) {
 		select {

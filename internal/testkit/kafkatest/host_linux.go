@@ -15,18 +15,16 @@ const (
 	signalContinue = syscall.SIGCONT
 )
 
-// childAttr puts a child in its own process group, out of reach of a terminal's
-// Ctrl-C (the parent decides the order of stopping), and has the kernel kill it
-// when the thread that started it ends: no way of dying of the test binary, be
-// it a panic, a timeout or kill -9, leaves a broker behind.
+// childAttr puts a child in its own process group, so that Ctrl-C in a terminal doesn't reach it and the parent decides
+// the shutdown order. It also makes the kernel kill the child when the thread that started it exits, so no broker
+// outlives the test binary, even after a panic, a timeout or kill -9.
 func childAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// reservePort takes a free port of 127.0.0.1 from the kernel and keeps it: the
-// socket is bound but never listens. Java binds the same port beside it (both
-// with SO_REUSEADDR) and alone answers there; while the broker is down a dial is
-// refused, and the kernel gives the port to nobody else.
+// reservePort reserves a free port on 127.0.0.1 by binding a socket that never listens. The broker can still listen on
+// that port, because both sockets use SO_REUSEADDR. While the broker is down, connections are refused and the kernel
+// doesn't assign the port to another program.
 func reservePort() (port int, release func(), err error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -51,7 +49,7 @@ func bindLoopback(fd int) error {
 	return os.NewSyscallError("bind", syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
 }
 
-// lockFile waits for the exclusive lock of a file and holds it until unlock.
+// lockFile waits for an exclusive lock on a file, and holds it until unlock is called.
 func lockFile(path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -64,8 +62,8 @@ func lockFile(path string) (unlock func(), err error) {
 	return func() { f.Close() }, nil
 }
 
-// awaitPaused waits until SIGSTOP has reached each thread of a process: one that runs
-// on another core goes on for a moment, and may answer.
+// awaitPaused waits until SIGSTOP has stopped every thread of a process. A thread on another core keeps running for a
+// moment after the signal, and could still answer a request.
 func awaitPaused(pid int) error {
 	const patience = 10 * time.Second
 	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
@@ -79,7 +77,7 @@ func awaitPaused(pid int) error {
 			if err != nil {
 				continue // the thread has ended
 			}
-			// The state is the field after the name, which stands in parentheses (proc(5)).
+			// The state follows the command name, which is in parentheses. See proc(5).
 			state := bytes.TrimSpace(stat[bytes.LastIndexByte(stat, ')')+1:])
 			paused = paused && len(state) > 0 && state[0] == 'T'
 		}

@@ -9,13 +9,13 @@ import (
 	"syscall"
 )
 
-// Real Kafka is for Linux, where CI runs. Elsewhere brokers start too, but a
-// killed test binary leaves them behind, ports are not held, two runs that fetch
-// jars at once do so twice, and Windows cannot pause a broker.
+// Tests with real Kafka are meant for Linux, where CI runs. Brokers start on other systems too, with these limits: they
+// outlive a killed test binary, their ports are not reserved, concurrent test runs may download the same jars twice,
+// and Windows cannot pause a broker.
 const (
 	signalStop     = syscall.SIGTERM
 	signalPause    = syscall.Signal(17) // SIGSTOP on macOS and the BSDs
-	signalContinue = syscall.Signal(19) // SIGCONT there
+	signalContinue = syscall.Signal(19) // SIGCONT on macOS and the BSDs
 )
 
 func childAttr() *syscall.SysProcAttr { return nil }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// SetProxy makes variable the only setting about HTTP proxies in the environment, until the test ends.
+// SetProxy clears the HTTP proxy environment variables and sets variable to value, until the test ends.
 func SetProxy(t testing.TB, variable, value string) {
 	t.Helper()
 	for _, name := range []string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"} {
@@ -18,7 +18,7 @@ func SetProxy(t testing.TB, variable, value string) {
 	t.Setenv(variable, value)
 }
 
-// RefusingProxy starts an HTTP proxy that responds to everything with a status, and calls [SetProxy] with it.
+// RefusingProxy starts an HTTP proxy that responds to every request with status, and passes its URL to [SetProxy].
 func RefusingProxy(t testing.TB, variable string, status int) {
 	t.Helper()
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
@@ -26,8 +26,8 @@ func RefusingProxy(t testing.TB, variable string, status int) {
 	SetProxy(t, variable, proxy.URL)
 }
 
-// BehindProxy returns the URL of a reserved port of this machine. Go uses no proxy for "localhost", but it does
-// for the same name in upper case.
+// BehindProxy returns the URL of a reserved local port that Go's HTTP client reaches through the configured proxy. The
+// host is "LOCALHOST", because Go bypasses the proxy for the lowercase name.
 func BehindProxy(t testing.TB, scheme string) string {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(ReserveAddr(t))

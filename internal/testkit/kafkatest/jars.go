@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// Available says in one line what is missing to run real Kafka, or nil.
+// Available returns nil if real Kafka can be started, or a one-line error that lists the missing programs.
 func Available() error {
 	var missing []string
 	if _, err := javaPath(); err != nil {
@@ -37,7 +37,7 @@ func javaPath() (string, error) {
 	return exec.LookPath("java")
 }
 
-// cacheDir is where the jars of all releases are kept between runs.
+// cacheDir returns the directory that keeps the jars of all Kafka versions between test runs.
 func cacheDir() (string, error) {
 	if dir := os.Getenv("KAFKATEST_CACHE"); dir != "" {
 		return filepath.Abs(dir)
@@ -45,16 +45,15 @@ func cacheDir() (string, error) {
 	return filepath.Join(testenv.CacheDir, "kafka"), nil
 }
 
-// jars returns a folder with the jars of a release, fetched by Maven the first
-// time (about 45 MB, some seconds). The folder appears in one step, so a run
-// that is cut short leaves nothing half done behind.
+// jars returns the directory with the jars of a Kafka version. On first use, Maven downloads them (about 45 MB, in a
+// few seconds). The directory is created atomically, so an interrupted run can't leave it incomplete.
 func jars(ctx context.Context, r release) (string, error) {
 	cache, err := cacheDir()
 	if err != nil {
 		return "", err
 	}
 	project := projectFile(r.artifacts())
-	// A folder for each list of artifacts: an altered list must not find old jars.
+	// The name includes a checksum of the artifact list, so that a changed list doesn't reuse old jars.
 	dir := filepath.Join(cache, fmt.Sprintf("%s-%08x", r.name, crc32.ChecksumIEEE(project)))
 	if isDir(dir) {
 		return dir, nil
@@ -62,13 +61,13 @@ func jars(ctx context.Context, r release) (string, error) {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return "", fmt.Errorf("folder for Kafka's jars: %w", err)
 	}
-	// One Maven at a time: its own repository does not stand two.
+	// Run one Maven process at a time, because its local repository is not safe for concurrent use.
 	unlock, err := lockFile(filepath.Join(cache, ".lock"))
 	if err != nil {
 		return "", fmt.Errorf("lock the folder of Kafka's jars: %w", err)
 	}
 	defer unlock()
-	if isDir(dir) { // fetched while we waited
+	if isDir(dir) { // another test fetched the jars while we waited for the lock
 		return dir, nil
 	}
 	if err := fetchJars(ctx, project, dir); err != nil {
@@ -121,7 +120,7 @@ func projectFile(list []artifact) []byte {
 	return b.Bytes()
 }
 
-// lastLines is the end of a program's output, for an error message.
+// lastLines returns the last n lines of a program's output, for an error message.
 func lastLines(output []byte, n int) string {
 	lines := strings.Split(strings.TrimSpace(string(output)), "\n")
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")

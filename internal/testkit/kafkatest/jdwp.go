@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// This file has the small part of the Java Debug Wire Protocol (JDWP) that it takes to suspend some threads of a JVM.
+// This file implements just enough of the Java Debug Wire Protocol (JDWP) to suspend selected threads of a JVM.
 
 // A jdwpCommand has the number of a command set, and the number of a command in that set.
 type jdwpCommand [2]byte
@@ -90,7 +90,7 @@ func (d debugger) call(command jdwpCommand, arguments ...any) (*jdwpReply, error
 	}
 }
 
-// callForText is call for a command that returns a string.
+// callForText sends a command whose reply is a string.
 func (d debugger) callForText(command jdwpCommand, arguments ...any) (string, error) {
 	reply, err := d.call(command, arguments...)
 	if err != nil {
@@ -99,7 +99,7 @@ func (d debugger) callForText(command jdwpCommand, arguments ...any) (string, er
 	return reply.text(), nil
 }
 
-// callForID is call for a command that returns an object or a class.
+// callForID sends a command whose reply is the id of an object or a class.
 func (d debugger) callForID(command jdwpCommand, arguments ...any) (jdwpID, error) {
 	reply, err := d.call(command, arguments...)
 	if err != nil {
@@ -120,8 +120,8 @@ func (d debugger) threads() (threads []jdwpID, err error) {
 	return threads, nil
 }
 
-// receiver returns "this" of the innermost method of a class on the stack of a suspended thread. isClass gets the
-// signature of a class, such as "Ljava/lang/Thread;".
+// receiver finds the innermost stack frame of a suspended thread whose class matches isClass, and returns that frame's
+// "this" object. isClass is called with a class signature, such as "Ljava/lang/Thread;".
 func (d debugger) receiver(thread jdwpID, isClass func(signature string) bool) (jdwpID, error) {
 	const firstFrame, allFrames = int32(0), int32(-1)
 	frames, err := d.call(jdwpFrames, thread, firstFrame, allFrames)
@@ -143,7 +143,7 @@ func (d debugger) receiver(thread jdwpID, isClass func(signature string) bool) (
 	return 0, errors.New("the class is not on the thread's stack")
 }
 
-// classOfField returns the signature of the class of the value that a field of an object has.
+// classOfField reads the named field of an object, and returns the class signature of the field's value.
 func (d debugger) classOfField(object jdwpID, name string) (string, error) {
 	field, err := d.field(object, name)
 	if err != nil {
@@ -153,7 +153,7 @@ func (d debugger) classOfField(object jdwpID, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	values.number() // always 1
+	values.number() // the number of values, always 1
 	class, err := d.callForID(jdwpClassOf, values.taggedID())
 	if err != nil {
 		return "", err
@@ -161,7 +161,7 @@ func (d debugger) classOfField(object jdwpID, name string) (string, error) {
 	return d.callForText(jdwpSignature, class)
 }
 
-// field finds a field that the class of an object declares.
+// field returns the id of the named field, which the object's own class must declare.
 func (d debugger) field(object jdwpID, name string) (jdwpID, error) {
 	class, err := d.callForID(jdwpClassOf, object)
 	if err != nil {
@@ -197,7 +197,7 @@ func (r *jdwpReply) text() string { return string(r.take(r.number())) }
 
 func (r *jdwpReply) id() jdwpID { return jdwpID(binary.BigEndian.Uint64(r.take(8))) }
 
-// taggedID reads an id that follows a byte with its kind.
+// taggedID skips a one-byte type tag, and reads the id after it.
 func (r *jdwpReply) taggedID() jdwpID {
 	r.take(1)
 	return r.id()

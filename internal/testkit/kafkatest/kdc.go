@@ -30,7 +30,7 @@ const (
 
 var allRealms = []string{Realm, OtherRealm, FarRealm}
 
-// KDC is a running MIT Kerberos KDC. It uses no Kerberos file of the machine. Every KDC has the
+// KDC is a running MIT Kerberos key distribution center. It ignores the machine's own Kerberos files. Every KDC has the
 // same key for kafka/localhost, so tests can share a broker and still stop their own KDC.
 type KDC struct {
 	// Config is the path of the krb5.conf for clients.
@@ -42,8 +42,8 @@ type KDC struct {
 	process *process
 }
 
-// StartKDC starts a KDC for the three realms, and stops it at the end of the test. If a program
-// of MIT Kerberos is missing, the test fails.
+// StartKDC starts a KDC for the three realms, and stops it at the end of the test. The test fails if MIT Kerberos is
+// not installed.
 func StartKDC(t testing.TB) *KDC {
 	t.Helper()
 	k := &KDC{t: t, dir: t.TempDir(), addr: ReserveAddr(t)}
@@ -85,7 +85,7 @@ dns_canonicalize_hostname = false
 localhost = %[1]s
 [realms]
 %[3]s`
-	// Only the KDC knows the realms of the domains, and the way to FarRealm.
+	// Only the KDC's config maps the .test domains to realms and has the trust path to FarRealm.
 	kdcSettings = `[kdcdefaults]
 kdc_listen = %[1]s
 kdc_tcp_listen = %[1]s
@@ -108,8 +108,8 @@ max_renewable_life = 1h
 `
 )
 
-// Add creates a principal and returns its keytab. A name without a realm is in Realm. The options are
-// those of kadmin's addprinc.
+// Add creates a principal and returns the path of its keytab. The realm defaults to Realm. The options are passed to
+// kadmin's addprinc.
 func (k *KDC) Add(principal string, options ...string) (keytab string) {
 	k.t.Helper()
 	args := append([]string{"addprinc", "-randkey", "+requires_preauth"}, options...)
@@ -131,7 +131,7 @@ func (k *KDC) Keytab(principal string) string {
 	return keytab
 }
 
-// Kinit logs in and returns a new ticket cache file. The options are those of kinit.
+// Kinit logs in and returns the path of a new ticket cache. The options are passed to kinit.
 func (k *KDC) Kinit(principal, keytab string, options ...string) (cache string) {
 	k.t.Helper()
 	cache = filepath.Join(k.t.TempDir(), "cache")
@@ -194,7 +194,7 @@ com.sun.security.auth.module.Krb5LoginModule required isInitiator=false useKeyTa
 	o.JVMArgs = append(o.JVMArgs,
 		"-Djava.security.krb5.conf="+k.Config,
 		"-Djava.security.auth.login.config="+k.write("jaas.conf", fmt.Sprintf(jaas, k.Keytab(brokerPrincipal), brokerPrincipal)),
-		"--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED", // old releases read the default realm there
+		"--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED", // old Kafka versions get the default realm from this package
 	)
 	edit := o.Edit
 	o.Edit = func(b *Broker, p map[string]string) {
@@ -239,7 +239,7 @@ func (k *KDC) run(program string, args ...string) {
 	require.NoError(k.t, err, "%s %v: %s", program, args, out)
 }
 
-// command returns a command line that runs a program of MIT Kerberos with the files of this KDC.
+// command returns a command line that runs an MIT Kerberos program with this KDC's config files.
 func (k *KDC) command(program string, args ...string) []string {
 	k.t.Helper()
 	path, err := exec.LookPath(program)

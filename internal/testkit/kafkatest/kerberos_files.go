@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// This file writes the files of Kerberos for tests without a KDC. All keys are for AES-128, so they have 16 bytes.
+// This file builds keytabs and ticket caches for tests without a KDC. All keys are AES-128 keys of 16 bytes.
 
 const aes128 = 17
 
 func u16(n int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(n)) }
 func u32(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
-// sizedNames returns the number of the parts of a principal's name, and its realm and these parts with their sizes.
+// sizedNames encodes a principal's realm and name components, each prefixed with its length as encoded by size. count
+// is the number of name components.
 func sizedNames(principal string, size func(int) []byte) (count int, encoded []byte) {
 	name, realm, _ := strings.Cut(principal, "@")
 	parts := strings.Split(name, "/")

@@ -15,17 +15,14 @@ import (
 	"time"
 )
 
-// socketBuffer is how many bytes a connection of [Network] takes before a
-// write blocks. A kernel keeps about as much; [net.Pipe] keeps none, and a
-// client that pipelines requests would deadlock on it.
+// socketBuffer is how many bytes a [Network] connection buffers before a write blocks, about the same as a kernel
+// socket. [net.Pipe] has no buffer, so a client that pipelines requests would deadlock on it.
 const socketBuffer = 256 << 10
 
-// Network is an in-memory network: listeners by name, connections that keep
-// deadlines and fail the way TCP does. Nothing in it enters the kernel, so it
-// works inside a testing/synctest bubble, on simulated time.
+// Network is an in-memory network. Its listeners have host names, and its connections honor deadlines and fail as TCP
+// connections do. It uses no real sockets, so it works on simulated time in a testing/synctest bubble.
 //
-// Listen and DialContext have the forms of [net.Listen] and
-// [net.Dialer.DialContext].
+// Listen and DialContext have the same signatures as [net.Listen] and [net.Dialer.DialContext].
 type Network struct {
 	mu        sync.Mutex
 	listeners map[string]*memListener
@@ -44,7 +41,7 @@ func NewNetwork() *Network {
 	}
 }
 
-// Listen opens addr ("broker-1:9092"). Port 0 takes the next free one.
+// Listen listens on addr, such as "broker-1:9092". Port 0 selects the next free port.
 func (n *Network) Listen(_, addr string) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -63,8 +60,8 @@ func (n *Network) Listen(_, addr string) (net.Listener, error) {
 	return l, nil
 }
 
-// DialContext connects to a listener. With none there it is refused at once; an
-// address made silent lets the dial hang until ctx ends.
+// DialContext connects to the listener at addr, and is refused immediately if there is none. After [Network.SetSilent],
+// the dial hangs until ctx is done.
 func (n *Network) DialContext(ctx context.Context, _, addr string) (net.Conn, error) {
 	n.mu.Lock()
 	n.dials[addr]++
@@ -98,29 +95,28 @@ func (n *Network) DialContext(ctx context.Context, _, addr string) (net.Conn, er
 	}
 }
 
-// SetSilent makes addr swallow dials, as a host that is down behind a firewall
-// does, or ends that.
+// SetSilent sets whether dials to addr hang, as they do when a host behind a firewall is down.
 func (n *Network) SetSilent(addr string, silent bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.silent[addr] = silent
 }
 
-// Dials is how often addr was dialled, with success or without.
+// Dials returns how many times addr was dialed, including failed attempts.
 func (n *Network) Dials(addr string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.dials[addr]
 }
 
-// ephemeral returns a port not handed out before. n.mu is held.
+// ephemeral returns a new ephemeral port. The caller holds n.mu.
 func (n *Network) ephemeral() int {
 	p := n.nextPort
 	n.nextPort++
 	return p
 }
 
-// dialError is the error that package net gives for a dial whose context ended.
+// dialError converts a context's error to the error that package net would return from a dial.
 func dialError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return os.ErrDeadlineExceeded
@@ -162,7 +158,7 @@ func (l *memListener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close frees the address and resets what was dialled but never accepted.
+// Close frees the address and resets the connections that have not been accepted yet.
 func (l *memListener) Close() error {
 	l.once.Do(func() {
 		l.network.mu.Lock()
@@ -200,7 +196,7 @@ func (c *memConn) RemoteAddr() net.Addr { return c.remote }
 
 func (c *memConn) Read(p []byte) (int, error) {
 	n, err := c.in.read(p)
-	if err != nil && c.closed.Load() { // as on a socket, even if the other end has already hung up in return
+	if err != nil && c.closed.Load() { // like a socket, report the local close even if the peer has since closed too
 		err = net.ErrClosed
 	}
 	if err != nil && err != io.EOF {
@@ -217,8 +213,7 @@ func (c *memConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Close ends the connection as TCP does: the other end reads what was written
-// before, then the end of the stream; what it writes fails.
+// Close closes the connection as TCP does. The peer can read the remaining data and then gets EOF, and its writes fail.
 func (c *memConn) Close() error {
 	c.closed.Store(true)
 	c.out.closeWrite(io.EOF)
@@ -226,13 +221,13 @@ func (c *memConn) Close() error {
 	return nil
 }
 
-// CloseWrite ends the stream to the other end; the other way stays open.
+// CloseWrite half-closes the connection: the peer gets EOF, but can still write.
 func (c *memConn) CloseWrite() error {
 	c.out.closeWrite(io.EOF)
 	return nil
 }
 
-// Reset ends the connection and throws away what the other end has not read.
+// Reset aborts the connection and discards the data that the peer has not read.
 func (c *memConn) Reset() {
 	c.out.closeWrite(os.NewSyscallError("read", syscall.ECONNRESET))
 	c.in.closeRead(os.NewSyscallError("write", syscall.ECONNRESET))
@@ -254,8 +249,8 @@ func (c *memConn) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// stream is one direction of a connection: a bounded buffer and how it ended,
-// as its reader and as its writer see it.
+// stream is one direction of a connection. It has a bounded buffer, and the errors that its reader and writer get once
+// it is closed.
 type stream struct {
 	mu                          sync.Mutex
 	changed                     *sync.Cond
@@ -316,8 +311,8 @@ func (s *stream) write(p []byte) (int, error) {
 	}
 }
 
-// closeWrite ends the stream from the writer's side. The reader gets what is
-// buffered and then the end; any other readerSees takes the buffer with it.
+// closeWrite closes the stream from the writer's side. If readerSees is io.EOF, the reader gets the buffered data
+// first. Any other error discards the buffer.
 func (s *stream) closeWrite(readerSees error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -342,14 +337,14 @@ func (s *stream) closeRead(writerSees error) {
 	s.finish()
 }
 
-// finish wakes whoever waits; a stream that ended needs no deadlines.
+// finish stops the deadline timers of a closed stream, and wakes its blocked readers and writers.
 func (s *stream) finish() {
 	s.readDeadline.stop()
 	s.writeDeadline.stop()
 	s.changed.Broadcast()
 }
 
-// deadline wakes the waiters of its stream when its time has come.
+// deadline is a read or write deadline. When it expires, it wakes the goroutines that are blocked on the stream.
 type deadline struct {
 	stream *stream
 	timer  *time.Timer
@@ -372,7 +367,7 @@ func (d *deadline) set(t time.Time) {
 	timer = time.AfterFunc(time.Until(t), func() {
 		d.stream.mu.Lock()
 		defer d.stream.mu.Unlock()
-		if d.timer == timer { // not replaced meanwhile
+		if d.timer == timer { // the deadline has not been changed in the meantime
 			d.passed = true
 			d.stream.changed.Broadcast()
 		}
@@ -380,7 +375,7 @@ func (d *deadline) set(t time.Time) {
 	d.timer = timer
 }
 
-// stop takes back the timer. The stream's mutex is held.
+// stop cancels the timer. The caller holds the stream's mutex.
 func (d *deadline) stop() {
 	if d.timer != nil {
 		d.timer.Stop()

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// connect gives both ends of a connection to broker:9092 on a new network.
+// connect returns both ends of a connection to broker:9092 on a new network.
 func connect(t *testing.T) (client, server net.Conn) {
 	t.Helper()
 	network := NewNetwork()
@@ -74,14 +74,14 @@ func TestNetworkSilentAddressHoldsTheDial(t *testing.T) {
 	})
 }
 
-// What each end sees after the other end, or itself, has gone.
+// The client's reads and writes fail with the same errors as on TCP after either end closes the connection.
 func TestNetworkEndOfConnection(t *testing.T) {
 	buf := make([]byte, 16)
 	tests := []struct {
 		name  string
 		end   func(client, server net.Conn)
-		read  error // of the client
-		write error // of the client
+		read  error // from the client's Read
+		write error // from the client's Write
 		first string
 	}{
 		{"peer closed", func(_, s net.Conn) { s.Close() }, io.EOF, syscall.EPIPE, "last words"},
@@ -119,7 +119,7 @@ func TestNetworkDeadlines(t *testing.T) {
 		require.ErrorIs(t, err, os.ErrDeadlineExceeded)
 		require.Equal(t, time.Second, time.Since(start))
 
-		// A deadline moved while a read waits takes the waiting read with it.
+		// A new deadline also applies to a read that is already blocked.
 		require.NoError(t, client.SetDeadline(time.Time{}))
 		go func() {
 			time.Sleep(time.Second)
@@ -128,7 +128,7 @@ func TestNetworkDeadlines(t *testing.T) {
 		_, err = client.Read(make([]byte, 1))
 		require.ErrorIs(t, err, os.ErrDeadlineExceeded)
 
-		// And one taken back in time never strikes.
+		// A deadline that is cleared before it expires has no effect.
 		require.NoError(t, client.SetReadDeadline(time.Now().Add(time.Second)))
 		require.NoError(t, client.SetReadDeadline(time.Time{}))
 		go func() {
@@ -140,7 +140,7 @@ func TestNetworkDeadlines(t *testing.T) {
 	})
 }
 
-// A writer that is not read fills the buffer, waits, and goes on.
+// A write blocks when the buffer is full, and continues when the peer reads.
 func TestNetworkWriteWaitsForTheReader(t *testing.T) {
 	client, server := connect(t)
 	sent := make(chan error, 1)

@@ -7,47 +7,46 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file and the next are the brokers that no release under test is: slow,
-// broken, hostile, of other makers, or none at all. Each is a script for a [Stub]
-// and says what a lookup must come to.
+// This file and odd_negotiation.go list unusual brokers: slow, broken or hostile brokers, other vendors' brokers, and
+// servers that aren't Kafka at all. Each entry has a script for a [Stub] and the expected result of a lookup.
 
-// OddBroker is one of them.
+// OddBroker is a test case for a broker that behaves in an unusual way.
 type OddBroker struct {
 	Name string
-	Seen string // where: a product, a version, a thread; empty: made up
+	Seen string // the product, version or issue that shows this behavior; empty if it is made up
 
-	Release string // what the stub is without its script; empty is the newest
+	Release string // the Kafka version that the stub imitates; empty means the newest
 	KeyType kafkawire.KeyType
-	Keys    []string // asked for in one call; none is "orders"
+	Keys    []string // the keys to look up in one call; empty means "orders"
 	Script  func(*Stub)
 
-	// Want is the outcome of each key when there is no other broker, and WantOf that
-	// of keys that differ. A retriable outcome arrives when the caller's time is up,
-	// every other at once unless Slow.
+	// Want is the expected outcome for each key when this is the only broker, and WantOf overrides it for individual
+	// keys. A retriable outcome may take until the caller's deadline. Any other outcome must arrive promptly, unless
+	// Slow is set.
 	Want   Outcome
 	WantOf map[string]Outcome
 	Slow   bool
 
-	// Pause is between the two calls that are made.
+	// Pause is how long the test waits between its two calls.
 	Pause time.Duration
-	// Asked is how many FindCoordinator requests, and Dials how many connections, one
-	// call may cost, with the one that the pool keeps ready; 0 is not checked.
+	// Asked and Dials are the most FindCoordinator requests and new connections that one call may cause. Dials includes
+	// the pool's spare connection. 0 means no limit.
 	Asked, Dials int
-	// Hostile is one whose answers aim at memory.
+	// Hostile marks a broker whose responses try to exhaust the client's memory.
 	Hostile bool
 }
 
-// Outcome is the error of a key as callers see it; the zero value is success.
+// Outcome is the error that callers see for a key. The zero value means success.
 type Outcome struct {
 	Reason    string
 	Code      kafkawire.ErrorCode
 	Retriable bool
 }
 
-// Final reports whether the broker's own answer decided, so that no other is asked.
+// Final reports whether the outcome is a non-retriable Kafka error, after which coordsvc tries no other broker.
 func (o Outcome) Final() bool { return o.Code != kafkawire.ErrNone && !o.Retriable }
 
-// LookupKeys are the keys to ask for.
+// LookupKeys returns the keys to look up.
 func (b *OddBroker) LookupKeys() []string {
 	if len(b.Keys) == 0 {
 		return []string{"orders"}
@@ -55,7 +54,7 @@ func (b *OddBroker) LookupKeys() []string {
 	return b.Keys
 }
 
-// Of is the outcome of one key.
+// Of returns the expected outcome for a key.
 func (b *OddBroker) Of(key string) Outcome {
 	if o, ok := b.WantOf[key]; ok {
 		return o
@@ -63,7 +62,7 @@ func (b *OddBroker) Of(key string) Outcome {
 	return b.Want
 }
 
-// The outcomes that no Kafka code stands for.
+// These outcomes have no Kafka error code.
 var (
 	found         = Outcome{}
 	unreachable   = Outcome{Reason: "BROKER_UNREACHABLE", Retriable: true}
@@ -76,15 +75,15 @@ var (
 	saslFailed    = Outcome{Reason: "SASL_AUTHENTICATION_FAILED"}
 )
 
-// ofCode is the outcome of a key that the broker answers a code for.
+// ofCode returns the expected outcome when the broker responds with the given error code.
 func ofCode(code kafkawire.ErrorCode) Outcome {
 	return Outcome{Reason: code.Name(), Code: code, Retriable: code.Retriable()}
 }
 
-// shareKeys are well formed; what a broker makes of them is its script's affair.
+// shareKeys are all well-formed share partition keys, although some scripts reject the last key.
 var shareKeys = []string{"sg:nT3i4OXyR0mr0my1RZx9pQ:0", "sg:nT3i4OXyR0mr0my1RZx9pQ:1", "bad:nT3i4OXyR0mr0my1RZx9pQ:2"}
 
-// OddBrokers is the table, made anew by each call: scripts count what they did.
+// OddBrokers returns all test cases. Each call builds a new table, because some scripts keep counters.
 func OddBrokers() []OddBroker {
 	return slices.Concat(oddTiming(), oddFrames(), oddBodies(), oddNegotiation(), oddVersions(), oddRows(), oddCodes(), oddConnections(), oddMetadata())
 }

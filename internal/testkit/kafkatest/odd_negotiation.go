@@ -111,7 +111,7 @@ func oddCodes() []OddBroker {
 		{Name: "says TRANSACTION_ABORTABLE", Script: lookups(Fail(120)), KeyType: kafkawire.KeyTypeTransaction, Want: ofCode(120), Asked: 1},
 		{Name: "says code 9999", Script: lookups(Fail(9999)), Want: ofCode(9999), Asked: 1},
 		{Name: "says code -7", Script: lookups(Fail(-7)), Want: ofCode(-7), Asked: 1},
-		{Name: "says code -32768 below v4", Release: "2.3.1", Script: lookups(Fail(-32768)), Want: ofCode(-32768), Asked: 2}, // with ZooKeeper, one key goes ahead
+		{Name: "says code -32768 below v4", Release: "2.3.1", Script: lookups(Fail(-32768)), Want: ofCode(-32768), Asked: 2}, // with ZooKeeper, coordsvc first sends a trial lookup
 	}
 }
 
@@ -139,9 +139,9 @@ func oddMetadata() []OddBroker {
 		{Name: "names brokers without address", Script: withMetadata(func(m *kafkawire.MetadataResponse) {
 			m.Brokers = []kafkawire.MetadataBroker{node(1, "", -1), node(2, "h", 0), node(3, "h", 70000), node(4, "b\xff", 9092), node(5, strings.Repeat("h", 300), 9092)}
 		}), Want: found, Pause: 2 * time.Second},
-		{Name: "names two nodes with one address", Seen: "confluent-kafka-dotnet#828", Script: twins, Want: found, Pause: 2 * time.Second},
+		{Name: "names two nodes with one address", Seen: "confluent-kafka-dotnet#828", Script: sharedAddress, Want: found, Pause: 2 * time.Second},
 		{Name: "names a node that moves", Seen: "librdkafka#2944", Script: on(kafkawire.APIKeyMetadata, moving()), Want: found, Pause: time.Minute},
-		{Name: "names 5,000 brokers", Script: names(crowd(5000)...), Want: found, Pause: time.Second, Hostile: true},
+		{Name: "names 5,000 brokers", Script: names(unreachableBrokers(5000)...), Want: found, Pause: time.Second, Hostile: true},
 		{Name: "names a rack that is no text", Script: withMetadata(func(m *kafkawire.MetadataResponse) {
 			for i := range m.Brokers {
 				m.Brokers[i].Rack = "r\xff"

@@ -11,12 +11,12 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// What the odd brokers are put together from. See handlers.go for the common ones.
+// This file has the scripts and handlers for [OddBrokers]. The general-purpose handlers are in handlers.go.
 
-// lookups makes h the answer to every FindCoordinator request.
+// lookups returns a script that uses h for every FindCoordinator request.
 func lookups(h Handler) func(*Stub) { return on(kafkawire.APIKeyFindCoordinator, h) }
 
-// handshakes makes h the answer to every ApiVersions request.
+// handshakes returns a script that uses h for every ApiVersions request.
 func handshakes(h Handler) func(*Stub) { return on(kafkawire.APIKeyAPIVersions, h) }
 
 func on(key kafkawire.APIKey, h Handler) func(*Stub) { return func(s *Stub) { s.On(key, h) } }
@@ -43,7 +43,7 @@ func slowly(d time.Duration) func(*Stub) {
 	return all(handshakes(h), lookups(h), on(kafkawire.APIKeyMetadata, h))
 }
 
-// then has both answer the same request.
+// then calls both handlers, in order, for the same request.
 func then(first, second Handler) Handler {
 	return func(r *Request) {
 		first(r)
@@ -51,7 +51,7 @@ func then(first, second Handler) Handler {
 	}
 }
 
-// above has h answer versions above v.
+// above uses h for requests with an API version above v, and Default for the rest.
 func above(v kafkawire.Version, h Handler) Handler {
 	return func(r *Request) {
 		if r.Version > v {
@@ -62,7 +62,7 @@ func above(v kafkawire.Version, h Handler) Handler {
 	}
 }
 
-// defaultFrame is the whole answer of Default.
+// defaultFrame returns the default response as an encoded frame.
 func defaultFrame(r *Request) []byte {
 	frame, err := kafkawire.AppendResponse(nil, r.CorrelationID, r.Version, r.DefaultAnswer())
 	if err != nil {
@@ -80,7 +80,7 @@ func trickle(r *Request) {
 	}
 }
 
-// half sends half an answer, and then h ends it.
+// half sends the first half of the default response, and then calls h.
 func half(h Handler) Handler {
 	return func(r *Request) {
 		frame := defaultFrame(r)
@@ -108,7 +108,8 @@ func inPairs(swapped bool) Handler {
 	}
 }
 
-// throttled says that it throttles, and reads nothing for a while after its answer.
+// throttled responds with a throttle time of millis, and then handles no requests on the connection for the duration
+// mute.
 func throttled(millis int32, mute time.Duration) Handler {
 	return func(r *Request) {
 		answer := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
@@ -126,7 +127,7 @@ func zeroIDOnErrors(r *Request) {
 	r.ReplyAs(0, r.Version, &kafkawire.FindCoordinatorResponse{Coordinators: []kafkawire.Coordinator{NoCoordinator(15)}})
 }
 
-// body answers with the right correlation id and then those bytes.
+// body sends a frame with the correct correlation id, followed by the given bytes.
 func body(parts ...[]byte) Handler {
 	return func(r *Request) {
 		r.Conn.Write(rawFrame(r.CorrelationID, slices.Concat(parts...)))
@@ -145,7 +146,7 @@ func webPage(r *Request) {
 	r.Conn.Close()
 }
 
-// reorder changes the rows of an answer as a whole.
+// reorder lets f reorder, add or remove the results in the default FindCoordinator response.
 func reorder(f func([]kafkawire.Coordinator) []kafkawire.Coordinator) Handler {
 	return func(r *Request) {
 		answer := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
@@ -184,12 +185,12 @@ func doubled(rows []kafkawire.Coordinator) []kafkawire.Coordinator { return slic
 
 func none([]kafkawire.Coordinator) []kafkawire.Coordinator { return nil }
 
-// inVersion answers in the layout of another version, with the header to it.
+// inVersion encodes the response and its header in version v, regardless of the request's version.
 func inVersion(v kafkawire.Version) Handler {
 	return func(r *Request) { r.ReplyAs(r.CorrelationID, v, r.DefaultAnswer()) }
 }
 
-// Refusals of ApiVersions: what they list.
+// noAPIs, allAPIs and onlyAPIVersions are arguments for refuse. They select the APIs that its error response lists.
 func noAPIs(m *kafkawire.APIVersionsResponse) { m.APIs = nil }
 
 func allAPIs(*kafkawire.APIVersionsResponse) {}
@@ -198,7 +199,7 @@ func onlyAPIVersions(m *kafkawire.APIVersionsResponse) {
 	m.APIs = slices.DeleteFunc(m.APIs, func(a kafkawire.APIVersionRange) bool { return a.Key != kafkawire.APIKeyAPIVersions })
 }
 
-// refuse answers versions of ApiVersions above highest with code 35.
+// refuse responds with UNSUPPORTED_VERSION to ApiVersions requests whose version is above highest.
 func refuse(highest kafkawire.Version, list func(*kafkawire.APIVersionsResponse)) Handler {
 	return above(highest, func(r *Request) {
 		answer := r.Conn.stub.apiVersions(true).(*kafkawire.APIVersionsResponse)
@@ -212,7 +213,7 @@ func failHandshake(code kafkawire.ErrorCode) Handler {
 	return func(r *Request) { r.Reply(&kafkawire.APIVersionsResponse{ErrorCode: code}) }
 }
 
-// withoutThrottle refuses v3 and then answers v2 in the layout of v0.
+// withoutThrottle rejects ApiVersions v3 and later. It always responds in the v0 format, which has no throttle time.
 func withoutThrottle(r *Request) {
 	answer := r.Conn.stub.apiVersions(true).(*kafkawire.APIVersionsResponse)
 	if r.Version > 2 {
@@ -221,13 +222,13 @@ func withoutThrottle(r *Request) {
 	r.ReplyAs(r.CorrelationID, 0, answer)
 }
 
-// wrongHeader puts the tag section of response header v1 before the list.
+// wrongHeader responds with header v1, which has tagged fields, although ApiVersions always uses header v0.
 func wrongHeader(r *Request) {
 	frame := defaultFrame(r)
 	r.Conn.Write(rawFrame(r.CorrelationID, slices.Concat([]byte{0}, frame[8:])))
 }
 
-// taggedHandshake has unknown tags in each struct of ApiVersions v3 and later.
+// taggedHandshake adds unknown tagged fields to each struct in an ApiVersions response of v3 or later.
 func taggedHandshake(r *Request) {
 	if r.Version < 3 {
 		Default(r)
@@ -241,7 +242,7 @@ func taggedHandshake(r *Request) {
 	r.Conn.Write(rawFrame(r.CorrelationID, b.int32(0).tags()))
 }
 
-// tagged has unknown tags in the header, each row, and the body.
+// tagged adds unknown tagged fields to a FindCoordinator response: to the header, each result and the body.
 func tagged(r *Request) {
 	b := rawBytes{}.tags().int32(0).uvarint(uint64(len(r.Keys)) + 1)
 	for _, key := range r.Keys {
@@ -250,7 +251,7 @@ func tagged(r *Request) {
 	r.Conn.Write(rawFrame(r.CorrelationID, b.tags()))
 }
 
-// v4 is a good answer of v4 or later but for its end, where the tags stand.
+// v4 sends a FindCoordinator response in the format of v4 and later, but replaces its final tagged fields with end.
 func v4(end rawBytes) Handler {
 	return func(r *Request) {
 		b := rawBytes{0}.int32(0).uvarint(uint64(len(r.Keys)) + 1)
@@ -274,7 +275,7 @@ func nullHost(code int16) Handler {
 	}
 }
 
-// failing fails one key.
+// failing returns the error code for the given key, and the default result for other keys.
 func failing(key string, code kafkawire.ErrorCode) Handler {
 	return Alter(func(row *kafkawire.Coordinator) {
 		if row.Key == key {
@@ -284,7 +285,7 @@ func failing(key string, code kafkawire.ErrorCode) Handler {
 	})
 }
 
-// allForOne fails every key of a request that has the last of shareKeys in it.
+// allForOne fails all keys in a request if the request contains shareKeys[2].
 func allForOne(code kafkawire.ErrorCode) Handler {
 	fail := Fail(code)
 	return func(r *Request) {
@@ -325,8 +326,8 @@ func idle(end func(*Conn)) Handler {
 	}
 }
 
-// balancer stands for two brokers behind one address: connections in turn come to
-// one that offers FindCoordinator v3 and one of the newest release.
+// balancer simulates a load balancer in front of two brokers. Connections alternate between a broker that supports
+// FindCoordinator up to v3 and a broker with the newest Kafka version.
 func balancer(s *Stub) {
 	old := func(r *Request) bool { return r.Conn.ID%2 == 1 }
 	s.On(kafkawire.APIKeyAPIVersions, func(r *Request) {
@@ -344,7 +345,7 @@ func balancer(s *Stub) {
 		}
 		Default(r)
 		if r.Conn.ID < 4 {
-			r.Conn.Close() // and the next connection comes to the other one
+			r.Conn.Close() // so that the client reconnects and reaches the other broker
 		}
 	})
 }
@@ -353,9 +354,9 @@ func node(id int32, host string, port int32) kafkawire.MetadataBroker {
 	return kafkawire.MetadataBroker{NodeID: id, Host: host, Port: port}
 }
 
-// crowd is n brokers at addresses where nothing listens.
-func crowd(n int) []kafkawire.MetadataBroker {
-	const discard = 9 // a port that nobody uses any more (RFC 863)
+// unreachableBrokers returns n brokers at addresses where nothing listens.
+func unreachableBrokers(n int) []kafkawire.MetadataBroker {
+	const discard = 9 // the port of the obsolete Discard Protocol (RFC 863)
 	list := make([]kafkawire.MetadataBroker, n)
 	for i := range list {
 		list[i] = node(int32(i), fmt.Sprintf("127.9.%d.%d", i/250, i%250+1), discard)
@@ -367,7 +368,7 @@ func names(brokers ...kafkawire.MetadataBroker) func(*Stub) {
 	return func(s *Stub) { s.SetBrokers(brokers...) }
 }
 
-func twins(s *Stub) {
+func sharedAddress(s *Stub) {
 	a, b := s.Broker(), s.Broker()
 	b.NodeID++
 	s.SetBrokers(a, b)
@@ -381,7 +382,7 @@ func withMetadata(f func(*kafkawire.MetadataResponse)) func(*Stub) {
 	})
 }
 
-// moving names its node at an address where nothing listens at first.
+// moving advertises an unreachable address in the first Metadata response, and the stub's real address after that.
 func moving() Handler {
 	var asked atomic.Int64
 	return func(r *Request) {
@@ -393,13 +394,13 @@ func moving() Handler {
 	}
 }
 
-// Answers that aim at memory are written in pieces, so that they cost the stub little.
+// piece is the number of bytes per write for huge responses, so that the stub itself needs little memory.
 const piece = 32 << 10
 
-// many is n keys of a usual length, at most 2,000.
+// many returns n keys of typical length. n must be at most 2,000.
 func many(n int) []string { return slices.Clone(usualKeys()[:n]) }
 
-var usualKeys = sync.OnceValue(func() []string { // tests make the table of odd brokers hundreds of times
+var usualKeys = sync.OnceValue(func() []string { // cached, because tests call OddBrokers hundreds of times
 	keys := make([]string, 2_000)
 	for i := range keys {
 		keys[i] = fmt.Sprintf("consumer-group-%05d", i)
@@ -407,8 +408,8 @@ var usualKeys = sync.OnceValue(func() []string { // tests make the table of odd 
 	return keys
 })
 
-// manyRows answers with about as many rows as are taken (128 times the request), as
-// small as can be, none for a key that was asked.
+// manyRows sends a response of about the largest size that coordsvc accepts, which is 128 times the request size. It is
+// filled with tiny results for keys that were not requested.
 func manyRows(r *Request) {
 	const row = 17
 	n := 128 * len(r.Frame) / row
@@ -427,7 +428,7 @@ func manyRows(r *Request) {
 	r.flush(&buf)
 }
 
-// manyTopics is a Metadata v0 answer with a million topics of no name.
+// manyTopics sends a Metadata v0 response with a million topics whose names are empty.
 func manyTopics(r *Request) {
 	const topic, n = 8, 1_000_000
 	self := r.Conn.stub.Broker()
@@ -437,14 +438,14 @@ func manyTopics(r *Request) {
 	r.zeros(n * topic)
 }
 
-// endless announces what is just below the largest frame, and does send it.
+// endless sends a complete frame of zeros that is just below the maximum frame size.
 func endless(r *Request) {
 	const size = 16<<20 - 100
 	r.announce(size)
 	r.zeros(size)
 }
 
-// heavySingles answers as it should, with 120 KiB of an unknown tag at the end.
+// heavySingles sends a valid single-key response that ends with an unknown tagged field of 120 KiB.
 func heavySingles(r *Request) {
 	const heavy = 120 << 10
 	row := r.Conn.stub.row(r, r.Keys[0])
@@ -455,7 +456,7 @@ func heavySingles(r *Request) {
 	r.zeros(heavy)
 }
 
-// announce sends the size of a frame with a body of n bytes, and its correlation id.
+// announce starts a frame whose body has n bytes, by sending the size prefix and the correlation id.
 func (r *Request) announce(n int) { r.Conn.Write(rawFrame(r.CorrelationID, nil).resized(n + 4)) }
 
 func (r *Request) zeros(n int) {
@@ -468,7 +469,7 @@ func (r *Request) zeros(n int) {
 	}
 }
 
-// flush writes what is in buf, and reports whether anybody still reads.
+// flush writes and empties buf, and reports whether the connection is still open.
 func (r *Request) flush(buf *rawBytes) bool {
 	r.Conn.Write(*buf)
 	*buf = (*buf)[:0]
@@ -484,7 +485,7 @@ func (r *Request) alive() bool {
 	}
 }
 
-// rawBytes appends Kafka's primitive types, right or wrong.
+// rawBytes builds a message from Kafka's primitive types. It validates nothing, so the message can be malformed.
 type rawBytes []byte
 
 func rawFrame(correlationID int32, body []byte) rawBytes {
@@ -492,7 +493,7 @@ func rawFrame(correlationID int32, body []byte) rawBytes {
 	return append(b, body...)
 }
 
-// resized is a frame that announces another size.
+// resized overwrites the frame's size prefix with n.
 func (b rawBytes) resized(n int) rawBytes {
 	binary.BigEndian.PutUint32(b, uint32(n))
 	return b
@@ -508,12 +509,12 @@ func (b rawBytes) string(s string) rawBytes { return appendRawString(b, s) }
 
 func (b rawBytes) compact(s string) rawBytes { return appendRawCompact(b, s) }
 
-// tags is a section of two unknown tags, one of them empty.
+// tags appends two unknown tagged fields, one of which is empty.
 func (b rawBytes) tags() rawBytes {
 	return append(b.uvarint(2).uvarint(100).uvarint(0).uvarint(300).uvarint(3), "new"...)
 }
 
-// row is a FindCoordinator row of v4 and later, without its tags.
+// row appends one FindCoordinator result in the format of v4 and later, without its tagged fields.
 func (b rawBytes) row(row kafkawire.Coordinator) rawBytes {
 	return b.compact(row.Key).int32(row.NodeID).compact(row.Host).int32(row.Port).int16(int16(row.ErrorCode)).compact(row.ErrorMessage)
 }

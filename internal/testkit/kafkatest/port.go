@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// ReserveAddr returns an address of 127.0.0.1 that stays free for the test until its end. A server that restarts on an
-// address from the kernel can lose it meanwhile to another program.
+// ReserveAddr returns an address on 127.0.0.1 that is reserved until the test ends. Without the reservation, another
+// program could take a server's port while the server restarts.
 func ReserveAddr(t testing.TB) string {
 	t.Helper()
 	port, release, err := reservePort()
@@ -25,7 +25,8 @@ func ReservePort(t testing.TB) string {
 	return strings.TrimPrefix(ReserveAddr(t), "127.0.0.1:")
 }
 
-// ListenReserved returns a Listen for package democluster. No other test gets the port of a broker that stops.
+// ListenReserved returns a Listen function for package democluster that uses reserved ports, so that no other test gets
+// the port of a stopped broker.
 func ListenReserved(t testing.TB) func(node int32) (net.Listener, error) {
 	return func(int32) (net.Listener, error) { return net.Listen("tcp", ReserveAddr(t)) }
 }

@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// process is one running JVM.
+// process is a child process: a JVM or the KDC.
 type process struct {
 	name    string // "broker 1 of Kafka 4.4.0"
-	log     string // file with what it printed
+	log     string // the file that receives its output
 	process *os.Process
-	begin   int64 // where in the log it began
+	begin   int64 // the offset in the log where this run's output starts
 	started time.Time
 	exited  chan struct{}
-	err     error // how it ended; valid once exited is closed
+	err     error // the result of Wait; valid once exited is closed
 }
 
-// startProcess runs a program; what it prints is appended to a log file.
+// startProcess starts a program and appends its output to a log file.
 func startProcess(name, log, dir string, argv []string) (*process, error) {
 	out, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -37,8 +37,8 @@ func startProcess(name, log, dir string, argv []string) (*process, error) {
 	p := &process{name: name, log: log, begin: begin, started: time.Now(), exited: make(chan struct{})}
 	started := make(chan error)
 	go func() {
-		// The kernel ties the child's life to this thread (see childAttr), so
-		// the thread must stay as long as the child does.
+		// The kernel kills the child when this thread exits (see childAttr), so keep the thread until the child has
+		// exited.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		defer out.Close()
@@ -57,7 +57,7 @@ func startProcess(name, log, dir string, argv []string) (*process, error) {
 	return p, nil
 }
 
-// said is nil once the process has printed a text.
+// said returns nil if the process has printed text.
 func (p *process) said(text string) error {
 	log, err := os.ReadFile(p.log)
 	if err != nil {
@@ -78,13 +78,13 @@ func (p *process) running() bool {
 	}
 }
 
-// kill ends the process at once, paused or not, and waits for its end.
+// kill kills the process, even if it is paused, and waits for it to exit.
 func (p *process) kill() {
 	p.process.Kill()
 	<-p.exited
 }
 
-// stop asks the process to end, and kills it when it has not after grace.
+// stop asks the process to exit, and kills it if it is still running after the grace period.
 func (p *process) stop(grace time.Duration) error {
 	p.process.Signal(signalContinue)
 	p.process.Signal(signalStop)
@@ -104,13 +104,13 @@ func (p *process) signal(s os.Signal) error {
 	return nil
 }
 
-// failure describes a process that ended before its time.
+// failure returns the error for a process that failed or exited unexpectedly.
 func (p *process) failure() error {
-	return fmt.Errorf("%s ended (%w); from %s:\n%s", p.name, p.err, p.log, p.lastWords())
+	return fmt.Errorf("%s ended (%w); from %s:\n%s", p.name, p.err, p.log, p.logExcerpt())
 }
 
-// lastWords are the lines of the log that tell of trouble, and its end.
-func (p *process) lastWords() string {
+// logExcerpt returns the first few errors in the process's log, followed by the log's last lines.
+func (p *process) logExcerpt() string {
 	const troubles, end = 8, 10
 	log, err := os.ReadFile(p.log)
 	if err != nil {

@@ -13,10 +13,10 @@ import (
 	"time"
 )
 
-// properties are the server.properties of a broker, as its release wants them.
+// properties returns the broker's server.properties, adapted to its Kafka version.
 func (b *Broker) properties() map[string]string {
 	c, r := b.cluster, b.release
-	replicas := fmt.Sprint(min(3, len(c.brokers))) // more than there are brokers, and lookups answer 15 for ever
+	replicas := fmt.Sprint(min(3, len(c.brokers))) // with more replicas than brokers, lookups always fail with COORDINATOR_NOT_AVAILABLE
 	partitions := fmt.Sprint(cmp.Or(c.options.Partitions, 50))
 	p := map[string]string{
 		"log.dirs":                         filepath.Join(b.dir, "data"),
@@ -91,7 +91,7 @@ func (b *Broker) addZooKeeper(p map[string]string) {
 
 func millis(d time.Duration) string { return fmt.Sprint(d.Milliseconds()) }
 
-// protocol is the release's own inter.broker.protocol.version: 2.8, 0.10.1.
+// protocol returns the inter.broker.protocol.version of this Kafka version, such as 2.8 or 0.10.1.
 func (r release) protocol() string {
 	n := 2
 	if r.numbers[0] == 0 {
@@ -106,7 +106,7 @@ func (b *Broker) addListeners(p map[string]string) {
 		p["listener.security.protocol.map"] = "CONTROLLER:" + plaintext
 		return
 	}
-	if !b.release.atLeast(0, 9) { // one listener, in the clear
+	if !b.release.atLeast(0, 9) { // Kafka 0.8 has only a single plaintext listener
 		p["host.name"] = "127.0.0.1"
 		p["port"] = fmt.Sprint(b.ports[plaintext])
 		return
@@ -130,7 +130,7 @@ func (b *Broker) addListeners(p map[string]string) {
 	}
 }
 
-// listeners are those that the broker has in addition to PLAINTEXT.
+// listeners returns the broker's listeners in addition to PLAINTEXT.
 func (b *Broker) listeners() []Listener {
 	return slices.DeleteFunc(slices.Clone(b.cluster.options.Listeners), func(l Listener) bool { return l.Only != 0 && l.Only != b.ID })
 }
@@ -145,7 +145,7 @@ func (l Listener) protocol() string {
 func writeProperties(file string, p map[string]string) error {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(p)) {
-		// A backslash or a line's end in a value would be read as syntax.
+		// Escape backslashes and newlines, which have a special meaning in a properties file.
 		value := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(p[name])
 		fmt.Fprintf(&b, "%s=%s\n", name, value)
 	}
@@ -155,8 +155,8 @@ func writeProperties(file string, p map[string]string) error {
 	return nil
 }
 
-// Kafka logs through log4j 1 below 4.0 and log4j 2 from there on. Both print to
-// standard output, which goes to the broker's log file.
+// Kafka uses log4j 1 before 4.0, and log4j 2 since 4.0. Both configs log to standard output, which goes to the broker's
+// log file.
 const (
 	log4jFile  = "log4j.properties"
 	log4j2File = "log4j2.xml"
@@ -182,8 +182,8 @@ func writeLogSettings(dir string) error {
 	return nil
 }
 
-// zooKeeperAnswers asks for the server's state; "srvr" is the one such word that
-// all ZooKeeper releases allow.
+// zooKeeperAnswers returns nil if ZooKeeper is serving requests. It sends "srvr", the only four-letter command that all
+// ZooKeeper versions allow by default.
 func zooKeeperAnswers(addr string) error {
 	conn, err := net.DialTimeout("tcp", addr, 2*time.Second)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Proxy stands in front of a real broker and counts what it is asked. It rewrites
-// nothing: a client that discovers brokers goes past it, so discovery must be off.
+// Proxy forwards requests to a real broker and counts them. It doesn't rewrite advertised addresses, so turn off broker
+// discovery or the client will bypass the proxy.
 type Proxy struct {
 	target   string
 	listener net.Listener
@@ -35,17 +35,17 @@ func NewProxy(t testing.TB, target string) *Proxy {
 	return p
 }
 
-// Addr is where to ask in place of the broker.
+// Addr returns the proxy's address, which clients use instead of the broker's.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Requests is how many requests of an API went through since the last Forget.
+// Requests returns how many requests for an API the proxy has forwarded since the last Forget.
 func (p *Proxy) Requests(key kafkawire.APIKey) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.requests[key]
 }
 
-// Forget starts counting requests anew.
+// Forget resets the request counts.
 func (p *Proxy) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +71,7 @@ func (p *Proxy) accept() {
 	}
 }
 
-// forward copies whole frames, and shows each to see before it is passed on.
+// forward copies frames from one connection to the other. If see is not nil, it is called with each frame first.
 func (p *Proxy) forward(to, from net.Conn, see func(frame []byte)) {
 	var frame []byte
 	for {

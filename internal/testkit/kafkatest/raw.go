@@ -11,12 +11,11 @@ import (
 	"time"
 )
 
-// This file is the oracle: bytes put together by hand, one key a request, one
-// connection, in order. It shares no code with package kafkawire and knows no
-// batching, so that a fault there cannot hide by standing on both sides of a
-// comparison.
+// This file is the reference client that tests compare coordsvc's results with. It sends one key per request, in order,
+// on a single connection. It does its own encoding and no batching, so that a bug in package kafkawire or in batching
+// can't affect both sides of a comparison.
 
-// RawCoordinator is one answer of FindCoordinator, comparable with ==.
+// RawCoordinator is the FindCoordinator result for one key. It can be compared with ==.
 type RawCoordinator struct {
 	Node int32
 	Host string
@@ -24,11 +23,10 @@ type RawCoordinator struct {
 	Code int16
 }
 
-// rawTimeout covers a whole RawFind, and a RawFindAll whose context ends later or never.
+// rawTimeout limits the total time of a RawFind or RawFindAll call.
 const rawTimeout = 60 * time.Second
 
-// RawFind asks one broker for the coordinator of one key. Version 0 carries the
-// key type GROUP (0) only.
+// RawFind asks one broker for the coordinator of one key. Version 0 supports only the key type GROUP (0).
 func RawFind(addr string, version int16, keyType int8, key string) (RawCoordinator, error) {
 	answers, err := RawFindAll(context.Background(), addr, version, keyType, []string{key})
 	if err != nil {
@@ -37,9 +35,9 @@ func RawFind(addr string, version int16, keyType int8, key string) (RawCoordinat
 	return answers[0], nil
 }
 
-// RawFindAll asks one broker for the coordinator of each key: one request a key,
-// on one connection, written without waiting for the answers. Answers stand in
-// the order of the keys. Of ctx only the deadline counts.
+// RawFindAll asks one broker for the coordinator of each key, and returns the results in the order of the keys. It
+// pipelines one request per key on a single connection. Once connected, it honors the deadline of ctx but ignores
+// cancellation.
 func RawFindAll(ctx context.Context, addr string, version int16, keyType int8, keys []string) ([]RawCoordinator, error) {
 	if version == 0 && keyType != 0 {
 		return nil, errors.New("raw find: version 0 has no key type")
@@ -67,7 +65,7 @@ func RawFindAll(ctx context.Context, addr string, version int16, keyType int8, k
 	answers := make([]RawCoordinator, len(keys))
 	for i, key := range keys {
 		if answers[i], err = readRawFind(in, version, int32(i), key); err != nil {
-			conn.Close() // ends the writer
+			conn.Close() // unblocks the writing goroutine
 			return nil, errors.Join(fmt.Errorf("raw find of %q at %s, v%d: %w", key, addr, version, err), <-written)
 		}
 	}
@@ -92,8 +90,8 @@ func appendRawFind(b []byte, version int16, correlation int32, keyType int8, key
 	return b
 }
 
-// appendRawHeader appends room for the size, then request header v1, or v2 with
-// no tags where FindCoordinator has it (from version 3).
+// appendRawHeader appends a placeholder for the size, and then request header v1. For FindCoordinator v3 and later, it
+// uses header v2 with no tagged fields.
 func appendRawHeader(b []byte, api, version int16, correlation int32) []byte {
 	b = append(b, 0, 0, 0, 0)
 	b = binary.BigEndian.AppendUint16(b, uint16(api))
@@ -152,8 +150,8 @@ func readRawFind(r io.Reader, version int16, correlation int32, key string) (Raw
 	return c, in.end()
 }
 
-// rawBrokers asks a broker which brokers it knows (Metadata v0, which every
-// release answers): node id to host:port.
+// rawBrokers returns the host:port of each broker that the broker at addr knows, by node id. It uses Metadata v0, which
+// every Kafka version supports.
 func rawBrokers(addr string, timeout time.Duration) (map[int32]string, error) {
 	conn, err := net.DialTimeout("tcp", addr, timeout)
 	if err != nil {
@@ -163,7 +161,7 @@ func rawBrokers(addr string, timeout time.Duration) (map[int32]string, error) {
 	conn.SetDeadline(time.Now().Add(timeout))
 
 	b := appendRawHeader(nil, 3, 0, 1)
-	b = binary.BigEndian.AppendUint32(b, 0) // no topic named: all of them
+	b = binary.BigEndian.AppendUint32(b, 0) // an empty list means all topics
 	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
 	if _, err := conn.Write(b); err != nil {
 		return nil, err
@@ -183,7 +181,7 @@ func rawBrokers(addr string, timeout time.Duration) (map[int32]string, error) {
 	return brokers, in.err
 }
 
-// readRawFrame reads one answer and checks its correlation id.
+// readRawFrame reads one response and checks its correlation id.
 func readRawFrame(r io.Reader, correlation int32) (*rawReader, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
@@ -204,8 +202,8 @@ func readRawFrame(r io.Reader, correlation int32) (*rawReader, error) {
 	return in, nil
 }
 
-// rawReader takes Kafka's primitive types off a frame. After the first fault it
-// gives zero values; err tells.
+// rawReader reads Kafka's primitive types from a frame. After a read fails, err is set and the values that later reads
+// return are meaningless.
 type rawReader struct {
 	rest []byte
 	err  error
@@ -236,7 +234,7 @@ func (r *rawReader) uvarint() uint64 {
 	return v
 }
 
-// string and compact give "" for null.
+// string and compact return "" for a null string.
 func (r *rawReader) string() string  { return string(r.take(uint64(max(r.int16(), 0)))) }
 func (r *rawReader) compact() string { return string(r.take(max(r.uvarint(), 1) - 1)) }
 

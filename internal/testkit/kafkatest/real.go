@@ -14,28 +14,27 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Options say which Apache Kafka to start. The zero value but for Version is a
-// cluster of one broker.
+// Options describes the Kafka cluster to start. If only Version is set, the cluster has one broker.
 type Options struct {
-	// Version is the release of every broker, "4.4.0". From 3.3 on brokers are
-	// controllers too (KRaft); below, one ZooKeeper is started with them.
+	// Version is the Kafka version of every broker, such as "4.4.0". With 3.3 or later, the brokers are also KRaft
+	// controllers. Older versions use a single ZooKeeper server.
 	Version string
 
-	// Brokers is how many to start; 0 means 1. Their ids count from 1.
+	// Brokers is the number of brokers; 0 means 1. Their ids start at 1.
 	Brokers int
 
-	// Controllers is how many brokers are KRaft controllers, counted from broker 1. 0 means
-	// all. Without a majority of them no leader moves, so it limits which brokers can stop.
-	// With [NoBrokers], the nodes of ControllerOnly are the only voters.
+	// Controllers is how many brokers are also KRaft controllers, starting with broker 1. 0 means all. Kafka needs a
+	// majority of the controllers to elect leaders, which limits the brokers that a test can stop. With [NoBrokers],
+	// the nodes in ControllerOnly are the only voters.
 	Controllers int
 
-	// ControllerOnly has the ids of further KRaft voters that are not brokers, such as 8 and 9.
-	// They run the oldest release of the cluster. [Cluster.Controller] returns them.
+	// ControllerOnly has the ids of additional KRaft voters that are not brokers, such as 8 and 9. They run the oldest
+	// Kafka version in the cluster. [Cluster.Controller] returns them.
 	ControllerOnly []int32
 
-	// Versions, in place of Version and Brokers, gives each broker a release of
-	// its own. They speak to each other as the oldest does; where that one is
-	// below 3.3, all of them use ZooKeeper, and none can be 4.0 or later.
+	// Versions gives each broker its own Kafka version, and overrides Version and Brokers. All brokers use the
+	// inter-broker protocol of the oldest version. If that version is below 3.3, the cluster uses ZooKeeper, so no
+	// broker can be 4.0 or later.
 	Versions []string
 
 	// Racks has the broker.rack of broker 1, 2 and so on. A broker with "" or without an
@@ -46,16 +45,14 @@ type Options struct {
 	// With fewer, brokers start, stop and answer lookups sooner.
 	Partitions int
 
-	// Listeners are opened in addition to PLAINTEXT, on a port of their own for
-	// each broker that has them.
+	// Listeners are opened in addition to PLAINTEXT. Each listener gets its own port on each broker.
 	Listeners []Listener
 
-	// Properties are added to every server.properties, in place of what would
-	// stand there under the same name.
+	// Properties are added to every server.properties, and override the generated values.
 	Properties map[string]string
 
-	// Edit may change the server.properties of a node before each of its starts. Of the
-	// node's methods, it may call only Addr, AddrOf and Log.
+	// Edit, if set, can change a node's server.properties each time the node starts. The only methods that it may call
+	// on b are Addr, AddrOf and Log.
 	Edit func(b *Broker, properties map[string]string)
 
 	// FormatArgs are added to the command that formats a KRaft broker's storage,
@@ -68,9 +65,8 @@ type Options struct {
 	// Debuggable gives each broker a debug agent on 127.0.0.1, which [Broker.SuspendHandlers] needs.
 	Debuggable bool
 
-	// SessionTimeout is how long a dead broker counts as alive. 0 leaves Kafka's
-	// default (9 s with KRaft, 6 s or 18 s with ZooKeeper). Below 3 s, a busy
-	// machine makes live brokers drop out.
+	// SessionTimeout is how long Kafka takes to notice that a broker has died. 0 means Kafka's default (9 s with KRaft,
+	// 6 s or 18 s with ZooKeeper). Below 3 s, healthy brokers lose their sessions on a busy machine.
 	SessionTimeout time.Duration
 
 	// Dir is where data and logs go. Empty means a temporary directory that
@@ -81,30 +77,30 @@ type Options struct {
 // NoBrokers is the value of [Options.Controllers] for a cluster that has only dedicated controllers.
 const NoBrokers = -1
 
-// FewPartitions is enough for each of three brokers to hand partitions over to both others.
+// FewPartitions is a small value for [Options.Partitions]. It is still large enough that when one of three brokers
+// stops, both other brokers take over some of its partitions.
 const FewPartitions = 12
 
-// Listener is one more way into each broker.
+// Listener describes an additional broker listener.
 type Listener struct {
-	Name     string // "SASL_SSL", or any word from 0.10.2 on
+	Name     string // a protocol such as "SASL_SSL"; Kafka 0.10.2 and later allow any name
 	Protocol string // PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; empty means Name
 	// Only is the id of the one broker that has the listener. 0 means that all have it.
 	Only int32
 }
 
-// plaintext is the listener that every broker has and that brokers use among
-// themselves.
+// plaintext is the name of the inter-broker listener, which every broker has.
 const plaintext = "PLAINTEXT"
 
-// startTimeout covers a start or restart, without fetching jars: a JVM takes 2
-// to 8 s on two idle cores.
+// startTimeout limits a start or restart, not counting the download of jars. A JVM takes 2 to 8 s to start on two idle
+// cores.
 const startTimeout = 2 * time.Minute
 
-// stopGrace is how long a broker may take to stop. With ZooKeeper, it tries for 15 s to hand over a partition whose
-// other replica stops too.
+// stopGrace is how long a broker may take to stop. With ZooKeeper, a controlled shutdown retries for 15 s if a
+// partition's other replica is stopping too.
 const stopGrace = time.Minute
 
-// Cluster is a running Apache Kafka.
+// Cluster is a running Apache Kafka cluster.
 type Cluster struct {
 	options   Options
 	dir       string
@@ -112,7 +108,7 @@ type Cluster struct {
 	java      string
 	oldest    release
 	newest    release
-	kraft     bool // else ZooKeeper
+	kraft     bool // false means ZooKeeper
 	started   bool // every broker has answered
 	zookeeper *process
 	zkAddr    string
@@ -122,8 +118,8 @@ type Cluster struct {
 	once      sync.Once
 }
 
-// Broker is one broker of a Cluster, or a controller-only node. Its methods may be called
-// from several goroutines, one after the other.
+// Broker is one broker of a Cluster, or a controller-only node. Its methods may be called from different goroutines,
+// but not concurrently.
 type Broker struct {
 	ID int32
 
@@ -134,13 +130,13 @@ type Broker struct {
 	debugPort  int            // port of the JVM's debug agent, or 0
 
 	mu      sync.Mutex
-	changed map[string]string // settings of this broker alone
+	changed map[string]string // broker configs overridden by Set
 	release release
 	process *process
 }
 
-// Start is Launch for a test: it fails the test, and closes the cluster at its
-// end. Logs of a failed test stay.
+// Start calls Launch, and fails the test on an error. It closes the cluster when the test ends, and keeps the logs if
+// the test has failed.
 func Start(t testing.TB, o Options) *Cluster {
 	t.Helper()
 	c, err := Launch(t.Context(), o)
@@ -159,16 +155,16 @@ func Start(t testing.TB, o Options) *Cluster {
 	return c
 }
 
-// Launch starts a cluster and returns once every broker answers and knows all
-// the others, and every controller-only node has caught up. The caller calls Close. The logs
-// of a start that failed stay. Whatever way this process ends, its brokers end too (on Linux).
+// Launch starts a cluster. It returns once every broker responds and knows all other brokers, and every controller-only
+// node has caught up. The caller must call Close. If the start fails, the logs are kept. On Linux, the brokers are
+// killed when this process exits for any reason.
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
 	if err := Available(); err != nil {
 		return nil, err
 	}
 	c := &Cluster{options: o}
 	if err := c.start(ctx); err != nil {
-		c.ownDir = false // the logs stay
+		c.ownDir = false // keep the logs
 		c.Close()
 		return nil, err
 	}
@@ -186,7 +182,7 @@ func (c *Cluster) start(ctx context.Context) error {
 	if err := c.checkControllerOnly(len(releases)); err != nil {
 		return err
 	}
-	for _, r := range releases { // before the clock of startTimeout runs
+	for _, r := range releases { // download first, so that it doesn't count toward startTimeout
 		if _, err := jars(ctx, r); err != nil {
 			return err
 		}
@@ -236,7 +232,7 @@ func (c *Cluster) startNodes(ctx context.Context) error {
 	return nil
 }
 
-// releases are those of the brokers, one each.
+// releases returns the Kafka version of each broker.
 func (o Options) releases() ([]release, error) {
 	versions := o.Versions
 	if len(versions) == 0 {
@@ -258,7 +254,7 @@ func (o Options) releases() ([]release, error) {
 	return list, nil
 }
 
-// prepare makes the folders and takes the ports.
+// prepare creates the directories and reserves the ports.
 func (c *Cluster) prepare(releases []release) error {
 	var err error
 	if c.java, err = javaPath(); err != nil {
@@ -311,10 +307,10 @@ func (c *Cluster) reserve() (int, error) {
 	return port, nil
 }
 
-// Bootstrap lists the PLAINTEXT addresses of all brokers, host:port.
+// Bootstrap returns the host:port of every broker's PLAINTEXT listener.
 func (c *Cluster) Bootstrap() []string { return c.BootstrapOf(plaintext) }
 
-// BootstrapOf lists the addresses at one listener, of all brokers that have it.
+// BootstrapOf returns the address of the named listener on every broker that has it.
 func (c *Cluster) BootstrapOf(listener string) []string {
 	var list []string
 	for _, b := range c.brokers {
@@ -325,17 +321,17 @@ func (c *Cluster) BootstrapOf(listener string) []string {
 	return list
 }
 
-// Brokers are all brokers, in the order of their ids.
+// Brokers returns all brokers, ordered by id.
 func (c *Cluster) Brokers() []*Broker { return c.brokers }
 
-// Broker is the broker with an id, counted from 1.
+// Broker returns the broker with the given id. The first id is 1.
 func (c *Cluster) Broker(id int32) *Broker { return c.brokers[id-1] }
 
-// Dir holds the data and the logs: broker-1/log and so on, controller-8/log, zookeeper/log.
+// Dir returns the directory with the data and the logs, such as broker-1/log, controller-8/log and zookeeper/log.
 func (c *Cluster) Dir() string { return c.dir }
 
-// Close kills all nodes, then ZooKeeper, and removes a temporary directory. An orderly stop
-// would only keep data that is thrown away, and it would need a working quorum.
+// Close kills all nodes and then ZooKeeper, and removes the cluster's directory if it is temporary. It skips the
+// controlled shutdown, which needs a working quorum and would only protect data that is no longer needed.
 func (c *Cluster) Close() error {
 	var err error
 	c.once.Do(func() {
@@ -360,25 +356,25 @@ func (c *Cluster) Close() error {
 	return err
 }
 
-// Addr is host:port of the PLAINTEXT listener.
+// Addr returns the host:port of the PLAINTEXT listener.
 func (b *Broker) Addr() string { return b.AddrOf(plaintext) }
 
-// AddrOf is host:port of a listener.
+// AddrOf returns the host:port of the named listener.
 func (b *Broker) AddrOf(listener string) string {
 	return fmt.Sprintf("127.0.0.1:%d", b.ports[listener])
 }
 
-// Version is the release that the broker runs.
+// Version returns the broker's Kafka version.
 func (b *Broker) Version() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.release.name
 }
 
-// Log is the file that the broker writes to; it goes on over restarts.
+// Log returns the path of the broker's log file. A restarted broker appends to the same file.
 func (b *Broker) Log() string { return filepath.Join(b.dir, "log") }
 
-// Set changes a setting of this broker alone, from its next start on.
+// Set overrides a broker config for this broker only. It takes effect at the next start.
 func (b *Broker) Set(name, value string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -388,8 +384,7 @@ func (b *Broker) Set(name, value string) {
 	b.changed[name] = value
 }
 
-// Kill ends the broker as kill -9 or a power cut does. Killing a dead one is no
-// error.
+// Kill stops the broker abruptly, like kill -9 or a power failure. It does nothing if the broker is already down.
 func (b *Broker) Kill() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -398,7 +393,7 @@ func (b *Broker) Kill() {
 	}
 }
 
-// Stop ends the broker in order: it hands over its partitions first.
+// Stop performs a controlled shutdown, in which the broker first hands over the leadership of its partitions.
 func (b *Broker) Stop() error { return b.StopWithin(stopGrace) }
 
 // StopWithin is Stop with a time limit. After grace, it kills the broker and returns an error.
@@ -411,8 +406,8 @@ func (b *Broker) StopWithin(grace time.Duration) error {
 	return b.process.stop(grace)
 }
 
-// Pause freezes the broker: its connections stay open and nothing answers. It returns
-// once that is so.
+// Pause freezes the broker, so that its connections stay open but it doesn't respond. Pause returns once all of the
+// broker's threads have stopped.
 func (b *Broker) Pause() error {
 	if err := b.signal(signalPause); err != nil {
 		return err
@@ -431,13 +426,13 @@ func (b *Broker) signal(s os.Signal) error {
 	return b.process.signal(s)
 }
 
-// Restart stops the broker if it runs, starts it again on the same ports and
-// data, and returns once it answers. A controller-only node must have caught up with the
-// leader of the quorum, so a majority of the voters must run then.
+// Restart stops the broker if it is running, starts it again with the same ports and data, and waits until it responds.
+// For a controller-only node, Restart waits until the node has caught up with the quorum leader, which requires a
+// majority of the voters to be up.
 func (b *Broker) Restart(ctx context.Context) error { return b.RestartAs(ctx, b.Version()) }
 
-// RestartAs is Restart with another release, as in a rolling upgrade: with a
-// newer one, which goes on to speak as the oldest that the cluster began with.
+// RestartAs restarts the broker with a newer Kafka version, as in a rolling upgrade. The broker keeps using the
+// inter-broker protocol of the oldest version that the cluster started with.
 func (b *Broker) RestartAs(ctx context.Context, version string) error {
 	r, err := parseRelease(version)
 	if err != nil {
@@ -493,10 +488,10 @@ func (b *Broker) name() string {
 	return fmt.Sprintf("%s %d of Kafka %s", role, b.ID, b.release.name)
 }
 
-// clusterID is any UUID in Kafka's form, 22 characters of base64url.
+// clusterID is an arbitrary UUID in Kafka's format, which is 22 characters of base64url.
 const clusterID = "Y29vcmRzdmMtdGVzdHMtMQ"
 
-// format prepares the storage of a KRaft broker, once.
+// format formats the storage of a KRaft node, unless it is already formatted.
 func (b *Broker) format(ctx context.Context, config string) error {
 	if _, err := os.Stat(filepath.Join(b.dir, "data", "meta.properties")); err == nil {
 		return nil
@@ -567,7 +562,7 @@ func (c *Cluster) runZooKeeper(ctx context.Context, r release) error {
 	return c.zookeeper.waitUntil(ctx, func() error { return zooKeeperAnswers(c.zkAddr) })
 }
 
-// javaCommand is a command line that runs a main class of a release.
+// javaCommand returns a command line that runs a main class with the jars of a Kafka version.
 func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, args ...string) ([]string, error) {
 	dir, err := jars(ctx, r)
 	if err != nil {
@@ -575,13 +570,13 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	}
 	argv := []string{
 		c.java, "-Xmx384m", "-Xms64m", "-XX:+UseSerialGC",
-		"-XX:TieredStopAtLevel=1",                                           // starts faster; for measurements, JVMArgs may say 4
+		"-XX:TieredStopAtLevel=1",                                           // starts faster; benchmarks can set level 4 in JVMArgs
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", // also starts faster
 		"-Dlog4j.configuration=file:" + filepath.Join(c.dir, log4jFile),
 		"-Dlog4j2.configurationFile=" + filepath.Join(c.dir, log4j2File),
 		"-Dzookeeper.sasl.client=false",
 	}
-	for _, pkg := range []string{"lang", "nio", "util"} { // what old releases reach into
+	for _, pkg := range []string{"lang", "nio", "util"} { // old Kafka versions access the internals of these packages
 		argv = append(argv, "--add-opens", "java.base/java."+pkg+"=ALL-UNNAMED")
 	}
 	argv = append(argv, "--add-opens", "java.base/sun.nio.ch=ALL-UNNAMED")
@@ -593,8 +588,8 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	return append(argv, args...), nil
 }
 
-// waitReady returns once the broker names all of want as brokers of its cluster. For a
-// controller-only node, it returns once the node has caught up.
+// waitReady waits until the broker's Metadata response lists all broker ids in want. For a controller-only node, it
+// waits until the node has caught up.
 func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 	b.mu.Lock()
 	p, r := b.process, b.release
@@ -607,7 +602,7 @@ func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 		if err != nil {
 			return err
 		}
-		if !r.atLeast(0, 9) { // names no broker before there is a topic
+		if !r.atLeast(0, 9) { // Kafka 0.8 lists no brokers until a topic exists
 			return p.said("], started (kafka.server.KafkaServer)")
 		}
 		for _, id := range want {
@@ -619,7 +614,7 @@ func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 	})
 }
 
-// waitUntil tries answers until it succeeds, the process ends or ctx does.
+// waitUntil polls the answers function until it returns nil, the process exits or ctx is done.
 func (p *process) waitUntil(ctx context.Context, answers func() error) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -632,7 +627,7 @@ func (p *process) waitUntil(ctx context.Context, answers func() error) error {
 		case <-p.exited:
 			return p.failure()
 		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready: %w (%w); from %s:\n%s", p.name, err, ctx.Err(), p.log, p.lastWords())
+			return fmt.Errorf("%s is not ready: %w (%w); from %s:\n%s", p.name, err, ctx.Err(), p.log, p.logExcerpt())
 		case <-tick.C:
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Brokers of two releases in one cluster answer alike. One of them is paused and killed. The others
-// name a new coordinator for its keys, and it comes back on the same port with another release.
+// Brokers with two Kafka versions in one cluster return the same coordinators. After one broker is paused and then
+// killed, it is no longer returned as a coordinator. It can then restart on the same port with a newer version.
 func TestKafkaMixedReleases(t *testing.T) {
 	RequireReal(t, "2.8.2", "3.7.2")
 	c := Start(t, Options{Versions: []string{"2.8.2", "3.7.2", "2.8.2"}, Partitions: FewPartitions, SessionTimeout: 3 * time.Second})
@@ -49,7 +49,7 @@ func coordinatorOf(b *Broker, key string) int32 {
 	return found[0].Node
 }
 
-// keyOf finds a group that a node coordinates.
+// keyOf returns a consumer group whose coordinator is the given node.
 func keyOf(t *testing.T, b *Broker, node int32) string {
 	t.Helper()
 	keys := WellFormedKeys(0, "lost", 200)
@@ -64,7 +64,7 @@ func keyOf(t *testing.T, b *Broker, node int32) string {
 	return ""
 }
 
-// A second listener with SCRAM users comes from options alone.
+// A test can set up a second listener with SCRAM users by using only Options.
 func TestKafkaExtraListener(t *testing.T) {
 	RequireReal(t, "4.4.0")
 	const scram = "listener.name.clients.scram-sha-256.sasl.jaas.config"
@@ -84,7 +84,7 @@ func TestKafkaExtraListener(t *testing.T) {
 	require.Error(t, err)
 }
 
-// A broker that cannot start is reported with the end of its log, and is gone.
+// If a broker cannot start, the error includes the end of its log, and no process is left running.
 func TestKafkaBadSettings(t *testing.T) {
 	for _, test := range []struct{ version, property, value, says string }{
 		{"4.4.0", "num.io.threads", "none", "storage format"},
@@ -102,10 +102,10 @@ func TestKafkaBadSettings(t *testing.T) {
 	}
 }
 
-// A test binary that is killed takes its brokers along.
+// Killing the test binary also kills its brokers.
 func TestKafkaNothingSurvivesTheTestBinary(t *testing.T) {
 	const role = "KAFKATEST_LAUNCH_IN"
-	if dir := os.Getenv(role); dir != "" { // the process to be killed
+	if dir := os.Getenv(role); dir != "" { // this is the child process that the test kills
 		_, err := Launch(t.Context(), Options{Version: "1.1.1", Dir: dir})
 		os.Stdout.WriteString("launched\n")
 		require.NoError(t, err)

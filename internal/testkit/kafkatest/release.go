@@ -10,15 +10,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Releases are the Apache Kafka releases that the project is tried on, oldest
-// first: at least one for each way of answering ApiVersions and FindCoordinator. 2.7.2 is the
-// last one that creates an internal topic because a Metadata request names it.
+// Releases are the Apache Kafka versions that the project is tested with, oldest first. They cover every way in which
+// Kafka responds to ApiVersions and FindCoordinator. 2.7.2 is included as the last version that creates an internal
+// topic when a Metadata request names it.
 var Releases = []string{
 	"0.8.2.2", "0.9.0.1", "0.10.1.1", "0.10.2.2", "1.1.1", "2.3.1",
 	"2.4.1", "2.7.2", "2.8.2", "3.0.2", "3.7.2", "3.9.2", "4.4.0",
 }
 
-// Selected is which releases KAFKA_VERSIONS ("4.4.0,2.8.2") asks for, or Releases.
+// Selected returns the Kafka versions in KAFKA_VERSIONS, such as "4.4.0,2.8.2", or all Releases if the variable is
+// empty.
 func Selected() ([]string, error) {
 	list := strings.FieldsFunc(os.Getenv("KAFKA_VERSIONS"), func(r rune) bool { return r == ',' || r == ' ' })
 	if len(list) == 0 {
@@ -32,7 +33,7 @@ func Selected() ([]string, error) {
 	return list, nil
 }
 
-// release is a Kafka version as numbers: {2, 8, 2}, {0, 10, 1, 1}.
+// release is a Kafka version, parsed into numbers such as {2, 8, 2} or {0, 10, 1, 1}.
 type release struct {
 	name    string
 	numbers []int
@@ -59,12 +60,11 @@ func (r release) atLeast(numbers ...int) bool { return slices.Compare(r.numbers,
 
 func (r release) compare(other release) int { return slices.Compare(r.numbers, other.numbers) }
 
-// kraft says whether brokers can keep their metadata themselves, which is fit
-// for use from 3.3 on, or need ZooKeeper.
+// kraft reports whether this Kafka version is run with KRaft instead of ZooKeeper. KRaft is production-ready since 3.3.
 func (r release) kraft() bool { return r.atLeast(3, 3) }
 
-// offers is which versions of an API came with which release; all are offered
-// from 0 on.
+// offers lists, for each API, the Kafka versions that raised its highest API version. The lowest API version is always
+// 0.
 var offers = map[kafkawire.APIKey][]offer{
 	kafkawire.APIKeyMetadata: {
 		{[]int{0, 8}, 0}, {[]int{0, 10}, 1}, {[]int{0, 10, 1}, 2}, {[]int{0, 11}, 4}, {[]int{1, 0}, 5}, {[]int{2, 0}, 6},
@@ -85,7 +85,7 @@ type offer struct {
 	highest kafkawire.Version
 }
 
-// offers is what a release offers of the APIs that a lookup needs.
+// offers returns the API versions that this Kafka version supports, for the APIs that a lookup needs.
 func (r release) offers() map[kafkawire.APIKey]kafkawire.VersionRange {
 	ranges := make(map[kafkawire.APIKey]kafkawire.VersionRange)
 	for key, list := range offers {
@@ -98,21 +98,20 @@ func (r release) offers() map[kafkawire.APIKey]kafkawire.VersionRange {
 	return ranges
 }
 
-// findCoordinator is the highest FindCoordinator version that the release
-// answers. One higher, and it closes the connection.
+// findCoordinator returns the highest FindCoordinator version that this Kafka version supports. A broker closes the
+// connection if it gets a higher version.
 func (r release) findCoordinator() int16 {
 	return int16(r.offers()[kafkawire.APIKeyFindCoordinator].Max)
 }
 
-// ReleaseAPIs is what a release ("2.8.2") offers of the APIs that a lookup needs.
+// ReleaseAPIs returns the API versions that a Kafka version such as "2.8.2" supports, for the APIs that a lookup needs.
 func ReleaseAPIs(version string) (map[kafkawire.APIKey]kafkawire.VersionRange, error) {
 	r, err := parseRelease(version)
 	return r.offers(), err
 }
 
-// keyTypes are the FindCoordinator key types that a release can answer with a
-// broker: 0 GROUP, 1 TRANSACTION, 2 SHARE. 3.9 and 4.0.0 take SHARE but answer
-// COORDINATOR_NOT_AVAILABLE for ever.
+// keyTypes returns the key types for which this Kafka version can find a coordinator: 0 (GROUP), 1 (TRANSACTION) and 2
+// (SHARE). Kafka 3.9 and 4.0.0 accept SHARE, but always return COORDINATOR_NOT_AVAILABLE.
 func (r release) keyTypes() []int8 {
 	switch {
 	case r.atLeast(4, 1):
@@ -126,7 +125,7 @@ func (r release) keyTypes() []int8 {
 // artifact is a Maven coordinate, group:name:version.
 type artifact string
 
-// artifacts are what must be on the classpath; Maven adds what they depend on.
+// artifacts returns the Maven artifacts that must be on the classpath. Maven adds their dependencies.
 func (r release) artifacts() []artifact {
 	scala := "2.13"
 	switch {
@@ -143,10 +142,10 @@ func (r release) artifacts() []artifact {
 		list = append(list, "javax.xml.bind:jaxb-api:2.3.1") // no longer part of Java
 	}
 	if r.atLeast(1, 0) && !r.atLeast(4, 0) {
-		list = append(list, "org.slf4j:slf4j-log4j12:1.7.36", "log4j:log4j:1.2.17") // else nothing is logged
+		list = append(list, "org.slf4j:slf4j-log4j12:1.7.36", "log4j:log4j:1.2.17") // Kafka logs nothing without these jars
 	}
 	if r.atLeast(4, 0) {
-		list = append(list, "org.apache.logging.log4j:log4j-slf4j-impl:2.25.5") // the same, for log4j 2
+		list = append(list, "org.apache.logging.log4j:log4j-slf4j-impl:2.25.5") // Kafka logs nothing without this jar
 	}
 	if r.atLeast(2, 0) && !r.atLeast(2, 4) {
 		// ZooKeeper 3.4.14 cannot parse addresses as Java 14 and later print them.

@@ -13,7 +13,8 @@ import (
 // phase until the caller calls finish, which returns once the broker answers. The broker must have a replica of
 // partition 0 of __consumer_offsets.
 //
-// A named pipe in the place of a checkpoint file stands in for the minutes that a large broker needs.
+// StartSlowly replaces a checkpoint file with a named pipe. The broker blocks on reading it, which simulates the
+// minutes that a large broker needs to load its logs.
 func (b *Broker) StartSlowly(ctx context.Context) (finish func(context.Context) error, err error) {
 	files, err := filepath.Glob(filepath.Join(b.dir, "*", "__consumer_offsets-0", "leader-epoch-checkpoint"))
 	if err != nil {
@@ -35,7 +36,7 @@ func (b *Broker) StartSlowly(ctx context.Context) (finish func(context.Context) 
 		return nil, err
 	}
 	return func(ctx context.Context) error {
-		// The file comes back first, because the broker may open it again as soon as it has read the pipe.
+		// Restore the file first, because the broker may open it again as soon as it has read the pipe.
 		restored := errors.Join(os.Remove(checkpoint), os.WriteFile(checkpoint, content, 0o644))
 		_, err := pipe.Write(content)
 		if err := errors.Join(restored, err, pipe.Close()); err != nil {

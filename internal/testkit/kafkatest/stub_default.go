@@ -9,14 +9,13 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file is how a Stub behaves unless told otherwise: as Apache Kafka does,
-// measured.
+// This file has the default behavior of a Stub, which follows the behavior observed on real Apache Kafka brokers.
 
-// Default is the Handler that behaves well.
+// Default is the Handler that responds like a healthy Kafka broker.
 func Default(r *Request) {
 	answer := r.Conn.stub.defaultAnswer(r)
 	if answer == nil {
-		r.Conn.Close() // Kafka's answer to what it does not understand
+		r.Conn.Close() // as Kafka does when it doesn't understand a request
 		return
 	}
 	if r.Key == kafkawire.APIKeyAPIVersions && answer.(*kafkawire.APIVersionsResponse).ErrorCode == kafkawire.ErrUnsupportedVersion {
@@ -26,8 +25,8 @@ func Default(r *Request) {
 	r.Reply(answer)
 }
 
-// DefaultAnswer is what Default would answer, for a handler to alter; nil where
-// it would close the connection.
+// DefaultAnswer returns the response that Default would send, so that a handler can change it. It returns nil if
+// Default would close the connection.
 func (r *Request) DefaultAnswer() kafkawire.Response { return r.Conn.stub.defaultAnswer(r) }
 
 func (s *Stub) defaultAnswer(r *Request) kafkawire.Response {
@@ -45,7 +44,7 @@ func (s *Stub) defaultAnswer(r *Request) kafkawire.Response {
 	switch r.Key {
 	case kafkawire.APIKeyFindCoordinator:
 		if r.Keys == nil && r.Version < 4 {
-			return nil // could not be read
+			return nil // the request could not be decoded
 		}
 		return s.findCoordinator(r)
 	case kafkawire.APIKeyMetadata:
@@ -61,8 +60,8 @@ func (s *Stub) defaultAnswer(r *Request) kafkawire.Response {
 	}
 }
 
-// apiVersions lists all APIs. To a version it does not know, Kafka says so and
-// lists ApiVersions only (since 2.4, KIP-511) or nothing.
+// apiVersions returns a response that lists all supported APIs. If the request's version is unknown, the response has
+// the error UNSUPPORTED_VERSION and lists only ApiVersions (KIP-511), or no APIs before Kafka 2.4.
 func (s *Stub) apiVersions(versionKnown bool) kafkawire.Response {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +96,8 @@ func (s *Stub) metadata(r *Request) kafkawire.Response {
 	return answer
 }
 
-// brokerID answers a request for the settings of a broker. Kafka refuses it for the id of another broker.
+// brokerID answers a DescribeConfigs request with the stub's broker.id. Like Kafka, it rejects a request for another
+// broker's configs.
 func (s *Stub) brokerID(r *Request) kafkawire.Response {
 	var asked kafkawire.DescribeConfigsRequest
 	if asked.Decode(r.Body, r.Version) != nil || len(asked.Resources) != 1 || asked.Resources[0].Type != kafkawire.ConfigResourceBroker {
@@ -138,8 +138,8 @@ func (s *Stub) row(r *Request, key string) kafkawire.Coordinator {
 	return row
 }
 
-// Coordinator is what the stub answers for a key that it understands: what
-// SetCoordinator decides, else one of the brokers, always the same for a key.
+// Coordinator returns the stub's result for a key of a supported type. It uses the function from SetCoordinator if
+// there is one, and otherwise picks a broker by hashing the key.
 func (s *Stub) Coordinator(keyType kafkawire.KeyType, key string) kafkawire.Coordinator {
 	s.mu.Lock()
 	decide, brokers := s.coordinator, s.brokers
@@ -161,12 +161,12 @@ func (s *Stub) Coordinator(keyType kafkawire.KeyType, key string) kafkawire.Coor
 	return CoordinatorAt(brokers[h.Sum32()%uint32(len(brokers))])
 }
 
-// CoordinatorAt is the answer that names a broker.
+// CoordinatorAt returns a result with b as the coordinator.
 func CoordinatorAt(b kafkawire.MetadataBroker) kafkawire.Coordinator {
 	return kafkawire.Coordinator{NodeID: b.NodeID, Host: b.Host, Port: b.Port}
 }
 
-// NoCoordinator is the answer that names none.
+// NoCoordinator returns a result with the given error code and no coordinator.
 func NoCoordinator(code kafkawire.ErrorCode) kafkawire.Coordinator {
 	return kafkawire.Coordinator{NodeID: kafkawire.NoNode, Port: -1, ErrorCode: code}
 }

@@ -15,30 +15,30 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// SASL makes a [Stub] a listener that wants authentication, as strict as Kafka: until
-// a connection has authenticated, and while it does so anew, it may ask for one
-// ApiVersions, SaslHandshake and SaslAuthenticate, and nothing else.
+// SASL configures authentication for a [Stub], which is as strict as Kafka. Before a client has authenticated, it may
+// send only SaslHandshake, SaslAuthenticate and one successful ApiVersions request. During re-authentication, it may
+// send only the two SASL requests.
 type SASL struct {
-	// Users are the passwords of PLAIN and SCRAM by name, for OAUTHBEARER the names
-	// by token, and for AWS_MSK_IAM the secret keys by access key id. GSSAPI has only its steps:
-	// it takes a token of OAUTHBEARER, responds with the name, and expects the name back.
+	// Users maps user names to passwords for PLAIN and SCRAM, tokens to user names for OAUTHBEARER, and access key ids
+	// to secret keys for AWS_MSK_IAM. For GSSAPI, the stub imitates only the message sequence: it looks up a token as
+	// for OAUTHBEARER, responds with the user name, and expects the client to send that name back.
 	Users map[string]string
-	// Region is the AWS region that AWS_MSK_IAM must be signed for; empty takes any.
+	// Region is the AWS region that AWS_MSK_IAM must be signed for; empty means any region.
 	Region string
-	// Mechanisms are those offered; nil means all that the stub knows.
+	// Mechanisms lists the enabled SASL mechanisms; nil means all that the stub implements.
 	Mechanisms []string
-	// Session is for how long an authentication holds; 0 is for ever. What is asked
-	// after that is answered with ILLEGAL_SASL_STATE.
+	// Session is the session lifetime; 0 means unlimited. After a session expires, FindCoordinator fails with
+	// ILLEGAL_SASL_STATE, and other non-SASL requests close the connection.
 	Session time.Duration
-	// Says is the session lifetime to name in place of Session, if not 0.
+	// Says, if not 0, is the session lifetime in milliseconds that the stub reports instead of Session.
 	Says int64
-	// Takes is how long each SaslAuthenticate takes.
+	// Takes is the delay before each SaslAuthenticate response.
 	Takes time.Duration
-	// Bare has tokens travel without Kafka's headers, as before Kafka 1.0.
+	// Bare makes the stub exchange SASL tokens without Kafka headers, as brokers did before Kafka 1.0.
 	Bare bool
-	// Iterations of SCRAM; 0 means 4096.
+	// Iterations is the SCRAM iteration count; 0 means 4096.
 	Iterations int
-	// Alter, if set, changes what the broker says in a conversation, counted from 1.
+	// Alter, if set, changes the stub's reply in each round of a SASL exchange. The first round is 1.
 	Alter func(round int, answer string) string
 
 	mu         sync.Mutex
@@ -47,7 +47,7 @@ type SASL struct {
 	began      []time.Time
 }
 
-// RequireSASL has the stub want authentication.
+// RequireSASL makes the stub require authentication.
 func (s *Stub) RequireSASL(sasl *SASL) {
 	sasl.states = make(map[*Conn]*saslState)
 	s.mu.Lock()
@@ -59,21 +59,21 @@ func (s *Stub) RequireSASL(sasl *SASL) {
 	}
 }
 
-// Violations are what connections have asked that they may not.
+// Violations describes each request that a client sent when its authentication state didn't allow it.
 func (s *SASL) Violations() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.violations)
 }
 
-// Began are the times at which an authentication began, on any connection.
+// Began returns the start time of every authentication, across all connections.
 func (s *SASL) Began() []time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.began)
 }
 
-// Change changes the settings of a stub that runs.
+// Change lets f change the settings safely while the stub is running.
 func (s *SASL) Change(f func(*SASL)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,20 +87,20 @@ func (s *SASL) mechanisms() []string {
 	return []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "AWS_MSK_IAM", "GSSAPI"}
 }
 
-// saslState is where a connection stands.
+// saslState is the authentication state of a connection.
 type saslState struct {
-	asked         bool // ApiVersions
+	asked         bool // the client has used its one ApiVersions request
 	mechanism     string
-	under         bool // an authentication is under way
+	under         bool // an authentication is in progress
 	user          string
-	until         time.Time // of the session; zero: for ever
+	until         time.Time // when the session expires; zero means never
 	round         int
-	offered       string // in the first response of GSSAPI
+	offered       string // the user name sent in the first GSSAPI response
 	conversation  *scram.ServerConversation
 	authenticated bool
 }
 
-// handle answers what concerns authentication and reports whether it did.
+// handle answers SASL requests, and rejects requests that lack a valid session. It reports whether it has handled r.
 func (s *SASL) handle(r *Request) bool {
 	s.mu.Lock()
 	st := s.states[r.Conn]
@@ -166,7 +166,7 @@ func (s *SASL) handshake(r *Request, st *saslState) {
 	r.Reply(answer)
 }
 
-// authenticate takes one message of the mechanism.
+// authenticate handles one client message of the SASL exchange.
 func (s *SASL) authenticate(r *Request, st *saslState) {
 	token := r.Body
 	if !r.Bare {

@@ -53,7 +53,7 @@ func (c client) send(id int32, v kafkawire.Version, request kafkawire.Request) {
 	require.NoError(c.t, err)
 }
 
-// receive reads one frame, and gives its correlation id.
+// receive decodes one response into answer, and returns its correlation id.
 func (c client) receive(v kafkawire.Version, answer kafkawire.Response) int32 {
 	c.t.Helper()
 	var size [4]byte
@@ -118,7 +118,7 @@ func TestStubBehavesWell(t *testing.T) {
 	})
 }
 
-// The raw client and the stub agree, version by version.
+// RawFind can read the stub's responses in every FindCoordinator version.
 func TestStubAnswersTheRawClient(t *testing.T) {
 	s := NewStub(t, StubConfig{Node: 4})
 	for v := range int16(7) {
@@ -136,7 +136,7 @@ func TestStubAnswersTheRawClient(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF)
 }
 
-// What a release does not know ends as Kafka ends it.
+// A stub that imitates an old Kafka version handles unsupported requests as that version does.
 func TestStubOfAnOldRelease(t *testing.T) {
 	asked := &kafkawire.APIVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 	share := &kafkawire.FindCoordinatorRequest{KeyType: kafkawire.KeyTypeShare, Keys: WellFormedKeys(2, "g", 1)}
@@ -175,7 +175,7 @@ func TestStubOfAnOldRelease(t *testing.T) {
 	t.Run("share key below v6", func(t *testing.T) {
 		s := NewStub(t, StubConfig{})
 		_, err := kafkawire.AppendRequest(nil, kafkawire.RequestHeader{Version: 5}, share)
-		require.Error(t, err) // kafkawire refuses, so ask in raw bytes
+		require.Error(t, err) // kafkawire refuses to encode this request, so use RawFind
 		got, err := RawFind(s.Addr(), 5, 2, share.Keys[0])
 		require.NoError(t, err)
 		require.EqualValues(t, kafkawire.ErrInvalidRequest, got.Code)
@@ -235,7 +235,7 @@ func TestStubScripts(t *testing.T) {
 			c.send(1, 6, groupRequest("g"))
 			test.check(t, s, c)
 			c.Close()
-			s.Down() // frees the address in memory
+			s.Down() // frees the in-memory address for the next stub
 		}
 	})
 }
@@ -246,7 +246,7 @@ func TestStubHoldsAnswersAndCounts(t *testing.T) {
 		gate := NewGate()
 		s.On(kafkawire.APIKeyFindCoordinator, gate.Hold(Default))
 		c := dial(t, s)
-		for i := range int32(3) { // sent in one go; none answered
+		for i := range int32(3) { // pipeline three requests while the gate holds the responses
 			c.send(i, 6, groupRequest("a", string('a'+i)))
 		}
 		s.Await(kafkawire.APIKeyFindCoordinator, 3)
@@ -268,7 +268,7 @@ func TestStubHoldsAnswersAndCounts(t *testing.T) {
 	})
 }
 
-// Two answers leave in one write, and in the wrong order.
+// A handler can send two responses in one write, and in the wrong order.
 func TestStubAnswersTwoAtOnceOutOfOrder(t *testing.T) {
 	s := NewStub(t, StubConfig{Network: NewNetwork()})
 	var kept *Request
@@ -321,7 +321,7 @@ func TestStubGreetsBeforeTheFirstRequest(t *testing.T) {
 	require.Len(t, got, 7)
 }
 
-// What is no request closes the connection and nothing else.
+// A malformed request closes its connection, but the stub keeps listening.
 func TestStubClosesOnNonsense(t *testing.T) {
 	s := NewStub(t, StubConfig{})
 	for _, nonsense := range []string{

@@ -9,7 +9,7 @@ import (
 // debugAddr returns the address of the broker's debug agent, which only this host can reach.
 func (b *Broker) debugAddr() string { return fmt.Sprintf("127.0.0.1:%d", b.debugPort) }
 
-// debugArgs returns the JVM arguments that start the debug agent, or none unless the broker is debuggable.
+// debugArgs returns the JVM arguments that start the debug agent, or nil if the broker is not debuggable.
 func (b *Broker) debugArgs() []string {
 	if b.debugPort == 0 {
 		return nil
@@ -54,8 +54,9 @@ func suspendBrokerHandlers(d debugger) error {
 	return nil
 }
 
-// suspendIfBrokerHandler looks at the APIs that a handler serves, because the handlers of a broker and of a controller
-// have the same names. Only a suspended thread shows its stack, so a controller's handler stops for a moment too.
+// suspendIfBrokerHandler suspends a thread if it is one of the broker's request handlers. A controller's handler
+// threads have the same names, so it checks which APIs the handler serves. That briefly suspends a controller's handler
+// too, because only a suspended thread's stack can be read.
 func suspendIfBrokerHandler(d debugger, thread jdwpID) (suspended bool, err error) {
 	name, err := d.callForText(jdwpThreadName, thread)
 	if err != nil || !strings.Contains(name, "request-handler") {

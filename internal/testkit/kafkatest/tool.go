@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// A script is one of the commands in Kafka's bin directory. Most of them have moved from the broker's jar to a jar of
-// their own, each in a different release.
+// A script is one of the commands in Kafka's bin directory. Most of their main classes have moved from the broker's jar
+// to the kafka-tools jar, in various Kafka versions.
 type script struct {
 	oldClass string
-	moved    []int // nil if the class is still in the broker's jar
+	moved    []int // the Kafka version that introduced newClass; nil if the class has never moved
 	newClass string
 }
 
@@ -33,8 +33,8 @@ func (s script) class(r release) string {
 	return s.oldClass
 }
 
-// Tools returns the command lines behind Kafka's scripts, such as kafka-topics.sh, by the name of the script. They are
-// the tools of the cluster's own release. Like the scripts, they log only warnings, to standard error.
+// Tools returns the Java command line for each of Kafka's scripts, by script name, such as kafka-topics.sh. The tools
+// come from the oldest Kafka version in the cluster. Like the scripts, they log at level WARN to standard error.
 func (c *Cluster) Tools(ctx context.Context) (map[string][]string, error) {
 	r := c.oldest
 	r.withTools = true
@@ -65,8 +65,8 @@ func (c *Cluster) toolLogging() ([]string, error) {
 	return []string{"-Dlog4j.configuration=file:" + log4j, "-Dlog4j2.configurationFile=" + log4j2}, nil
 }
 
-// ACLTool returns the command line that kafka-acls.sh runs. It is the tool of Kafka 3.7.2, because
-// the jars of later brokers lack it. It works with brokers from 2.1 on.
+// ACLTool returns the command line that kafka-acls.sh runs. It uses the tool from Kafka 3.7.2, because the jars of
+// later brokers lack it. The tool works with Kafka 2.1 and later.
 func (c *Cluster) ACLTool(ctx context.Context) ([]string, error) {
 	r, err := parseRelease("3.7.2")
 	if err != nil {

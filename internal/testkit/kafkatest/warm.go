@@ -7,13 +7,12 @@ import (
 	"time"
 )
 
-// warmKeys are enough that each of 50 partitions holds one of them, but for a
-// chance of 1 in 500.
+// warmKeys is how many keys Warm looks up. They cover all 50 partitions with a probability of about 99.8%.
 const warmKeys = 500
 
-// Warm makes the internal topics exist and returns once every running broker gives the
-// same good answer for each of many keys of these types. Without a type it takes all
-// that the release can answer.
+// Warm makes Kafka create the internal topics for the given key types, and waits until all brokers return the same
+// coordinators for many keys. All brokers must be running. Without keyTypes, it uses every type that the cluster's
+// oldest Kafka version supports.
 func (c *Cluster) Warm(ctx context.Context, keyTypes ...int8) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -45,8 +44,7 @@ func (c *Cluster) warm(ctx context.Context, keyType int8) error {
 func (c *Cluster) tryWarm(keyType int8) error {
 	var first []RawCoordinator
 	for _, b := range c.brokers {
-		// A cold broker creates the topic for the first key; the others would
-		// only wait in the same queue.
+		// Start with a single key, which makes the broker create the topic. More keys would only queue up behind it.
 		if _, err := b.findAll(keyType, WellFormedKeys(keyType, "warm", 1)); err != nil {
 			return err
 		}
@@ -64,7 +62,7 @@ func (c *Cluster) tryWarm(keyType int8) error {
 	return nil
 }
 
-// findAll is RawFindAll where every answer must name a coordinator.
+// findAll calls RawFindAll on the broker, and returns an error if any key has no coordinator.
 func (b *Broker) findAll(keyType int8, keys []string) ([]RawCoordinator, error) {
 	b.mu.Lock()
 	version := b.release.findCoordinator()
@@ -81,8 +79,8 @@ func (b *Broker) findAll(keyType int8, keys []string) ([]RawCoordinator, error) 
 	return answers, nil
 }
 
-// WellFormedKeys are n different keys that begin with prefix and that Kafka takes
-// for a key type: a share key is groupId:topicId:partition.
+// WellFormedKeys returns n distinct keys that start with prefix and are valid for the key type. A share key has the
+// form groupId:topicId:partition.
 func WellFormedKeys(keyType int8, prefix string, n int) []string {
 	keys := make([]string, n)
 	for i := range keys {

@@ -20,7 +20,7 @@ func (c *Cluster) PauseZooKeeper() error {
 // ResumeZooKeeper ends a pause.
 func (c *Cluster) ResumeZooKeeper() error { return c.zookeeper.signal(signalContinue) }
 
-// KillZooKeeper ends ZooKeeper, as [Broker.Kill] does with a broker.
+// KillZooKeeper stops ZooKeeper abruptly, as [Broker.Kill] does with a broker.
 func (c *Cluster) KillZooKeeper() { c.zookeeper.kill() }
 
 // RestartZooKeeper starts a killed ZooKeeper on the same port and data, and returns once it responds.
@@ -30,7 +30,8 @@ func (c *Cluster) RestartZooKeeper(ctx context.Context) error {
 	return c.runZooKeeper(ctx, c.newest)
 }
 
-// HandlersInZooKeeper returns how many request handlers of all brokers wait for ZooKeeper. It reads their stacks.
+// HandlersInZooKeeper uses jstack to count the request handler threads, across all brokers, that are waiting for
+// ZooKeeper.
 func (c *Cluster) HandlersInZooKeeper(ctx context.Context) (int, error) {
 	java, err := filepath.EvalSymlinks(c.java)
 	if err != nil {

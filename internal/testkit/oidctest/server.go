@@ -1,5 +1,5 @@
-// Package oidctest has an identity provider for tests: the one of zitadel/oidc. It signs
-// tokens with its own key and publishes that key.
+// Package oidctest runs the example identity provider from zitadel/oidc for tests. The provider signs tokens with its
+// own key, and publishes the public key.
 package oidctest
 
 import (
@@ -18,8 +18,7 @@ import (
 	"github.com/zitadel/oidc/v3/pkg/op"
 )
 
-// The client that the provider knows. It is the audience and the subject of its own
-// tokens.
+// These are the credentials of the provider's registered client. Its tokens have ClientID as both audience and subject.
 const (
 	ClientID     = "sid1"
 	ClientSecret = "verysecret"
@@ -37,10 +36,10 @@ type Server struct {
 	asked   atomic.Int64
 
 	mu      sync.Mutex
-	publish func(Key) []Key // nil: the provider's own response
+	publish func(Key) []Key // set by Publish; nil leaves the published keys unchanged
 }
 
-// A Key is a public key as JSON, by field: kid, kty, alg.
+// A Key is a public JSON Web Key, with fields such as kid, kty and alg.
 type Key map[string]any
 
 // Start runs a provider until the end of the test.
@@ -75,7 +74,8 @@ func (s *Server) Keys() string { return s.URL + keysPath }
 // Asked returns the number of requests for a token.
 func (s *Server) Asked() int { return int(s.asked.Load()) }
 
-// Publish changes the keys that the provider publishes. change gets its own key.
+// Publish makes the provider publish the keys that change returns. change is called with the provider's real public
+// key.
 func (s *Server) Publish(change func(own Key) []Key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,8 +102,8 @@ func (s *Server) changedKeys(w http.ResponseWriter, provider http.Handler, r *ht
 	return true
 }
 
-// Sign signs claims with the provider's key. A header of nil is left out: kid and typ are
-// set otherwise.
+// Sign returns a JWT with the given claims, signed with the provider's key. The kid and typ headers are set by default.
+// Entries in headers add to or override them, and a nil value removes a header.
 func (s *Server) Sign(t testing.TB, claims, headers map[string]any) string {
 	t.Helper()
 	own, err := s.storage.SigningKey(t.Context())
@@ -139,8 +139,7 @@ func (s *Server) Sign(t testing.TB, claims, headers map[string]any) string {
 	return token
 }
 
-// jwtStorage gives the client tokens that carry their claims; else they would be
-// references that only the provider understands.
+// jwtStorage makes the provider issue JWT access tokens. By default, it issues opaque tokens that only it can read.
 type jwtStorage struct{ *storage.Storage }
 
 func (s jwtStorage) ClientCredentials(ctx context.Context, id, secret string) (op.Client, error) {

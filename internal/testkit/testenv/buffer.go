@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// A Buffer is a stream or a log that a test reads while other goroutines write to it.
+// A Buffer collects output that a test can safely read while other goroutines are writing it.
 type Buffer struct {
 	mu     sync.Mutex
 	buffer bytes.Buffer
@@ -23,7 +23,7 @@ func (b *Buffer) String() string {
 	return b.buffer.String()
 }
 
-// Reset discards the text so far.
+// Reset discards everything written so far.
 func (b *Buffer) Reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

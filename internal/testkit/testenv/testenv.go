@@ -1,5 +1,5 @@
-// Package testenv keeps the developer's shell and home directory out of the tests. Importing it replaces the environment
-// of a test binary, and so of every program that the tests start. Package kafkatest imports it.
+// Package testenv isolates tests from the developer's environment variables and home directory. Importing it replaces
+// the environment of the test binary, which the programs that tests start then inherit. Package kafkatest imports it.
 package testenv
 
 import (
@@ -13,14 +13,14 @@ import (
 	"testing"
 )
 
-// The AWS keys of every test. With them, the AWS SDK never asks the machine's metadata address for credentials.
+// All tests use these AWS keys, so that the AWS SDK never asks the instance metadata service for credentials.
 const (
 	AWSAccessKeyID     = "AKIDEXAMPLE"
 	AWSSecretAccessKey = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
 )
 
-// kept matches the variables that find and run programs, and the tests' own switches. A list of what to remove would
-// miss whatever the next library reads.
+// kept matches the environment variables that tests keep: variables needed to find and run programs, and the tests' own
+// options. It is an allowlist, because a denylist would miss the variables that a new dependency reads.
 var kept = regexp.MustCompile(`^(PATH|TMPDIR|LD_LIBRARY_PATH|JAVA_HOME|GORACE|GOCOVERDIR|` +
 	`COORDSVC_TEST_.*|COORDSVC_CHART_RENDERED|KAFKATEST_.*|KAFKA_VERSIONS|DRILL_PROGRAM|CHROMIUM)$`)
 
@@ -40,7 +40,7 @@ func findCacheDir() string {
 }
 
 func init() {
-	if !testing.Testing() { // the benchmarks are a program that uses kafkatest
+	if !testing.Testing() { // the benchmark program also imports this package, through kafkatest
 		return
 	}
 
@@ -87,8 +87,8 @@ func Tool(ctx context.Context, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Size returns the full size of a test under "make test-full-size", and otherwise a size that keeps "go test" quick. Add
-// a test that calls it to FULL_SIZE in the Makefile.
+// Size returns full under "make test-full-size", and otherwise quick, which keeps "go test" fast. If a test calls Size,
+// add the test to FULL_SIZE in the Makefile.
 func Size[T any](quick, full T) T {
 	if os.Getenv("COORDSVC_TEST_FULL_SIZE") != "" {
 		return full
