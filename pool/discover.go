@@ -273,11 +273,11 @@ func IsHost(s string) bool {
 // is held.
 func (c *Cluster) rebootstrap(why string) {
 	c.discovery.startOver = ""
-	c.id.forget()
 	c.recheckBootstrap()
 	if c.discovered == 0 {
 		return
 	}
+	c.id.forget()
 	c.cfg.Logger.Warn("starting over from the bootstrap addresses", "reason", why)
 	c.keepOnly(nil)
 	c.discovery.due = 0

@@ -59,7 +59,7 @@ func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 
 // forget drops the id when the pool starts over, because the cluster may have been recreated with a new one.
 func (i *identity) forget() {
-	i.previous.CompareAndSwap(nil, cmp.Or(i.id.Load(), new(string)))
+	i.previous.Store(cmp.Or(i.id.Load(), new(string)))
 	i.id.Store(nil)
 }
 

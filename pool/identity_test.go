@@ -148,3 +148,22 @@ func TestAddressGetsItsNewNodeIDWithoutDiscovery(t *testing.T) {
 		requireNodes(map[string]int32{"broker-1": 2, "broker-2": -1})
 	})
 }
+
+// Without Metadata, the pool never learns a cluster id, so it must not wait for one after an outage.
+func TestPoolWithoutMetadataNeverSwitches(t *testing.T) {
+	simulated(t, func(t *testing.T, network *kafkatest.Network) {
+		stub := kafkatest.NewStub(t, kafkatest.StubConfig{Network: network})
+		stub.RemoveAPI(metadata)
+		c := newCluster(t, network, kafkatest.Addrs(stub))
+		c.Start()
+		time.Sleep(10 * time.Second)
+
+		stub.Down()
+		time.Sleep(time.Minute)
+		stub.Up()
+		time.Sleep(10 * time.Second)
+
+		require.True(t, c.Ready())
+		require.False(t, c.MaySwitch())
+	})
+}
