@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/dns"
@@ -25,7 +26,7 @@ const (
 
 // visits is what the latest visits to a bootstrap address have shown. [Cluster.mu] guards it.
 type visits struct {
-	failed    int    // visits since the address last led to our cluster
+	failed    int    // visits in a row that didn't reach our cluster
 	foreign   int    // how many of these reached another cluster
 	foreignID string // the id of that cluster
 }
@@ -56,30 +57,41 @@ func (c *Cluster) visitBootstrap() {
 	}
 }
 
+// A roundState is what the visits of one round have found so far.
+type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
+
 // visitRound visits each address that has an error, and the others until one leads to our cluster. It returns the queue
 // for the next round, with the visited addresses at the end, so that every address gets its turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
-	isSearching := c.id.id.Load() != nil && len(c.brokersWith((*broker).isConnectedMember)) == 0
-	share := max(visitEvery/time.Duration(len(queue)), 2*c.DialTime())
+	var round roundState
+	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
 
 	for _, b := range slices.Clone(queue) {
-		if !c.Ready() || !c.beginVisit(b, isSearching) {
+		if !c.Ready() || round.wasRefused.Load() {
+			break
+		}
+		if !c.beginVisit(b, &round) {
 			continue
 		}
 
 		at := slices.Index(queue, b)
 		queue = append(slices.Delete(queue, at, at+1), b)
 
-		done := make(chan visitResult, 1)
-		c.work.Go(func() { done <- c.endVisit(b, c.visit(b)) })
+		done := make(chan struct{})
+		c.work.Go(func() {
+			defer close(done)
+			c.endVisit(b, &round, c.visit(b))
+		})
+
+		share := visitEvery / time.Duration(len(queue))
+		if !round.hasFailed.Load() { // a slow link alone must not cost a second connection
+			share = max(share, 2*c.DialTime())
+		}
 
 		select {
-		case result := <-done:
-			if result.wasRefused {
-				return queue
-			}
-			isSearching = isSearching && !result.isOurs
-		case <-time.After(share): // the visit goes on, but a silent address must not hold up the others
+		case <-done:
+		case <-time.After(share): // the visit goes on, but it must not hold up the others
+			round.hasFailed.Store(true)
 		}
 	}
 
@@ -87,7 +99,7 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 }
 
 // beginVisit reports whether the address is due for a visit. If so, the caller must call endVisit.
-func (c *Cluster) beginVisit(b *broker, isSearching bool) bool {
+func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -99,6 +111,7 @@ func (c *Cluster) beginVisit(b *broker, isSearching bool) bool {
 		return false
 	}
 
+	isSearching := c.id.id.Load() != nil && !round.foundOurs.Load()
 	lacksFirstAnswer := b.isUnchecked() && c.discovered > 0
 	b.visiting = isSearching || b.hasError() || b.visits.failed > 0 || lacksFirstAnswer
 	return b.visiting
@@ -156,6 +169,10 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	}
 
 	if err := c.id.require(cn, resp); err != nil {
+		if b.visits.foreign == 0 { // earlier failures don't confirm a move
+			b.visits.failed = 0
+		}
+
 		b.visits.foreign++
 		b.visits.foreignID = strings.Clone(resp.ClusterID)
 		return err
@@ -165,23 +182,27 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	return nil
 }
 
-type visitResult struct{ isOurs, wasRefused bool }
-
 // endVisit records the outcome of a visit.
-func (c *Cluster) endVisit(b *broker, err error) visitResult {
+func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	b.visiting = false
 	if errors.Is(err, errNotVisited) || c.closed {
-		return visitResult{}
+		return
 	}
 
 	wasRefused := c.noteLogin(b, b.visitor, err)
+	if wasRefused {
+		round.wasRefused.Store(true)
+	}
+
 	if err == nil {
 		b.visits = visits{}
+		round.foundOurs.Store(true)
 	} else {
 		b.visits.failed++
+		round.hasFailed.Store(true)
 	}
 
 	switch {
@@ -195,7 +216,6 @@ func (c *Cluster) endVisit(b *broker, err error) visitResult {
 	}
 
 	c.noteProblems()
-	return visitResult{isOurs: err == nil, wasRefused: wasRefused}
 }
 
 // visitFailed shows the error in the status of an address. The caller holds c.mu.

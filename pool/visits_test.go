@@ -177,6 +177,42 @@ func TestSilentAddressesDoNotDelayTheReportOfAMove(t *testing.T) {
 	})
 }
 
+func TestManyAddressesOnASlowLink(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		m.east.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
+		m.west.On(apiVersions, kafkatest.After(time.Second, kafkatest.Default))
+
+		var names []string
+		for n := range 150 {
+			names = append(names, fmt.Sprint("name-", n))
+			m.point(names[n], eastAddr)
+		}
+		m.startPool(t)
+
+		before := m.dialsTo(names...)
+		time.Sleep(visitEvery)
+		require.Equal(t, before+1, m.dialsTo(names...))
+
+		for _, name := range names {
+			m.point(name, westAddr)
+		}
+		time.Sleep(90 * time.Second)
+		onlyProblem(t, m.Cluster, MixedClusters)
+	})
+}
+
+func TestOneForeignVisitAfterAFailureIsNoMove(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		m.point("a", eastAddr)
+		m.point("b", eastAddr)
+		m.startPool(t)
+
+		m.point("a", westAddr)
+		m.point("b", dropsAddr, westAddr, eastAddr)
+		m.requireNoProblemFor(t, 3*time.Minute)
+	})
+}
+
 func TestChangesThatAreNoMove(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b, down []string
