@@ -68,6 +68,8 @@ func startClusterWithID(t *testing.T, id string) []string {
 
 func TestNoVariableRedirectsARestartRecipe(t *testing.T) {
 	t.Parallel()
+	requirePrograms(t, "sh")
+
 	prod := strings.Join(startClusterWithID(t, "prod"), ",")
 	decoy := startClusterWithID(t, "decoy")
 	clusters := consoletest.File(t, fmt.Sprintf("clusters: {prod: {brokers: %q}, decoy: {brokers: %q}}", prod, decoy[0]))

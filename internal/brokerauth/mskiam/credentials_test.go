@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -88,6 +89,10 @@ func TestMissingProfile(t *testing.T) {
 
 // The process prints credentials. Errors must not repeat them.
 func TestCredentialProcess(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("the AWS SDK runs a credential_process with sh")
+	}
+
 	output := func(expires time.Time) string {
 		return fmt.Sprintf(`credential_process = echo '{"Version":1,"AccessKeyId":"ONE","SecretAccessKey":"hunter2","Expiration":"%s"}'`, expires.UTC().Format(time.RFC3339))
 	}

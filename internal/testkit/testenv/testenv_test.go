@@ -9,6 +9,10 @@ import (
 )
 
 func TestOnlyToolsSeeTheShell(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("this test needs sh")
+	}
+
 	if os.Getenv("COORDSVC_TEST_INSIDE") == "" {
 		self := Tool(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		self.Env = append(self.Env, "COORDSVC_TEST_INSIDE=1", "ALL_PROXY=from-the-shell", "COORDSVC_SERVER=from-the-shell")
