@@ -66,7 +66,8 @@ func grpcAsker(address string, connections int, want *coordinator) (asker, func(
 	}, stop, nil
 }
 
-// checkProto checks the result for the i-th key. If want isn't nil, it is accepted as the coordinator of every key.
+// checkProto checks the gRPC result for the i-th key in q. A non-nil want is also accepted as the coordinator, because
+// the no-op service returns the same one for every key.
 func checkProto(q *keyset, i int, r *coordsvcv1.CoordinatorResult, want *coordinator) error {
 	if e := r.GetError(); e != nil {
 		return fmt.Errorf("%s: %s", e.GetReason(), e.GetMessage())

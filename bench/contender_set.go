@@ -7,16 +7,16 @@ import (
 // connectionsOfCallers is the number of gRPC connections that the callers share.
 const connectionsOfCallers = 4
 
-// logQuiet turns off the log line per call, because the baselines write none.
+// logQuiet holds the flags that turn off coordsvc's per-call log, because the other measured services have none.
 var logQuiet = []string{"--log-level", "warn"}
 
-// A contenderSet starts contenders for one cluster, and stops them together.
+// A contenderSet starts the services and clients that are compared on one cluster, and stops them together.
 type contenderSet struct {
 	b       *bench
 	c       *cluster
 	members []*contender
 	ours    *server
-	err     error // the first failure to start a contender; later attempts then return nil
+	err     error // the first startup error; once it is set, nothing more is started
 }
 
 func (set *contenderSet) stop() {
@@ -66,8 +66,8 @@ func (set *contenderSet) coordsvcWith(env []string, name string, connections int
 	return set.overGRPC(x, connections, nil)
 }
 
-// overGRPC connects x to its server's gRPC port and adds x to the set. If want isn't nil, it is accepted as the
-// coordinator of every key.
+// overGRPC connects x to its server's gRPC port and adds x to the set. The argument "want" is the fixed coordinator
+// that the no-op service returns, or nil for any other server.
 func (set *contenderSet) overGRPC(x *contender, connections int, want *coordinator) *contender {
 	ask, stop, err := grpcAsker(x.server.grpc, connections, want)
 	x.ask = ask

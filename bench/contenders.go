@@ -40,8 +40,8 @@ func (n *requestCount) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, 
 	}
 }
 
-// runContender runs a baseline service until stdin is closed. It first prints its address. Then, for each line on
-// stdin, it prints how many FindCoordinator requests it has sent.
+// runContender serves the no-op or kadm gRPC service until stdin is closed. It first prints its address. Then, for each
+// line on stdin, it prints how many FindCoordinator requests it has sent.
 func runContender(kind string, bootstrap []string) error {
 	count := new(requestCount)
 	svc, err := newContender(kind, bootstrap, count)

@@ -1,7 +1,7 @@
 // Command bench compares the performance of coordsvc with its alternatives. docs/performance.md describes the method.
 //
 //	make bench        measures everything, with real Apache Kafka (needs Java and Maven)
-//	make bench-lists  measures only listing and explaining groups, on scripted brokers
+//	make bench-lists  measures only listing and explaining groups, on simulated brokers
 //	make bench-smoke  runs every measurement briefly on stub brokers; slow results don't fail it
 //
 // A run saves the figures of all rounds in results.json. The templates in pages/ turn that file into
@@ -11,8 +11,8 @@
 //
 // A contender is coordsvc or an alternative to it. The order of the contenders changes between rounds. Each server runs
 // in its own process, and each caller waits for a response before its next call. coordsvc logs only warnings, because
-// the baseline doesn't log each call either. The brokers have the JVM settings of Kafka's start script, and are warmed
-// up first.
+// the alternatives don't log each call either. The brokers have the JVM settings of Kafka's start script, and are
+// warmed up first.
 //
 // bench is a separate module so that coordsvc doesn't inherit its dependencies. It runs only on Linux, because it reads
 // the CPU time of other processes.

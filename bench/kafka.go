@@ -17,7 +17,7 @@ const (
 type setup struct {
 	release    string
 	batched    bool // the brokers accept several keys per request
-	authorizer bool // checks ACLs, and allows everything
+	authorizer bool // the brokers run an authorizer, but the client is a super user
 }
 
 var (
@@ -26,8 +26,8 @@ var (
 	perKeyKafka  = setup{release: "2.4.1"}
 )
 
-// jvmOfKafka holds the JVM settings of Kafka's own start scripts (kafka-run-class.sh, kafka-server-start.sh). They
-// override the settings for tests, which favor a fast start and low memory use.
+// jvmOfKafka holds the JVM settings of Kafka's own start scripts (kafka-run-class.sh, kafka-server-start.sh). These
+// settings override kafkatest's defaults, which favor a fast start and low memory use.
 var jvmOfKafka = []string{
 	"-XX:TieredStopAtLevel=4", "-XX:-UseSerialGC", "-Xms1G", "-Xmx1G", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
 	"-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
@@ -71,7 +71,7 @@ func realCluster(ctx context.Context, s setup) (*cluster, error) {
 	return c, nil
 }
 
-// rawOracle asks one broker for each key in turn, using a protocol implementation that shares no code with coordsvc.
+// rawOracle gets the expected coordinators from one broker, using a Kafka client that shares no code with coordsvc.
 type rawOracle struct {
 	addr    string
 	batched bool

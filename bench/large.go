@@ -23,7 +23,8 @@ var (
 // large measures the operator commands, such as ok-to-stop, on large simulated clusters.
 func (b *bench) large(context.Context) error { return b.callsOnEach(largeSizes) }
 
-// huge is like large, with even bigger clusters. It isn't part of a normal run, because each round takes minutes.
+// huge measures the operator commands on the clusters in hugeSizes. It is off by default, because a round takes
+// minutes.
 func (b *bench) huge(context.Context) error { return b.callsOnEach(hugeSizes) }
 
 func (b *bench) callsOnEach(sizes []clusterSize) (err error) {
@@ -84,7 +85,7 @@ func (b *bench) callsOn(size clusterSize) error {
 		if err != nil {
 			return err
 		}
-		time.Sleep(b.duration * time.Duration(2+size.brokers/100)) // the pool connects to 200 brokers per second
+		time.Sleep(b.duration * time.Duration(2+size.brokers/100)) // wait for the pool, which connects to 200 brokers per second
 		err = measureInstance(s, add)
 		s.stop()
 		if err != nil {
@@ -98,7 +99,8 @@ func (b *bench) callsOn(size clusterSize) error {
 	return nil
 }
 
-// measureCalls measures the slowest lookup during the first ok-to-stop call, and then each operator command alone.
+// measureCalls records the slowest lookup while the first ok-to-stop call is running. It then measures the duration and
+// CPU time of each operator command, with no other load.
 func measureCalls(s *server, add func(string, figure, float64)) error {
 	slowest, err := slowestLookupDuring(s, func() error { return operatorCalls[0].send(s) })
 	if err != nil {
@@ -124,7 +126,7 @@ func measureCalls(s *server, add func(string, figure, float64)) error {
 	return nil
 }
 
-// measureInstance puts several kinds of load on one instance, and records the peak memory so far after each load.
+// measureInstance runs several workloads on one coordsvc process. After each, it records the peak memory since startup.
 func measureInstance(s *server, add func(string, figure, float64)) error {
 	for _, load := range []struct {
 		name string
@@ -163,8 +165,8 @@ func repeatVerdicts(s *server) error {
 	return nil
 }
 
-// overlapVerdicts makes six calls to ok-to-stop, is-whole and partitions. Their starts are staggered, so that only some
-// calls share their requests to Kafka. OVERLOADED doesn't count as a failure.
+// overlapVerdicts calls ok-to-stop, is-whole and partitions twice each. The calls start at different times, so that
+// coordsvc can share Kafka requests between only some of them. OVERLOADED (HTTP 429) doesn't count as a failure.
 func overlapVerdicts(s *server) error {
 	verdicts := operatorCalls[:3]
 	errs := make([]error, 6)

@@ -45,7 +45,7 @@ func (b *bench) lists(context.Context) error {
 	return nil
 }
 
-// A largeCluster is a cluster of scripted brokers that count the bytes they send.
+// A largeCluster is a cluster of simulated brokers that count the bytes they send.
 type largeCluster struct {
 	*democluster.Cluster
 
@@ -124,7 +124,8 @@ func (b *bench) listsOf(name string, groups int) error {
 	return b.peaks(name, c)
 }
 
-// verdicts times the calls behind ok-to-stop and is-whole. No page shows these figures.
+// verdicts times the REST calls for ok-to-stop and is-whole. The times are saved in results.json, but
+// docs/performance.md uses the ones measured in large.go.
 func (b *bench) verdicts(name string, s *server) error {
 	for command, path := range map[string]string{"ok-to-stop": "/v1/brokers:okToStop?nodeIds=2", "is-whole": "/v1/cluster:isWhole"} {
 		var took series
@@ -156,7 +157,7 @@ func (c *largeCluster) print(kilobytes, cpu *series, argv ...string) error {
 	return nil
 }
 
-// listWithKadm prints all consumer groups using kadm. It is the baseline for coordsvc keys.
+// listWithKadm prints all consumer groups using kadm, for comparison with the "coordsvc keys" command.
 func listWithKadm(broker string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker))
 	if err != nil {
@@ -175,7 +176,7 @@ func listWithKadm(broker string) error {
 	return err
 }
 
-// inPod starts coordsvc with the GOMEMLIMIT of a small Pod, passes it to use, and then stops it.
+// inPod runs the callback against a new local coordsvc process that has the GOMEMLIMIT of a 256 MiB Kubernetes Pod.
 func (b *bench) inPod(c *largeCluster, use func(*server) error) error {
 	s, err := startCoordsvc(b.program, c.Addrs(), []string{"GOMEMLIMIT=" + podHeap}, logQuiet...)
 	if err != nil {
@@ -241,7 +242,7 @@ func (b *bench) peaks(name string, c *largeCluster) error {
 	return nil
 }
 
-// atOnce makes concurrent calls and returns how many succeed. Any failure other than OVERLOADED is an error.
+// atOnce makes concurrent calls and returns how many succeed. Any failure except OVERLOADED (HTTP 429) is an error.
 func atOnce(callers int, call func() (*http.Response, error)) (float64, error) {
 	var answered atomic.Int32
 	var all errgroup.Group

@@ -16,11 +16,11 @@ type load struct {
 	duration      time.Duration
 }
 
-// gracePeriod is how long calls may continue after the load's duration. It keeps their deadline below
-// lookup.max-timeout, as with real callers, so coordsvc doesn't have to shorten the deadline.
+// gracePeriod is the extra time that calls get to finish after load.duration. It is short enough that their timeout
+// stays below coordsvc's lookup.max-timeout setting, as a real client's would.
 const gracePeriod = 20 * time.Second
 
-// leastCalls is the minimum number of calls per caller, even if they outlast the load's duration.
+// leastCalls is the minimum number of calls per caller, even if making them takes longer than load.duration.
 const leastCalls = 2
 
 // A contender is one of the compared ways to look up coordinators: coordsvc, a baseline service or a Kafka client.
@@ -28,7 +28,7 @@ type contender struct {
 	name   string
 	ask    asker
 	server *server       // nil if the callers query Kafka directly
-	count  *requestCount // counts the requests of callers that query Kafka directly; otherwise nil
+	count  *requestCount // FindCoordinator requests sent by the callers; nil if they go through a server
 	stop   func()
 }
 
@@ -182,7 +182,7 @@ func (b *bench) compare(name string, c *cluster, l load, contenders ...*contende
 	return err
 }
 
-// takeTurns measures every item of list once per round. Each round starts with the next item.
+// takeTurns measures every item of list once per round, and rotates the order so that no item always goes first.
 func takeTurns[T comparable](rounds int, list []T, measure func(T) (figures, error)) (map[T]map[figure]series, error) {
 	all := map[T]map[figure]series{}
 	for round := range rounds {

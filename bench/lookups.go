@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ourName is the name in the results for coordsvc when it is called over gRPC.
+// ourName labels the results of calling coordsvc over gRPC.
 const ourName = "coordsvc"
 
 func (b *bench) load(callers, keys int) load { return load{callers, keys, b.duration} }
@@ -48,8 +48,8 @@ func (b *bench) onKafka(ctx context.Context, s setup, measurements ...func(*clus
 	return nil
 }
 
-// compareWithKadm compares coordsvc with the kadm service under a load. The optional function others adds more
-// contenders.
+// compareWithKadm measures coordsvc and a minimal kadm-based gRPC service under load l. The callback "others", if not
+// nil, adds more services or clients to the comparison.
 func (b *bench) compareWithKadm(name string, c *cluster, l load, others func(*contenderSet)) error {
 	set := &contenderSet{b: b, c: c}
 	defer set.stop()
@@ -99,8 +99,8 @@ func (b *bench) manyKeys(c *cluster) error {
 	})
 }
 
-// mainLoads returns a function that measures the two main loads: 64 callers, and 10,000 keys per call. The names of the
-// measurements end with kind, which describes the cluster.
+// mainLoads returns a function that measures two loads: 64 callers with one key per call, and one caller with 10,000.
+// The argument "kind" describes the cluster, such as "ACLs", and is appended to each measurement's name.
 func (b *bench) mainLoads(kind string) func(*cluster) error {
 	return func(c *cluster) error {
 		if err := b.compareWithKadm("64 callers, "+kind, c, b.load(64, 1), nil); err != nil {

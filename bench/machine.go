@@ -82,7 +82,7 @@ func java() string {
 	return strings.ReplaceAll(first, `"`, "")
 }
 
-// modules returns the versions of the libraries that the baselines use.
+// modules returns the versions of franz-go, kadm and gRPC that bench was built with.
 func modules() []string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// init pins the main goroutine, which starts the servers, to the main thread. The kernel kills a server when the thread
-// that started it exits (see Pdeathsig in start), and the main thread exits last.
+// init pins the main goroutine, which starts the servers, to the main thread. The servers are child processes with
+// Pdeathsig set, so the kernel kills them when the thread that started them exits. The main thread exits last.
 func init() { runtime.LockOSThread() }
 
 func main() {
@@ -33,7 +33,7 @@ func main() {
 	b.warm = b.duration / 2
 	if b.smoke {
 		b.rounds, b.duration, b.warm = 1, 50*time.Millisecond, time.Millisecond
-		*measure += ",huge" // the page templates need the figures of this part too
+		*measure += ",huge" // a smoke run renders the documents, which need the "huge" results too
 	} else {
 		exitOn(b.results.load())
 	}
@@ -69,7 +69,8 @@ func (b *bench) progress(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(b.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// run measures the given parts. It saves the results after each part, so a failure doesn't lose the earlier parts.
+// run measures the given parts of the benchmark, such as "lookups". Except in a smoke run, it saves the results after
+// each part, so a failure doesn't lose the earlier parts.
 func (b *bench) run(ctx context.Context, parts []string) error {
 	b.began, b.commit = time.Now(), commit()
 	dir, err := os.MkdirTemp("", "coordsvc-bench-")

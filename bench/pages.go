@@ -10,13 +10,14 @@ import (
 	"text/template"
 )
 
-// These marks enclose the generated figures in a document whose other text is not generated.
+// These HTML comments enclose the generated section of a handwritten document.
 const (
 	measuredBegins = "<!-- measured:begin -->\n"
 	measuredEnds   = "<!-- measured:end -->"
 )
 
-// documents lists the files that contain figures. The value is true if only the text between the marks is generated.
+// documents lists the files that show benchmark results. The value is false if the whole file is generated, and true if
+// only the section between measuredBegins and measuredEnds is.
 var documents = map[string]bool{"../docs/performance.md": false, "../README.md": true}
 
 // writePages writes the saved results into the documents.
@@ -37,7 +38,7 @@ func writePages() error {
 	return nil
 }
 
-// pages returns the text of each document with these results.
+// pages renders the results into the full text of each document, keyed by file path.
 func (r *results) pages() (map[string]string, error) {
 	templates, err := template.New("").Option("missingkey=error").Funcs(template.FuncMap{
 		"spread": r.series, "median": r.median, "ratio": r.ratio, "versus": r.versus, "bySize": r.bySize,
@@ -61,7 +62,7 @@ func (r *results) pages() (map[string]string, error) {
 	return pages, nil
 }
 
-// withMeasured returns the text of a file, after replacing the part between its marks with the argument found.
+// withMeasured reads a file and returns its text with the generated section replaced by the argument "found".
 func withMeasured(file, found string) (string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -87,14 +88,14 @@ func (r *results) ratio(measurement, ours, theirs string, f figure) (string, err
 	return rounded(x.median() / y.median()), errors.Join(err, err2)
 }
 
-// versus returns two cells of a table: the figures of coordsvc and of the baseline.
+// versus returns two Markdown table cells: the values of f for coordsvc and for the kadm service.
 func (r *results) versus(measurement string, f figure) (string, error) {
 	ours, err := r.series(measurement, "coordsvc", f)
 	theirs, err2 := r.series(measurement, "kadm service", f)
 	return fmt.Sprintf("%s | %s", ours, theirs), errors.Join(err, err2)
 }
 
-// bySize returns the table cells of a figure for all simulated clusters.
+// bySize returns the values of f as Markdown table cells, one for each simulated cluster size.
 func (r *results) bySize(what string, f figure) (string, error) {
 	var cells []string
 	for _, size := range slices.Concat(largeSizes, hugeSizes) {

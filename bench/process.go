@@ -90,7 +90,7 @@ type server struct {
 	cmd    *exec.Cmd
 	stdin  io.WriteCloser
 	stdout *bufio.Reader
-	// grpc, rest and admin are the listen addresses. Only coordsvc has rest and admin.
+	// grpc, rest and admin are the listen addresses. Only coordsvc has REST and admin listeners.
 	grpc, rest, admin string
 
 	mu     sync.Mutex
@@ -176,7 +176,7 @@ func freeAddresses(n int) ([]string, error) {
 	return list, nil
 }
 
-// startContender starts a baseline service by running the bench binary as a child process.
+// startContender starts the no-op or kadm gRPC service by running the bench binary as a child process.
 func startContender(kind string, bootstrap []string) (*server, error) {
 	self, err := os.Executable()
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 
 const resultsFile = "results.json"
 
-// results hold the figures of all rounds. They are the only source of the numbers in the documents.
+// results holds the measured values of all rounds, from which docs/performance.md and part of README.md are generated.
 type results struct {
 	Parts map[string]machine
-	// Figures has the series by measurement, contender and figure.
+	// Figures holds the values by measurement, contender and quantity, such as ["64 callers"]["coordsvc"]["p99"].
 	Figures map[string]map[string]map[figure]series
 }
 
@@ -29,7 +29,7 @@ func (b *bench) record(measurement, contender string, found map[figure]series) {
 	all[measurement][contender] = found
 }
 
-// series returns the values of a figure, or an error if no run has measured it.
+// series returns the value of quantity f in each round, or an error if no run has measured f.
 func (r *results) series(measurement, contender string, f figure) (series, error) {
 	found, ok := r.Figures[measurement][contender]
 	if !ok || len(found[f]) == 0 && f != brokersCPU { // stub brokers have no CPU time of their own

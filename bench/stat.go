@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A series holds the values of one figure, with one value per round.
+// A series holds one value per benchmark round of a measured quantity, such as p99 latency.
 type series []float64
 
 func (s series) median() float64 {
@@ -23,7 +23,7 @@ func (s series) median() float64 {
 	return (sorted[mid-1] + sorted[mid]) / 2
 }
 
-// MarshalText writes the values on one line, with six digits each.
+// MarshalText writes the values on one line, with up to six significant digits each.
 func (s series) MarshalText() ([]byte, error) {
 	values := make([]string, len(s))
 	for i, x := range s {
@@ -66,8 +66,8 @@ func rounded(x float64) string {
 	return number(math.Round(x/unit) * unit)
 }
 
-// number formats x with up to three significant digits if it is below 100, and otherwise as an integer with thousands
-// separators.
+// number formats x for display. Values below 100 get up to three significant digits, and larger values are rounded to
+// integers with thousands separators.
 func number(x float64) string {
 	switch {
 	case math.IsNaN(x) || math.IsInf(x, 0):

@@ -29,12 +29,12 @@
 //   - A call returns by its deadline, or as soon as it is canceled. It has one result per key, in order. Duplicate keys
 //     get the same result, and results don't change after the call returns.
 //   - A returned coordinator was the leader of the key's partition at some moment during the call.
-//   - Each result has a marker that identifies the request it came from. That request was written after the call
-//     started, was for this key (see world.mark for the exceptions), and was answered with the right correlation ID.
+//   - Brokers encode the request and the key in each result's host name or error message. That request was written
+//     after the call started, was for this key (see world.mark for exceptions), and got the right correlation ID back.
 //   - A lookup fails before its deadline only if a retry can't help: either a broker rejected the key, or no healthy
 //     bootstrap broker supports the lookup.
-//   - A lookup succeeds if a bootstrap broker that supports it was healthy for long enough before the deadline (see
-//     plan.recovery), or if all brokers have been healthy since long before the call. This isn't required if the
+//   - A lookup succeeds if a bootstrap broker that supports its key type was healthy for plan.recovery before the
+//     deadline, or if all brokers have been healthy since that long before the call. The lookup may still fail if the
 //     brokers are overloaded or the partition has no leader.
 //   - The pool writes nothing to a connection after a failed read, or while an abandoned response is outstanding.
 //     Correlation IDs increase, and the requests in flight never exceed the pipeline window.

@@ -14,12 +14,11 @@ import (
 
 // dialsInASecond returns how many TCP dials to addr are allowed within any second. The limit has three parts:
 //
-//   - The backoff (at least 80, 160, 320 and 640 ms) allows five failed attempts, and version negotiation opens up to
-//     three connections per attempt. This applies to each connection that the pool may have, because once some
-//     connections to a broker are open, the pool dials the rest concurrently.
-//   - Each lost connection that was used for a lookup may be replaced, which takes another negotiation. Lookups have
-//     their own backoff.
-//   - Metadata refreshes and pings also lose a few connections, and have their own backoff.
+//   - Each connection that the pool may open gets 15 dials, because the pool can open them concurrently. The backoff
+//     (at least 80, 160, 320 and 640 ms) allows five attempts, and each attempt dials up to three times to negotiate
+//     API versions.
+//   - The pool may replace every lookup connection that was closed in the last second. The argument "lost" counts them.
+//   - Another 15 dials replace connections that fail during metadata refreshes and pings.
 func (p *plan) dialsInASecond(addr string, lost int) int {
 	each := 1
 	if b := p.brokerAt(addr); b != nil && (b.generation == resetsNewer || b.generation == closes || b.generation == neverSays) {
@@ -51,7 +50,7 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 	w.links[nc.LocalAddr().String()] = l
 	w.open[addr]++
 	w.mostOpen = max(w.mostOpen, w.open[addr])
-	// While the pool negotiates a connection, it may keep two earlier connections open that got no response.
+	// To negotiate API versions, the pool may dial a third time while two unanswered connections are still open.
 	if limit := 3 * w.plan.pool.MaxConnectionsPerBroker; w.open[addr] > limit {
 		w.violateLocked("%d connections to %s are open at once; %d are allowed", w.open[addr], addr, limit)
 	}
@@ -98,7 +97,7 @@ type link struct {
 	answers  frames
 	lastID   int32
 	lookups  int
-	written  map[int32]uint64 // each request's sequence number (see world.place), by correlation ID
+	written  map[int32]uint64 // the world.place counter when each request was written, by correlation ID
 	over     string           // why no more requests may be written; empty while the connection is usable
 	closed   bool
 }
@@ -141,7 +140,7 @@ func (l *link) Read(p []byte) (int, error) {
 	defer l.mu.Unlock()
 	before := l.answers.count
 	l.answers.add(p[:n], func([]byte) {})
-	if l.answers.bad && l.answers.count == before { // the client handles any responses before the invalid bytes first
+	if l.answers.bad && l.answers.count == before { // if this read also completed a response, the client hasn't parsed the invalid bytes yet
 		l.over = noFrames
 	}
 	owed := l.requests.count > l.answers.count
@@ -193,7 +192,7 @@ func (w *world) linkOf(client string) *link {
 	return w.links[client]
 }
 
-// frames counts the frames of a stream.
+// frames splits a byte stream into size-prefixed Kafka messages, and counts them.
 type frames struct {
 	count int
 	buf   []byte

@@ -25,8 +25,8 @@ type plan struct {
 	advertised advertised
 	closeAt    time.Duration // when the Finder is closed during the run; 0 means after the last call
 	malformed  bool          // calls may have malformed keys, which fail the whole request
-	// added is how many extra partitions Metadata reports per topic after addedAt. This happens when an operator adds
-	// partitions, because the brokers map keys with the old partition count until they restart.
+	// added is the number of extra partitions that Metadata reports per topic from addedAt on. No key maps to them, as in
+	// Kafka, where brokers keep using the old partition count until they restart.
 	added   int
 	addedAt time.Duration
 
@@ -46,7 +46,7 @@ const (
 
 var advertisedNames = [...]string{"real", "refused", "silent", "none"}
 
-// A generation determines how a broker responds to ApiVersions. Error 35 is UNSUPPORTED_VERSION.
+// A generation is a kind of broker, defined by its response to ApiVersions. Error 35 is UNSUPPORTED_VERSION.
 type generation uint8
 
 const (
@@ -70,7 +70,7 @@ type brokerPlan struct {
 	metadata     kafkawire.Version // the highest version, or -1 if Metadata isn't supported
 	wire         time.Duration     // one-way network latency
 	service      time.Duration     // processing time per request
-	open         bool              // has no authorizer
+	open         bool              // the broker has no authorizer, so it denies no key
 	faultPeriods []faultPeriod
 }
 
@@ -153,7 +153,7 @@ func newPlan(seed uint64) *plan {
 }
 
 // authorizers chooses which brokers have no authorizer, how keys map to partitions, and whether Metadata reports extra
-// partitions. It gets its own random source, so that these choices don't affect the rest of the plan.
+// partitions. Pass a separate random source, so that these choices don't affect the rest of the plan.
 func (p *plan) authorizers(r *rand.Rand) {
 	if p.malformed || odds(r, 0.4) {
 		return
@@ -168,8 +168,8 @@ func (p *plan) authorizers(r *rand.Rand) {
 	}
 }
 
-// toGrid rounds the times of brokers and calls so that events coincide. For example, a response arrives exactly at the
-// deadline, or a connection is released just as the wait for it times out.
+// toGrid rounds broker latencies and call times to multiples of 50 ms, so that events coincide. For example, a response
+// then arrives exactly at a call's deadline.
 func (p *plan) toGrid() {
 	const grid = 50 * time.Millisecond
 	for _, b := range p.brokers {
@@ -346,8 +346,8 @@ type keyGenerator struct {
 }
 
 const (
-	deniedPrefix    = "denied-"    // an authorizer denies this key, but not the rest of the request
-	malformedPrefix = "malformed-" // the broker rejects every key in a request that has this key
+	deniedPrefix    = "denied-"    // an authorizer denies keys with this prefix, but not the rest of the request
+	malformedPrefix = "malformed-" // one key with this prefix makes the broker reject the whole request
 )
 
 func newKeyGenerator(r *rand.Rand) *keyGenerator {

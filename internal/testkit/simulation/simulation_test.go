@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// TestSimulation runs one plan per seed. The package documentation lists what it checks and how to replay a seed.
+// TestSimulation runs one random scenario per seed. See doc.go for what it checks and how to replay a seed.
 func TestSimulation(t *testing.T) {
 	first, count := *from, *seeds
 	if *seed != 0 {

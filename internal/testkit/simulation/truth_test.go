@@ -62,7 +62,7 @@ func (t truth) terms(keyType kafkawire.KeyType, key string) []leaderTerm {
 func (t truth) partition(keyType kafkawire.KeyType, key string) int {
 	n := len(t.partitions[keyType])
 	if !t.java {
-		return int(hash(keyType, key) >> 32 % uint64(n)) // use the high bits, because the lowest bit correlates with Java's hash
+		return int(hash(keyType, key) >> 32 % uint64(n)) // the hash's lowest bit correlates with Java's hash, so use the high bits
 	}
 	var h int32 // Java's String.hashCode, for ASCII
 	for _, c := range []byte(key) {
@@ -85,7 +85,8 @@ func current(terms []leaderTerm, when time.Duration) leaderTerm {
 	return terms[0]
 }
 
-// ever reports whether any leader term of the key's partition during s matches the predicate. Both ends of s count.
+// ever reports whether the key's partition has a leader term that overlaps the time span s and satisfies the predicate.
+// A term that only touches the start or end of s counts as overlapping.
 func (t truth) ever(keyType kafkawire.KeyType, key string, s span, is func(leaderTerm) bool) bool {
 	terms := t.terms(keyType, key)
 	for i, g := range terms {

@@ -15,7 +15,7 @@ import (
 	"github.com/coordsvc/coordsvc/service"
 )
 
-// A world holds the state of one run of a plan, inside one synctest bubble.
+// A world holds the state of one simulation run, inside one synctest bubble.
 type world struct {
 	t       *testing.T
 	plan    *plan
@@ -26,7 +26,7 @@ type world struct {
 	cluster *pool.Cluster
 	finder  *service.Finder
 
-	place      atomic.Uint64 // a sequence number that orders the starts of calls and the writes of requests
+	place      atomic.Uint64 // a counter that is incremented when a call starts or a request is written, to record their order
 	callers    sync.WaitGroup
 	background sync.WaitGroup
 
@@ -53,7 +53,7 @@ type tally struct {
 // step is how often the pool's limits are checked.
 const step = 50 * time.Millisecond
 
-// play runs the plan and returns the finished world, which holds any violations.
+// play simulates scenario p and returns the final state, including any failed checks.
 func play(t *testing.T, p *plan, tracing bool) *world {
 	w := &world{
 		t: t, plan: p, tracing: tracing, begin: time.Now(), network: kafkatest.NewNetwork(),
@@ -109,7 +109,7 @@ func (w *world) callAll() []*call {
 	return calls
 }
 
-// watch checks the pool's limits at every step, until the faults have ended and every call should have returned.
+// watch checks the pool's limits periodically, until the faults have ended and every call should have returned.
 func (w *world) watch(calls []*call) {
 	last := w.plan.faultsEnd
 	for _, c := range calls {
@@ -191,8 +191,8 @@ func (w *world) end() {
 	w.background.Wait()
 }
 
-// awaitIdle waits until no connection is in use or waited for. A batch whose callers are gone must stop after its
-// current request.
+// awaitIdle waits until no connection is in use and nobody is waiting for one. The test fails if this takes too long,
+// because the Finder must stop sending requests once its callers are gone.
 func (w *world) awaitIdle() {
 	timeout := w.plan.finder.RequestTimeout + w.plan.pool.AcquireTimeout + 2*time.Second
 	for until := w.now() + timeout; ; {
