@@ -31,7 +31,7 @@ func NewAuthority(t testing.TB, name string) *Authority {
 	return NewAuthorityUntil(t, time.Now().Add(24*time.Hour), name)
 }
 
-// NewAuthorityUntil is like NewAuthority, but the CA expires at end, which may be in the past.
+// NewAuthorityUntil is like NewAuthority, but the CA expires at the given time, which may be in the past.
 func NewAuthorityUntil(t testing.TB, end time.Time, name string) *Authority {
 	t.Helper()
 	return newAuthority(t, end, name, newKey(t), nil)
@@ -44,7 +44,7 @@ func (a *Authority) Subordinate(name string) *Authority {
 	return a.SubordinateUntil(time.Now().Add(24*time.Hour), name)
 }
 
-// SubordinateUntil is like Subordinate, but the intermediate CA expires at end.
+// SubordinateUntil is like Subordinate, but the intermediate CA expires at the given time.
 func (a *Authority) SubordinateUntil(end time.Time, name string) *Authority {
 	a.t.Helper()
 	return newAuthority(a.t, end, name, newKey(a.t), a)
@@ -86,7 +86,7 @@ func (a *Authority) Pool() *x509.CertPool {
 	return pool
 }
 
-// Revoke returns a certificate revocation list in PEM format. The list expires at end.
+// Revoke returns a certificate revocation list in PEM format. The list expires at the given time.
 func (a *Authority) Revoke(end time.Time, revoked ...*x509.Certificate) []byte {
 	a.t.Helper()
 	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: end.Add(-48 * time.Hour), NextUpdate: end}
@@ -112,7 +112,7 @@ func (a *Authority) Issue(name string, hosts ...string) Certificate {
 	return a.IssueWith(func(*x509.Certificate) {}, name, hosts...)
 }
 
-// IssueUntil is like Issue, but the certificate expires at end, which may be in the past.
+// IssueUntil is like Issue, but the certificate expires at the given time, which may be in the past.
 func (a *Authority) IssueUntil(end time.Time, name string, hosts ...string) Certificate {
 	a.t.Helper()
 	return a.IssueWith(func(template *x509.Certificate) {
@@ -120,7 +120,7 @@ func (a *Authority) IssueUntil(end time.Time, name string, hosts ...string) Cert
 	}, name, hosts...)
 }
 
-// IssueWith is like Issue, but calls change on the certificate before signing it.
+// IssueWith is like Issue, but lets the callback edit the certificate before it is signed.
 func (a *Authority) IssueWith(change func(*x509.Certificate), name string, hosts ...string) Certificate {
 	a.t.Helper()
 	key := newKey(a.t)
@@ -148,8 +148,8 @@ func (a *Authority) IssueWith(change func(*x509.Certificate), name string, hosts
 	return Certificate{CertPEM: slices.Concat(pemOf("CERTIFICATE", der), a.PEM), KeyPEM: pemOf("PRIVATE KEY", keyDER)}
 }
 
-// Server returns a server's TLS config with a new certificate for hosts. The server verifies a client certificate if
-// the client sends one.
+// Server returns a server's TLS config with a new certificate for the given hosts. The server verifies a client
+// certificate if the client sends one.
 func (a *Authority) Server(t testing.TB, hosts ...string) *tls.Config {
 	t.Helper()
 	return &tls.Config{

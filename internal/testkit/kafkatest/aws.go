@@ -14,7 +14,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
 )
 
-// All tests use these AWS keys. A stub accepts them for AWS_MSK_IAM if they are in [SASL.Users].
+// These are the made-up AWS keys that package testenv puts in the environment. A [Stub] accepts them for AWS_MSK_IAM if
+// they are in [SASL.Users].
 const (
 	AWSAccessKeyID     = testenv.AWSAccessKeyID
 	AWSSecretAccessKey = testenv.AWSSecretAccessKey

@@ -13,8 +13,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// CheckRelease checks that broker 1 supports the API versions in ReleaseAPIs, and looks up a key of each type. Then it
-// closes the cluster and checks that no processes or files remain. Call [Cluster.Warm] first.
+// CheckRelease checks that broker 1 supports the API versions that [ReleaseAPIs] lists, and can find a coordinator for
+// each key type of its Kafka version. Then it closes the cluster and checks that no processes or files remain. Call
+// [Cluster.Warm] first.
 func (c *Cluster) CheckRelease(t testing.TB) {
 	t.Helper()
 	b, r := c.Broker(1), c.oldest
@@ -36,7 +37,7 @@ func (c *Cluster) CheckRelease(t testing.TB) {
 	require.NoDirExists(t, c.Dir())
 }
 
-// offeredBy asks a broker which versions it supports of the APIs that a lookup needs.
+// offeredBy asks a broker for its supported API versions. It returns only the APIs that a coordinator lookup needs.
 func offeredBy(t testing.TB, addr string) map[kafkawire.APIKey]kafkawire.VersionRange {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr)

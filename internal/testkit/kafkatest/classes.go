@@ -11,10 +11,11 @@ import (
 )
 
 // A JVM needs half the CPU time to start if it loads Kafka's classes from a class data sharing archive. The first
-// cluster of each Kafka version records which classes its brokers load, and Close creates the archive next to the jars.
+// cluster of each Kafka version records which classes its brokers load, and Cluster.Close creates the archive next to
+// the jars.
 
-// classArchive returns the path of the archive for a directory of jars. The path depends on the Java build, because an
-// archive works only with the build that created it.
+// classArchive returns the path of the JVM's class data sharing archive for a directory of jars. The path depends on
+// the Java build, because an archive works only with the build that created it.
 func (c *Cluster) classArchive(jars string) (path string, exists bool) {
 	build := c.java
 	if info, err := os.Stat(c.java); err == nil {
@@ -28,7 +29,8 @@ func (c *Cluster) classArchive(jars string) (path string, exists bool) {
 // classList returns the file in which the broker records the classes that it loads.
 func (b *Broker) classList() string { return filepath.Join(b.dir, "classes") }
 
-// recordClasses returns the arguments that make the broker write its classList, or none if the archive exists.
+// recordClasses returns the JVM arguments that make the broker list the classes it loads, for a class data sharing
+// archive. It returns nil if that archive already exists.
 func (b *Broker) recordClasses(ctx context.Context) ([]string, error) {
 	dir, err := jars(ctx, b.release)
 	if err != nil {
@@ -40,7 +42,8 @@ func (b *Broker) recordClasses(ctx context.Context) ([]string, error) {
 	return []string{"-XX:DumpLoadedClassList=" + b.classList()}, nil
 }
 
-// archiveClasses creates the archive for the broker's Kafka version, unless it exists. The broker must have exited.
+// archiveClasses creates the JVM's class data sharing archive for the broker's Kafka version, if there is none yet. The
+// broker must have exited.
 func (b *Broker) archiveClasses(ctx context.Context) error {
 	dir, err := jars(ctx, b.release)
 	if err != nil {

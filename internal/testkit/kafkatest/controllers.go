@@ -65,8 +65,8 @@ func (c *Cluster) prepareControllerOnly() error {
 	return nil
 }
 
-// caughtUpSince returns nil if the voter is the quorum leader, or was fully caught up with the leader at some time
-// after start. The timestamps are comparable because all nodes run on this machine.
+// caughtUpSince returns nil if the voter is the quorum leader, or was fully caught up with the leader at any point
+// since the given time. The timestamps are comparable because all nodes run on this machine.
 func (b *Broker) caughtUpSince(start time.Time) error {
 	quorum, err := b.cluster.quorum()
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *Cluster) quorum() (*kafkawire.QuorumPartition, error) {
 	return nil, fmt.Errorf("the quorum has no leader: %w", errors.Join(errs...))
 }
 
-// describeQuorum fails unless the controller at addr is the leader.
+// describeQuorum sends DescribeQuorum to the controller at addr. It fails unless that controller is the quorum leader.
 func describeQuorum(addr string) (*kafkawire.QuorumPartition, error) {
 	const (
 		version = 1 // the first version with timestamps, supported since Kafka 3.3

@@ -11,7 +11,7 @@ import (
 // Call it first in every test that starts real Kafka.
 //
 // If Java or Maven is missing, the test is skipped too. With KAFKATEST_REQUIRED=1, which "make test-kafka" and CI set,
-// it fails instead.
+// a missing program fails the test instead.
 func RequireReal(t testing.TB, versions ...string) {
 	t.Helper()
 	if os.Getenv("KAFKATEST_REAL") != "1" {
@@ -37,7 +37,8 @@ func RequireReal(t testing.TB, versions ...string) {
 	}
 }
 
-// EachRelease runs test once for each Kafka version that KAFKA_VERSIONS selects, in a subtest named after the version.
+// EachRelease runs the test function once for each Kafka version that KAFKA_VERSIONS selects, in a subtest named after
+// the version.
 func EachRelease(t *testing.T, test func(t *testing.T, version string)) {
 	t.Helper()
 	RequireReal(t)

@@ -113,5 +113,5 @@ func (g *Gate) Hold(h Handler) Handler {
 	}
 }
 
-// Open lets everything through from now on.
+// Open releases the responses that the gate is holding, and lets later responses through at once.
 func (g *Gate) Open() { g.once.Do(func() { close(g.open) }) }

@@ -77,7 +77,7 @@ func awaitPaused(pid int) error {
 			if err != nil {
 				continue // the thread has ended
 			}
-			// The state follows the command name, which is in parentheses. See proc(5).
+			// The thread's state follows the command name, which is in parentheses. See proc(5).
 			state := bytes.TrimSpace(stat[bytes.LastIndexByte(stat, ')')+1:])
 			paused = paused && len(state) > 0 && state[0] == 'T'
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// SetProxy clears the HTTP proxy environment variables and sets variable to value, until the test ends.
+// SetProxy clears the HTTP proxy environment variables and sets the given variable, until the test ends.
 func SetProxy(t testing.TB, variable, value string) {
 	t.Helper()
 	for _, name := range []string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"} {
@@ -18,7 +18,8 @@ func SetProxy(t testing.TB, variable, value string) {
 	t.Setenv(variable, value)
 }
 
-// RefusingProxy starts an HTTP proxy that responds to every request with status, and passes its URL to [SetProxy].
+// RefusingProxy starts an HTTP proxy that responds to every request with the given status. It sets the named
+// environment variable to the proxy's URL, as [SetProxy] does.
 func RefusingProxy(t testing.TB, variable string, status int) {
 	t.Helper()
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))

@@ -18,9 +18,10 @@ import (
 const (
 	// Realm is the default realm of a KDC, and the realm of the brokers.
 	Realm = "BROKERS.TEST"
-	// OtherRealm is a realm that Realm trusts.
+	// OtherRealm is a second realm, whose principals can get tickets for the brokers' realm.
 	OtherRealm = "PEOPLE.TEST"
-	// FarRealm is a realm that trusts only Realm, so principals of OtherRealm must pass through Realm.
+	// FarRealm trusts only the brokers' realm, so principals of [OtherRealm] need two cross-realm hops to reach
+	// FarRealm.
 	FarRealm = "FAR.TEST"
 	// ClockSkew is how long the KDC and the brokers accept an expired ticket.
 	ClockSkew = 3 * time.Second
@@ -42,8 +43,8 @@ type KDC struct {
 	process *process
 }
 
-// StartKDC starts a KDC for the three realms, and stops it at the end of the test. The test fails if MIT Kerberos is
-// not installed.
+// StartKDC starts a KDC for [Realm], [OtherRealm] and [FarRealm], and stops it at the end of the test. The test fails
+// if MIT Kerberos is not installed.
 func StartKDC(t testing.TB) *KDC {
 	t.Helper()
 	k := &KDC{t: t, dir: t.TempDir(), addr: ReserveAddr(t)}
@@ -108,8 +109,8 @@ max_renewable_life = 1h
 `
 )
 
-// Add creates a principal and returns the path of its keytab. The realm defaults to Realm. The options are passed to
-// kadmin's addprinc.
+// Add creates a principal and returns the path of its keytab. The realm defaults to the brokers' realm. The options are
+// passed to kadmin's addprinc.
 func (k *KDC) Add(principal string, options ...string) (keytab string) {
 	k.t.Helper()
 	args := append([]string{"addprinc", "-randkey", "+requires_preauth"}, options...)
@@ -123,7 +124,7 @@ func (k *KDC) ChangeKey(principal string) {
 	k.admin(realmOf(principal), "cpw", "-randkey", principal)
 }
 
-// Keytab returns a new file with the current keys of a principal.
+// Keytab returns the path of a new keytab with the current keys of a principal.
 func (k *KDC) Keytab(principal string) string {
 	k.t.Helper()
 	keytab := filepath.Join(k.t.TempDir(), "keytab")
@@ -140,7 +141,7 @@ func (k *KDC) Kinit(principal, keytab string, options ...string) (cache string) 
 	return cache
 }
 
-// Logins returns how many initial tickets the KDC has issued to a principal of Realm.
+// Logins returns how many initial tickets the KDC has issued to a principal in the brokers' realm.
 func (k *KDC) Logins(name string) int {
 	k.t.Helper()
 	log, err := os.ReadFile(k.process.log)
@@ -184,8 +185,8 @@ func (k *KDC) Resume() {
 	}
 }
 
-// Secure returns the options with GSSAPI on all SASL listeners. These listeners advertise the host
-// localhost. A broker never contacts the KDC.
+// Secure returns a copy of o that enables GSSAPI on all SASL listeners. These listeners advertise the host localhost. A
+// broker never contacts the KDC.
 func (k *KDC) Secure(o Options) Options {
 	k.t.Helper()
 	const jaas = `KafkaServer {

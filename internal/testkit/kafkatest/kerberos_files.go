@@ -14,8 +14,8 @@ const aes128 = 17
 func u16(n int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(n)) }
 func u32(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
-// sizedNames encodes a principal's realm and name components, each prefixed with its length as encoded by size. count
-// is the number of name components.
+// sizedNames encodes a principal's realm and name components, each with a length prefix that the size function encodes.
+// It also returns the number of name components.
 func sizedNames(principal string, size func(int) []byte) (count int, encoded []byte) {
 	name, realm, _ := strings.Cut(principal, "@")
 	parts := strings.Split(name, "/")

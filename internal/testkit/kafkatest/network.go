@@ -182,7 +182,7 @@ func (l *memListener) Close() error {
 type memConn struct {
 	local, remote memAddr
 	in, out       *stream
-	closed        atomic.Bool // set before either stream ends
+	closed        atomic.Bool // set by Close before it closes the two streams
 }
 
 func newConnPair(client, server memAddr) (*memConn, *memConn) {
@@ -249,8 +249,8 @@ func (c *memConn) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// stream is one direction of a connection. It has a bounded buffer, and the errors that its reader and writer get once
-// it is closed.
+// stream is one direction of a connection. It holds a bounded buffer, and the errors that reads and writes return after
+// the stream is closed.
 type stream struct {
 	mu                          sync.Mutex
 	changed                     *sync.Cond

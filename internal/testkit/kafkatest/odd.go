@@ -13,7 +13,7 @@ import (
 // OddBroker is a test case for a broker that behaves in an unusual way.
 type OddBroker struct {
 	Name string
-	Seen string // the product, version or issue that shows this behavior; empty if it is made up
+	Seen string // the product, version or issue that shows this behavior; empty if none is recorded
 
 	Release string // the Kafka version that the stub imitates; empty means the newest
 	KeyType kafkawire.KeyType
@@ -27,10 +27,10 @@ type OddBroker struct {
 	WantOf map[string]Outcome
 	Slow   bool
 
-	// Pause is how long the test waits between its two calls.
+	// Pause is how long the test waits before it looks up the same keys a second time.
 	Pause time.Duration
-	// Asked and Dials are the most FindCoordinator requests and new connections that one call may cause. Dials includes
-	// the pool's spare connection. 0 means no limit.
+	// Asked limits the FindCoordinator requests that one call may cause. Dials limits the connections opened during the
+	// call, including those that coordsvc opens in the background. For both fields, 0 means no limit.
 	Asked, Dials int
 	// Hostile marks a broker whose responses try to exhaust the client's memory.
 	Hostile bool
@@ -80,10 +80,10 @@ func ofCode(code kafkawire.ErrorCode) Outcome {
 	return Outcome{Reason: code.Name(), Code: code, Retriable: code.Retriable()}
 }
 
-// shareKeys are all well-formed share partition keys, although some scripts reject the last key.
+// shareKeys are all well-formed share partition keys, although some test cases make the broker reject the last key.
 var shareKeys = []string{"sg:nT3i4OXyR0mr0my1RZx9pQ:0", "sg:nT3i4OXyR0mr0my1RZx9pQ:1", "bad:nT3i4OXyR0mr0my1RZx9pQ:2"}
 
-// OddBrokers returns all test cases. Each call builds a new table, because some scripts keep counters.
+// OddBrokers returns all test cases. Each call builds a new table, because some Script functions keep counters.
 func OddBrokers() []OddBroker {
 	return slices.Concat(oddTiming(), oddFrames(), oddBodies(), oddNegotiation(), oddVersions(), oddRows(), oddCodes(), oddConnections(), oddMetadata())
 }

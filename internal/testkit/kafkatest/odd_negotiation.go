@@ -111,7 +111,7 @@ func oddCodes() []OddBroker {
 		{Name: "says TRANSACTION_ABORTABLE", Script: lookups(Fail(120)), KeyType: kafkawire.KeyTypeTransaction, Want: ofCode(120), Asked: 1},
 		{Name: "says code 9999", Script: lookups(Fail(9999)), Want: ofCode(9999), Asked: 1},
 		{Name: "says code -7", Script: lookups(Fail(-7)), Want: ofCode(-7), Asked: 1},
-		{Name: "says code -32768 below v4", Release: "2.3.1", Script: lookups(Fail(-32768)), Want: ofCode(-32768), Asked: 2}, // with ZooKeeper, coordsvc first sends a trial lookup
+		{Name: "says code -32768 below v4", Release: "2.3.1", Script: lookups(Fail(-32768)), Want: ofCode(-32768), Asked: 2}, // 2 requests: on ZooKeeper clusters, coordsvc first sends one key alone, in case that creates the internal topic
 	}
 }
 

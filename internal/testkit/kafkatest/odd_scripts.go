@@ -21,7 +21,7 @@ func handshakes(h Handler) func(*Stub) { return on(kafkawire.APIKeyAPIVersions, 
 
 func on(key kafkawire.APIKey, h Handler) func(*Stub) { return func(s *Stub) { s.On(key, h) } }
 
-// all runs several scripts.
+// all combines several stub setup functions into one, which calls them in order.
 func all(scripts ...func(*Stub)) func(*Stub) {
 	return func(s *Stub) {
 		for _, script := range scripts {
@@ -108,8 +108,8 @@ func inPairs(swapped bool) Handler {
 	}
 }
 
-// throttled responds with a throttle time of millis, and then handles no requests on the connection for the duration
-// mute.
+// throttled responds with the given throttle time in milliseconds. It then mutes the connection, handling no requests
+// for the given duration.
 func throttled(millis int32, mute time.Duration) Handler {
 	return func(r *Request) {
 		answer := r.DefaultAnswer().(*kafkawire.FindCoordinatorResponse)
@@ -190,7 +190,8 @@ func inVersion(v kafkawire.Version) Handler {
 	return func(r *Request) { r.ReplyAs(r.CorrelationID, v, r.DefaultAnswer()) }
 }
 
-// noAPIs, allAPIs and onlyAPIVersions are arguments for refuse. They select the APIs that its error response lists.
+// noAPIs, allAPIs and onlyAPIVersions select the APIs that an UNSUPPORTED_VERSION response to ApiVersions lists. Pass
+// one of them to [refuse].
 func noAPIs(m *kafkawire.APIVersionsResponse) { m.APIs = nil }
 
 func allAPIs(*kafkawire.APIVersionsResponse) {}
@@ -199,7 +200,8 @@ func onlyAPIVersions(m *kafkawire.APIVersionsResponse) {
 	m.APIs = slices.DeleteFunc(m.APIs, func(a kafkawire.APIVersionRange) bool { return a.Key != kafkawire.APIKeyAPIVersions })
 }
 
-// refuse responds with UNSUPPORTED_VERSION to ApiVersions requests whose version is above highest.
+// refuse responds with UNSUPPORTED_VERSION to ApiVersions requests above the given version. The callback selects the
+// APIs that the response lists.
 func refuse(highest kafkawire.Version, list func(*kafkawire.APIVersionsResponse)) Handler {
 	return above(highest, func(r *Request) {
 		answer := r.Conn.stub.apiVersions(true).(*kafkawire.APIVersionsResponse)
@@ -251,7 +253,8 @@ func tagged(r *Request) {
 	r.Conn.Write(rawFrame(r.CorrelationID, b.tags()))
 }
 
-// v4 sends a FindCoordinator response in the format of v4 and later, but replaces its final tagged fields with end.
+// v4 sends a FindCoordinator response in the format of v4 and later, but replaces its final tagged fields with the
+// given bytes.
 func v4(end rawBytes) Handler {
 	return func(r *Request) {
 		b := rawBytes{0}.int32(0).uvarint(uint64(len(r.Keys)) + 1)
@@ -285,7 +288,8 @@ func failing(key string, code kafkawire.ErrorCode) Handler {
 	})
 }
 
-// allForOne fails all keys in a request if the request contains shareKeys[2].
+// allForOne fails all keys in a request if the request contains shareKeys[2], the share partition key of the group
+// "bad".
 func allForOne(code kafkawire.ErrorCode) Handler {
 	fail := Fail(code)
 	return func(r *Request) {
@@ -408,8 +412,8 @@ var usualKeys = sync.OnceValue(func() []string { // cached, because tests call O
 	return keys
 })
 
-// manyRows sends a response of about the largest size that coordsvc accepts, which is 128 times the request size. It is
-// filled with tiny results for keys that were not requested.
+// manyRows sends a response of about the largest size that coordsvc accepts, which is 128 times the request size. The
+// response is filled with tiny results for keys that were not requested.
 func manyRows(r *Request) {
 	const row = 17
 	n := 128 * len(r.Frame) / row

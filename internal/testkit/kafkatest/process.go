@@ -18,7 +18,7 @@ type process struct {
 	begin   int64 // the offset in the log where this run's output starts
 	started time.Time
 	exited  chan struct{}
-	err     error // the result of Wait; valid once exited is closed
+	err     error // the result of Wait; valid once the exited channel is closed
 }
 
 // startProcess starts a program and appends its output to a log file.
@@ -57,7 +57,7 @@ func startProcess(name, log, dir string, argv []string) (*process, error) {
 	return p, nil
 }
 
-// said returns nil if the process has printed text.
+// said returns nil if the process has written the given text to its log.
 func (p *process) said(text string) error {
 	log, err := os.ReadFile(p.log)
 	if err != nil {
@@ -84,7 +84,8 @@ func (p *process) kill() {
 	<-p.exited
 }
 
-// stop asks the process to exit, and kills it if it is still running after the grace period.
+// stop resumes the process in case it is paused, and sends SIGTERM (signalStop is not SIGSTOP). If the process is still
+// running after the grace period, stop kills it and returns an error.
 func (p *process) stop(grace time.Duration) error {
 	p.process.Signal(signalContinue)
 	p.process.Signal(signalStop)

@@ -38,7 +38,7 @@ func NewProxy(t testing.TB, target string) *Proxy {
 // Addr returns the proxy's address, which clients use instead of the broker's.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// Requests returns how many requests for an API the proxy has forwarded since the last Forget.
+// Requests returns how many requests for an API the proxy has forwarded since the last call to [Proxy.Forget].
 func (p *Proxy) Requests(key kafkawire.APIKey) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +71,8 @@ func (p *Proxy) accept() {
 	}
 }
 
-// forward copies frames from one connection to the other. If see is not nil, it is called with each frame first.
+// forward copies frames from one connection to the other. The optional callback receives each frame before the frame is
+// sent on.
 func (p *Proxy) forward(to, from net.Conn, see func(frame []byte)) {
 	var frame []byte
 	for {

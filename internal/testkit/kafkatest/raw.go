@@ -234,7 +234,7 @@ func (r *rawReader) uvarint() uint64 {
 	return v
 }
 
-// string and compact return "" for a null string.
+// string reads a STRING, and the compact method reads a COMPACT_STRING. Both return "" for null.
 func (r *rawReader) string() string  { return string(r.take(uint64(max(r.int16(), 0)))) }
 func (r *rawReader) compact() string { return string(r.take(max(r.uvarint(), 1) - 1)) }
 

@@ -41,8 +41,8 @@ type Options struct {
 	// entry has no rack.
 	Racks []string
 
-	// Partitions is the number of partitions of each internal topic. 0 means Kafka's default, 50.
-	// With fewer, brokers start, stop and answer lookups sooner.
+	// Partitions is the number of partitions of each internal topic. 0 means Kafka's default, 50. With fewer
+	// partitions, brokers start, stop and answer lookups sooner.
 	Partitions int
 
 	// Listeners are opened in addition to PLAINTEXT. Each listener gets its own port on each broker.
@@ -77,8 +77,8 @@ type Options struct {
 // NoBrokers is the value of [Options.Controllers] for a cluster that has only dedicated controllers.
 const NoBrokers = -1
 
-// FewPartitions is a small value for [Options.Partitions]. It is still large enough that when one of three brokers
-// stops, both other brokers take over some of its partitions.
+// FewPartitions is a small value for [Options.Partitions]. It is still large enough to spread a stopped broker's
+// partitions over the other two brokers in a cluster of three.
 const FewPartitions = 12
 
 // Listener describes an additional broker listener.
@@ -156,8 +156,8 @@ func Start(t testing.TB, o Options) *Cluster {
 }
 
 // Launch starts a cluster. It returns once every broker responds and knows all other brokers, and every controller-only
-// node has caught up. The caller must call Close. If the start fails, the logs are kept. On Linux, the brokers are
-// killed when this process exits for any reason.
+// node has caught up with the KRaft quorum leader. The caller must call Close. If the start fails, the logs are kept.
+// On Linux, the brokers are killed when this process exits for any reason.
 func Launch(ctx context.Context, o Options) (*Cluster, error) {
 	if err := Available(); err != nil {
 		return nil, err
@@ -396,7 +396,8 @@ func (b *Broker) Kill() {
 // Stop performs a controlled shutdown, in which the broker first hands over the leadership of its partitions.
 func (b *Broker) Stop() error { return b.StopWithin(stopGrace) }
 
-// StopWithin is Stop with a time limit. After grace, it kills the broker and returns an error.
+// StopWithin is Stop with a time limit. If the broker is still running after the grace period, StopWithin kills it and
+// returns an error.
 func (b *Broker) StopWithin(grace time.Duration) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -570,7 +571,7 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	}
 	argv := []string{
 		c.java, "-Xmx384m", "-Xms64m", "-XX:+UseSerialGC",
-		"-XX:TieredStopAtLevel=1",                                           // starts faster; benchmarks can set level 4 in JVMArgs
+		"-XX:TieredStopAtLevel=1",                                           // starts faster; benchmarks can set level 4 in Options.JVMArgs
 		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", // also starts faster
 		"-Dlog4j.configuration=file:" + filepath.Join(c.dir, log4jFile),
 		"-Dlog4j2.configurationFile=" + filepath.Join(c.dir, log4j2File),
@@ -588,8 +589,9 @@ func (c *Cluster) javaCommand(ctx context.Context, r release, jvmArgs []string, 
 	return append(argv, args...), nil
 }
 
-// waitReady waits until the broker's Metadata response lists all broker ids in want. For a controller-only node, it
-// waits until the node has caught up.
+// waitReady waits until the broker's Metadata response lists all the given broker ids. The ids are ignored in two
+// cases: a Kafka 0.8 broker is ready once it responds and has logged "started", and a controller-only node is ready
+// once it has caught up with the KRaft quorum leader.
 func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 	b.mu.Lock()
 	p, r := b.process, b.release
@@ -614,7 +616,7 @@ func (b *Broker) waitReady(ctx context.Context, want []int32) error {
 	})
 }
 
-// waitUntil polls the answers function until it returns nil, the process exits or ctx is done.
+// waitUntil polls the given function until that function returns nil, the process exits or ctx is done.
 func (p *process) waitUntil(ctx context.Context, answers func() error) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

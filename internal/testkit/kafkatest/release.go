@@ -63,8 +63,8 @@ func (r release) compare(other release) int { return slices.Compare(r.numbers, o
 // kraft reports whether this Kafka version is run with KRaft instead of ZooKeeper. KRaft is production-ready since 3.3.
 func (r release) kraft() bool { return r.atLeast(3, 3) }
 
-// offers lists, for each API, the Kafka versions that raised its highest API version. The lowest API version is always
-// 0.
+// offers lists, for each API, the Kafka versions that added new versions of that API. For example, {[]int{2, 4}, 9}
+// means that Kafka 2.4 supports v0 to v9.
 var offers = map[kafkawire.APIKey][]offer{
 	kafkawire.APIKeyMetadata: {
 		{[]int{0, 8}, 0}, {[]int{0, 10}, 1}, {[]int{0, 10, 1}, 2}, {[]int{0, 11}, 4}, {[]int{1, 0}, 5}, {[]int{2, 0}, 6},

@@ -10,10 +10,10 @@ import (
 )
 
 // StartSlowly starts a broker that has stopped, and returns while it is loading its logs. The broker stays in that
-// phase until the caller calls finish, which returns once the broker answers. The broker must have a replica of
+// phase until you call the returned function, which returns once the broker answers. The broker must have a replica of
 // partition 0 of __consumer_offsets.
 //
-// StartSlowly replaces a checkpoint file with a named pipe. The broker blocks on reading it, which simulates the
+// StartSlowly replaces a checkpoint file with a named pipe. The broker blocks on reading the pipe, which simulates the
 // minutes that a large broker needs to load its logs.
 func (b *Broker) StartSlowly(ctx context.Context) (finish func(context.Context) error, err error) {
 	files, err := filepath.Glob(filepath.Join(b.dir, "*", "__consumer_offsets-0", "leader-epoch-checkpoint"))

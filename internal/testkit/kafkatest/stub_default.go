@@ -60,8 +60,9 @@ func (s *Stub) defaultAnswer(r *Request) kafkawire.Response {
 	}
 }
 
-// apiVersions returns a response that lists all supported APIs. If the request's version is unknown, the response has
-// the error UNSUPPORTED_VERSION and lists only ApiVersions (KIP-511), or no APIs before Kafka 2.4.
+// apiVersions returns a response that lists all supported APIs. If versionKnown is false, the response has the error
+// UNSUPPORTED_VERSION and lists only ApiVersions (KIP-511). A stub that imitates Kafka before 2.4 lists no APIs with
+// that error.
 func (s *Stub) apiVersions(versionKnown bool) kafkawire.Response {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,8 +139,8 @@ func (s *Stub) row(r *Request, key string) kafkawire.Coordinator {
 	return row
 }
 
-// Coordinator returns the stub's result for a key of a supported type. It uses the function from SetCoordinator if
-// there is one, and otherwise picks a broker by hashing the key.
+// Coordinator returns the stub's FindCoordinator result for a key of a supported type. It picks a broker by hashing the
+// key, unless [Stub.SetCoordinator] has overridden that choice.
 func (s *Stub) Coordinator(keyType kafkawire.KeyType, key string) kafkawire.Coordinator {
 	s.mu.Lock()
 	decide, brokers := s.coordinator, s.brokers

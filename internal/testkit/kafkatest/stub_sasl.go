@@ -20,8 +20,8 @@ import (
 // send only the two SASL requests.
 type SASL struct {
 	// Users maps user names to passwords for PLAIN and SCRAM, tokens to user names for OAUTHBEARER, and access key ids
-	// to secret keys for AWS_MSK_IAM. For GSSAPI, the stub imitates only the message sequence: it looks up a token as
-	// for OAUTHBEARER, responds with the user name, and expects the client to send that name back.
+	// to secret keys for AWS_MSK_IAM. For GSSAPI, the stub imitates only the message sequence: it looks up the client's
+	// first token in this map, responds with the user name, and expects the client to send that name back.
 	Users map[string]string
 	// Region is the AWS region that AWS_MSK_IAM must be signed for; empty means any region.
 	Region string
@@ -30,7 +30,8 @@ type SASL struct {
 	// Session is the session lifetime; 0 means unlimited. After a session expires, FindCoordinator fails with
 	// ILLEGAL_SASL_STATE, and other non-SASL requests close the connection.
 	Session time.Duration
-	// Says, if not 0, is the session lifetime in milliseconds that the stub reports instead of Session.
+	// Says overrides the session lifetime that the stub reports to clients, in milliseconds; 0 means no override. The
+	// Session field still decides when a session expires.
 	Says int64
 	// Takes is the delay before each SaslAuthenticate response.
 	Takes time.Duration
@@ -89,7 +90,7 @@ func (s *SASL) mechanisms() []string {
 
 // saslState is the authentication state of a connection.
 type saslState struct {
-	asked         bool // the client has used its one ApiVersions request
+	asked         bool // the client has sent the one ApiVersions request allowed before authentication
 	mechanism     string
 	under         bool // an authentication is in progress
 	user          string

@@ -222,7 +222,7 @@ func TestStubScripts(t *testing.T) {
 			}},
 			{"late", After(20*time.Millisecond, Default), func(t *testing.T, _ *Stub, c client) {
 				c.receive(6, &kafkawire.FindCoordinatorResponse{})
-				start := time.Now() // before the request, because the test may be slower than the stub
+				start := time.Now() // read the clock first, because the stub's delay may begin before c.send returns
 				c.send(2, 6, groupRequest("h"))
 				c.receive(6, &kafkawire.FindCoordinatorResponse{})
 				require.GreaterOrEqual(t, time.Since(start), 20*time.Millisecond)

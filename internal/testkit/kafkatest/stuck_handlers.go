@@ -18,8 +18,9 @@ func (b *Broker) debugArgs() []string {
 }
 
 // SuspendHandlers suspends the broker's request handler threads, as a deadlock or a stuck disk would. The broker still
-// accepts connections, replicates and sends heartbeats, and a controller in the same process keeps working. The
-// cluster needs [Options.Debuggable]. The caller calls resume, even if the broker has ended by then.
+// accepts connections, replicates and sends heartbeats, and a controller in the same process keeps working. The cluster
+// needs [Options.Debuggable]. Always call the returned function, which resumes the threads and closes the debugger
+// connection, even if the broker has exited.
 func (b *Broker) SuspendHandlers() (resume func() error, err error) {
 	if b.debugPort == 0 {
 		return nil, errors.New("cannot suspend request handlers without Options.Debuggable")
@@ -55,8 +56,8 @@ func suspendBrokerHandlers(d debugger) error {
 }
 
 // suspendIfBrokerHandler suspends a thread if it is one of the broker's request handlers. A controller's handler
-// threads have the same names, so it checks which APIs the handler serves. That briefly suspends a controller's handler
-// too, because only a suspended thread's stack can be read.
+// threads have the same names, so this function checks which APIs the handler serves. The check briefly suspends a
+// controller's handler too, because only a suspended thread's stack can be read.
 func suspendIfBrokerHandler(d debugger, thread jdwpID) (suspended bool, err error) {
 	name, err := d.callForText(jdwpThreadName, thread)
 	if err != nil || !strings.Contains(name, "request-handler") {

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// warmKeys is how many keys Warm looks up. They cover all 50 partitions with a probability of about 99.8%.
+// warmKeys is how many keys Warm looks up. They cover all 50 partitions of an internal topic with a probability of
+// about 99.8%.
 const warmKeys = 500
 
 // Warm makes Kafka create the internal topics for the given key types, and waits until all brokers return the same
@@ -44,7 +45,8 @@ func (c *Cluster) warm(ctx context.Context, keyType int8) error {
 func (c *Cluster) tryWarm(keyType int8) error {
 	var first []RawCoordinator
 	for _, b := range c.brokers {
-		// Start with a single key, which makes the broker create the topic. More keys would only queue up behind it.
+		// Start with a single key, which makes the broker create the internal topic. More keys would only queue up
+		// behind it.
 		if _, err := b.findAll(keyType, WellFormedKeys(keyType, "warm", 1)); err != nil {
 			return err
 		}

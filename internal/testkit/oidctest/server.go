@@ -18,7 +18,8 @@ import (
 	"github.com/zitadel/oidc/v3/pkg/op"
 )
 
-// These are the credentials of the provider's registered client. Its tokens have ClientID as both audience and subject.
+// These are the credentials of the provider's registered client. The client's tokens have ClientID as both audience and
+// subject.
 const (
 	ClientID     = "sid1"
 	ClientSecret = "verysecret"
@@ -29,7 +30,7 @@ const (
 	keysPath  = "/keys"
 )
 
-// Server is a running provider.
+// Server is a running OpenID Connect identity provider.
 type Server struct {
 	URL     string // the issuer
 	storage *storage.Storage
@@ -74,8 +75,8 @@ func (s *Server) Keys() string { return s.URL + keysPath }
 // Asked returns the number of requests for a token.
 func (s *Server) Asked() int { return int(s.asked.Load()) }
 
-// Publish makes the provider publish the keys that change returns. change is called with the provider's real public
-// key.
+// Publish replaces the keys that the provider publishes. The callback receives the provider's real public key, and
+// returns the keys to publish instead.
 func (s *Server) Publish(change func(own Key) []Key) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +104,7 @@ func (s *Server) changedKeys(w http.ResponseWriter, provider http.Handler, r *ht
 }
 
 // Sign returns a JWT with the given claims, signed with the provider's key. The kid and typ headers are set by default.
-// Entries in headers add to or override them, and a nil value removes a header.
+// Entries in the headers map add to or override them, and a nil value removes a header.
 func (s *Server) Sign(t testing.TB, claims, headers map[string]any) string {
 	t.Helper()
 	own, err := s.storage.SigningKey(t.Context())
@@ -139,7 +140,8 @@ func (s *Server) Sign(t testing.TB, claims, headers map[string]any) string {
 	return token
 }
 
-// jwtStorage makes the provider issue JWT access tokens. By default, it issues opaque tokens that only it can read.
+// jwtStorage makes the provider issue JWT access tokens. The default is opaque tokens, which only the provider can
+// read.
 type jwtStorage struct{ *storage.Storage }
 
 func (s jwtStorage) ClientCredentials(ctx context.Context, id, secret string) (op.Client, error) {

@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// All tests use these AWS keys, so that the AWS SDK never asks the instance metadata service for credentials.
+// These are made-up AWS keys. This package's init function puts them in the test's environment variables, so that the
+// AWS SDK never asks the instance metadata service for credentials.
 const (
 	AWSAccessKeyID     = "AKIDEXAMPLE"
 	AWSSecretAccessKey = "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"
@@ -78,8 +79,8 @@ func replaceEnvironment() (err error) {
 	return err
 }
 
-// Tool returns a command with the developer's own environment. Use it for go and mvn, which need their proxy, settings
-// and caches.
+// Tool returns a command with the environment variables that the test binary started with. Use it to run "go" and
+// "mvn", which need their proxy, settings and caches.
 func Tool(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Env = append(cmd.Env, original...)
@@ -87,8 +88,8 @@ func Tool(ctx context.Context, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Size returns full under "make test-full-size", and otherwise quick, which keeps "go test" fast. If a test calls Size,
-// add the test to FULL_SIZE in the Makefile.
+// Size chooses how much work a test does. It returns its first argument by default, to keep "go test" fast, and its
+// second argument under "make test-full-size". If a test calls Size, add the test to FULL_SIZE in the Makefile.
 func Size[T any](quick, full T) T {
 	if os.Getenv("COORDSVC_TEST_FULL_SIZE") != "" {
 		return full
