@@ -301,6 +301,7 @@ func TestVisitsIgnoreTheListOfAStaleBroker(t *testing.T) {
 		m.point("a", eastAddr)
 		m.point("b", eastAddr)
 		m.startPool(t)
+		time.Sleep(4 * time.Minute) // until the first connections have idled out, a ping on them would correct the list
 
 		m.west.SetClusterID("id-east")
 		m.west.SetBrokers(m.east.Broker(), m.west.Broker())
