@@ -66,8 +66,8 @@ func (set *contenderSet) coordsvcWith(env []string, name string, connections int
 	return set.overGRPC(x, connections, nil)
 }
 
-// overGRPC connects x to its server's gRPC port and adds x to the set. The argument "want" is the fixed coordinator
-// that the no-op service returns, or nil for any other server.
+// overGRPC connects x to its server's gRPC port and adds x to the set. If the argument want is not nil, it counts as
+// the correct answer for any key, because the no-op service always returns the same coordinator.
 func (set *contenderSet) overGRPC(x *contender, connections int, want *coordinator) *contender {
 	ask, stop, err := grpcAsker(x.server.grpc, connections, want)
 	x.ask = ask

@@ -16,8 +16,8 @@ type load struct {
 	duration      time.Duration
 }
 
-// gracePeriod is the extra time that calls get to finish after load.duration. It is short enough that their timeout
-// stays below coordsvc's lookup.max-timeout setting, as a real client's would.
+// gracePeriod is the extra time that calls get to finish after load.duration. All calls of a round share that deadline,
+// so in rounds under 10 s, their timeouts stay below coordsvc's default lookup.max-timeout.
 const gracePeriod = 20 * time.Second
 
 // leastCalls is the minimum number of calls per caller, even if making them takes longer than load.duration.

@@ -17,7 +17,8 @@ type Firewall struct {
 	conns []*firewallConn
 }
 
-// Pass takes the results of a dial or an Accept, and puts the firewall in front of the connection.
+// Pass returns a wrapper of the connection, whose traffic the firewall can drop. It returns an error unchanged, so you
+// can write f.Pass(listener.Accept()).
 func (f *Firewall) Pass(conn net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
