@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +26,20 @@ func (p *plan) dialsInASecond(addr string, lost int) int {
 		each = 3
 	}
 	return 5*3*p.pool.MaxConnectionsPerBroker + each*lost + 15
+}
+
+// connectionsAtOnce returns how many connections to addr may be open at the given time.
+func (p *plan) connectionsAtOnce(addr string, now time.Duration) int {
+	const earliestVisit = 16 * time.Second
+
+	connections := p.pool.MaxConnectionsPerBroker
+	mayBeVisited := p.pool.DiscoverBrokers && slices.Contains(p.bootstrapBrokers(), p.brokerAt(addr)) && now >= earliestVisit
+	if mayBeVisited { // a visit to a bootstrap address has its own connection, outside the pool
+		connections++
+	}
+
+	// To negotiate API versions, the pool may dial a third time while two unanswered connections are still open.
+	return 3 * connections
 }
 
 // dial is the pool's dial function. It connects over the simulated network, and checks the limits on dials and
@@ -50,8 +65,7 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 	w.links[nc.LocalAddr().String()] = l
 	w.open[addr]++
 	w.mostOpen = max(w.mostOpen, w.open[addr])
-	// To negotiate API versions, the pool may dial a third time while two unanswered connections are still open.
-	if limit := 3 * w.plan.pool.MaxConnectionsPerBroker; w.open[addr] > limit {
+	if limit := w.plan.connectionsAtOnce(addr, w.now()); w.open[addr] > limit {
 		w.violateLocked("%d connections to %s are open at once; %d are allowed", w.open[addr], addr, limit)
 	}
 	return l, nil
