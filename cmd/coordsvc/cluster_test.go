@@ -373,6 +373,10 @@ func runDemoLine(t *testing.T, line string) {
 	if err != nil {
 		t.Skipf("%s is not here to run the line that demo prints: %s", program, line)
 	}
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("the line that demo prints needs sh")
+	}
+
 	out, err := exec.Command("sh", "-c", path+" "+arguments).Output()
 	require.NoError(t, err, line)
 	require.True(t, json.Valid(out), "%s answered %s", line, out)
