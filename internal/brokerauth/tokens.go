@@ -9,6 +9,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
 	"github.com/coordsvc/coordsvc/internal/config"
 	"github.com/coordsvc/coordsvc/internal/dns"
 )
@@ -71,13 +72,13 @@ func (t *tokens) current(ctx context.Context) (string, error) {
 }
 
 func isUsable(token *oauth2.Token) bool {
-	return token != nil && time.Until(token.Expiry) > minLifetime
+	return token != nil && expiry.Until(token.Expiry) > minLifetime
 }
 
 func (t *tokens) last() (token *oauth2.Token, fresh bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.token, time.Now().Before(t.freshTo)
+	return t.token, !expiry.HasPassed(t.freshTo)
 }
 
 func (t *tokens) fetchIfStale(ctx context.Context) error {
@@ -93,7 +94,11 @@ func (t *tokens) fetchIfStale(ctx context.Context) error {
 	t.token = token
 	t.freshTo = time.Time{}
 	if !token.Expiry.IsZero() {
-		t.freshTo = time.Now().Add(time.Duration(freshPart * float64(time.Until(token.Expiry))))
+		now := time.Now()
+		lifetime := token.Expiry.Sub(now)
+
+		token.Expiry = now.Add(lifetime) // adds the monotonic reading that the expiry in a JWT lacks
+		t.freshTo = now.Add(time.Duration(freshPart * float64(lifetime)))
 	}
 	return nil
 }

@@ -356,7 +356,7 @@ func TestLifetimeInTheToken(t *testing.T) {
 		require.Equal(t, token, got)
 	}
 	require.EqualValues(t, 1, asked.Load())
-	require.Equal(t, expiry, tokens.token.Expiry)
+	require.WithinDuration(t, expiry, tokens.token.Expiry, 0)
 	for _, opaque := range []string{"", "a.b", "a.!.c", "a.e30.c"} {
 		require.Zero(t, expiryOf(opaque), opaque)
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/nametype"
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/coordsvc/coordsvc/internal/brokerauth/expiry"
 )
 
 // A ticket never changes.
@@ -101,10 +103,10 @@ func (t *tickets) begin(id slotID, request func() (*ticket, error)) (*ticket, *f
 		s = new(slot)
 		t.slots[id] = s
 	}
-	if s.ticket != nil && time.Now().After(s.ticket.ends) {
+	if s.ticket != nil && expiry.HasPassed(s.ticket.ends) {
 		s.ticket = nil
 	}
-	isDue := s.ticket == nil || time.Now().After(s.ticket.due)
+	isDue := s.ticket == nil || expiry.HasPassed(s.ticket.due)
 	if isDue && s.fetch == nil {
 		s.fetch = &fetch{done: make(chan struct{})}
 		go t.run(id, s, s.fetch, request)

@@ -1,0 +1,15 @@
+// Package expiry measures the lifetime of tokens and tickets by both of the machine's clocks, because neither is enough
+// alone. The monotonic clock stops while the machine sleeps, and the wall clock can be set back.
+package expiry
+
+import "time"
+
+// Until returns the time that is left until t, by whichever clock leaves less. If t has no monotonic reading, only the
+// wall clock counts.
+func Until(t time.Time) time.Duration {
+	byWallClock := time.Until(t.Round(0))
+	return min(time.Until(t), byWallClock)
+}
+
+// HasPassed reports whether either clock has reached t.
+func HasPassed(t time.Time) bool { return Until(t) <= 0 }

@@ -1,0 +1,43 @@
+package kerberos
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/stretchr/testify/require"
+
+	"github.com/coordsvc/coordsvc/internal/testkit/testenv"
+)
+
+func TestTicketExpiresByEitherClock(t *testing.T) {
+	issue := func() (*ticket, error) {
+		now := time.Now()
+		reply := &messages.KDCRepFields{DecryptedEncPart: messages.EncKDCRepPart{AuthTime: now, EndTime: now.Add(time.Hour)}}
+		return newTicket(principal{}, reply, now), nil
+	}
+
+	for name, after := range map[string]func(testing.TB, time.Time, time.Duration) time.Time{
+		"the machine slept":           testenv.AfterSleep,
+		"the wall clock was set back": testenv.AfterClockSetBack,
+	} {
+		t.Run(name, func(t *testing.T) {
+			cache := &tickets{logger: slog.New(slog.DiscardHandler), slots: map[slotID]*slot{}}
+			first, err := cache.get(t.Context(), slotID{}, issue)
+			require.NoError(t, err)
+
+			ticketAfter := func(d time.Duration) *ticket {
+				first.due = after(t, first.due, d)
+				first.ends = after(t, first.ends, d)
+
+				got, err := cache.get(t.Context(), slotID{}, issue)
+				require.NoError(t, err)
+				return got
+			}
+
+			require.Same(t, first, ticketAfter(10*time.Minute), "a fresh ticket is kept")
+			require.NotSame(t, first, ticketAfter(time.Hour), "an expired ticket is replaced")
+		})
+	}
+}
