@@ -57,11 +57,13 @@ func (c *demoCmd) Run(inv *invocation) error {
 	defer cluster.Close()
 	loaded.Kafka.Brokers = cluster.Addrs()
 
-	logger, err := app.NewLogger(inv.err, loaded.Log)
+	log, err := inv.serviceLog(loaded.Log)
 	if err != nil {
 		return err
 	}
-	open, err := app.Open(loaded, thisBuild().Build, logger)
+	defer log.End()
+
+	open, err := app.Open(loaded, thisBuild().Build, log.Logger)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package main
 
-import "github.com/coordsvc/coordsvc/internal/app"
+import (
+	"github.com/coordsvc/coordsvc/internal/app"
+	"github.com/coordsvc/coordsvc/internal/config"
+)
 
 // requiredToServe lists the settings that serve needs and that have no default.
 var requiredToServe = []string{"kafka.brokers"}
@@ -26,5 +29,24 @@ func (c *serveCmd) Run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
-	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, inv.err)
+
+	log, err := inv.serviceLog(loaded.Log)
+	if err != nil {
+		return err
+	}
+	defer log.End()
+
+	return app.Serve(inv.ctx, loaded, thisBuild().Build, inv.network, log.Logger)
+}
+
+// serviceLog returns the log for a command that runs the service. The log replaces inv.err, because otherwise the
+// command's last error message could block the exit if nothing reads standard error.
+func (inv *invocation) serviceLog(settings config.Log) (*app.ServiceLog, error) {
+	log, err := app.NewServiceLog(inv.ctx, inv.err, settings)
+	if err != nil {
+		return nil, err
+	}
+
+	inv.err = log
+	return log, nil
 }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"sync"
-	"time"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 )
@@ -17,104 +15,44 @@ func NewLogger(w io.Writer, settings config.Log) (*slog.Logger, error) {
 	if err := level.UnmarshalText([]byte(settings.Level)); err != nil {
 		return nil, fmt.Errorf("log.level: %w", err)
 	}
+
+	return newLogger(w, settings.Format, level), nil
+}
+
+func newLogger(w io.Writer, format string, level slog.Level) *slog.Logger {
 	options := &slog.HandlerOptions{Level: level}
-	if settings.Format == "json" {
-		return slog.New(slog.NewJSONHandler(w, options)), nil
+	if format == "json" {
+		return slog.New(slog.NewJSONHandler(w, options))
 	}
-	return slog.New(slog.NewTextHandler(w, options)), nil
+
+	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// newServiceLogger returns a logger for one line per call. It writes lines together if they
-// follow each other quickly, until ctx ends or the caller calls end.
-func newServiceLogger(ctx context.Context, w io.Writer, settings config.Log) (logger *slog.Logger, end func(), err error) {
-	paced := newPacedWriter(w)
-	logger, err = NewLogger(paced, settings)
+// A ServiceLog is the log of a running service, which has one line per call. It writes lines together if they follow each
+// other quickly, and drops lines instead of blocking if nothing reads them.
+type ServiceLog struct {
+	*slog.Logger
+
+	out *pacedWriter
+}
+
+// NewServiceLog returns a log that stops delaying lines when ctx ends.
+func NewServiceLog(ctx context.Context, w io.Writer, settings config.Log) (*ServiceLog, error) {
+	paced := newPacedWriter(w, settings.Format)
+	logger, err := NewLogger(paced, settings)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+
 	context.AfterFunc(ctx, paced.end) // a second signal ends the process at once
-	return slog.New(promptHandler{logger.Handler(), paced}), paced.end, nil
+	return &ServiceLog{slog.New(promptHandler{logger.Handler(), paced}), paced}, nil
 }
 
-const (
-	// logPace is the maximum delay of a line.
-	logPace = 20 * time.Millisecond
-	// mostGathered is the maximum size of delayed lines, in bytes.
-	mostGathered = 64 << 10
-)
+// End writes the delayed lines, and stops delaying further ones. Call it before the process exits.
+func (l *ServiceLog) End() { l.out.end() }
 
-// A pacedWriter writes a line immediately, and collects the next ones for logPace or up to
-// mostGathered bytes. One system call per line would be a sixth of the cost of a small call.
-type pacedWriter struct {
-	mu       sync.Mutex
-	w        io.Writer
-	gathered []byte
-	pause    *time.Timer
-	pausing  bool
-	ended    bool
-}
-
-func newPacedWriter(w io.Writer) *pacedWriter {
-	p := &pacedWriter{w: w}
-	p.pause = time.AfterFunc(logPace, p.paused)
-	p.pause.Stop()
-	return p
-}
-
-// Write implements [io.Writer] for whole lines.
-func (p *pacedWriter) Write(line []byte) (int, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.ended {
-		return p.w.Write(line)
-	}
-	if !p.pausing {
-		p.pausing = true
-		p.pause.Reset(logPace)
-		return p.w.Write(line)
-	}
-	p.gathered = append(p.gathered, line...)
-	if len(p.gathered) < mostGathered {
-		return len(line), nil
-	}
-	return len(line), p.write()
-}
-
-// write writes the collected lines. The caller holds p.mu.
-func (p *pacedWriter) write() error {
-	if len(p.gathered) == 0 {
-		return nil
-	}
-	_, err := p.w.Write(p.gathered)
-	p.gathered = p.gathered[:0]
-	return err
-}
-
-// paused ends a pause. If there are new lines, it starts another one.
-func (p *pacedWriter) paused() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.pausing = len(p.gathered) > 0 && !p.ended
-	if p.pausing {
-		p.pause.Reset(logPace)
-	}
-	_ = p.write() // as slog does with errors
-}
-
-// flush writes the collected lines immediately.
-func (p *pacedWriter) flush() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.write()
-}
-
-// end makes the writer write every further line immediately.
-func (p *pacedWriter) end() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.ended = true
-	_ = p.write()
-}
+// Write adds whole lines of plain text to the log.
+func (l *ServiceLog) Write(lines []byte) (int, error) { return l.out.Write(lines) }
 
 // A promptHandler writes warnings and errors immediately, after all earlier lines.
 type promptHandler struct {
@@ -125,8 +63,8 @@ type promptHandler struct {
 // Handle implements [slog.Handler].
 func (h promptHandler) Handle(ctx context.Context, r slog.Record) error {
 	err := h.Handler.Handle(ctx, r)
-	if r.Level > slog.LevelInfo && err == nil {
-		err = h.out.flush()
+	if r.Level > slog.LevelInfo {
+		h.out.flush()
 	}
 	return err
 }

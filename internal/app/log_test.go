@@ -60,7 +60,7 @@ func TestPacedWriter(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := &writes{}
-				p := newPacedWriter(w)
+				p := newPacedWriter(w, "text")
 				for i, s := range steps {
 					time.Sleep(s.wait)
 					synctest.Wait()
@@ -81,9 +81,9 @@ func TestServiceLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &writes{}
 		ctx, cancel := context.WithCancel(t.Context())
-		logger, end, err := newServiceLogger(ctx, w, config.Log{Level: "info", Format: "text"})
+		logger, err := NewServiceLog(ctx, w, config.Log{Level: "info", Format: "text"})
 		require.NoError(t, err)
-		defer end()
+		defer logger.End()
 		written := func() (messages []string) {
 			for _, piece := range w.taken() {
 				for line := range strings.Lines(piece) {
@@ -110,13 +110,13 @@ func TestServiceLogger(t *testing.T) {
 		logger.Info("seven")
 		require.Equal(t, []string{"six", "seven"}, written())
 	})
-	_, _, err := newServiceLogger(t.Context(), &writes{}, config.Log{Level: "loud"})
+	_, err := NewServiceLog(t.Context(), &writes{}, config.Log{Level: "loud"})
 	require.ErrorContains(t, err, "log.level")
 }
 
 func TestServiceLoggerLosesNothing(t *testing.T) {
 	w := &writes{}
-	logger, end, err := newServiceLogger(t.Context(), w, config.Log{Level: "info", Format: "json"})
+	logger, err := NewServiceLog(t.Context(), w, config.Log{Level: "info", Format: "json"})
 	require.NoError(t, err)
 	const loggers, lines = 8, 5_000
 	var wg sync.WaitGroup
@@ -132,7 +132,7 @@ func TestServiceLoggerLosesNothing(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	end()
+	logger.End()
 	next := make([]int, loggers)
 	total := 0
 	for line := range strings.Lines(strings.Join(w.pieces, "")) {
@@ -146,4 +146,63 @@ func TestServiceLoggerLosesNothing(t *testing.T) {
 	}
 	require.Equal(t, loggers*lines, total)
 	require.Less(t, len(w.pieces), total/10)
+}
+
+// A stoppedReader is a log collector that reads nothing until resume is closed.
+type stoppedReader struct {
+	writes
+
+	resume chan struct{}
+}
+
+func (r *stoppedReader) Write(p []byte) (int, error) {
+	<-r.resume
+	return r.writes.Write(p)
+}
+
+func TestStuckLogDropsLinesAndLogsTheirNumber(t *testing.T) {
+	for format, want := range map[string]string{
+		"text": `^.* msg=first\n.* level=WARN msg="dropped log lines.*" lines=10000\n.* msg=last\n$`,
+		"json": `^{.*"msg":"first"}\n{.*"level":"WARN","msg":"dropped log lines.*","lines":10000}\n{.*"msg":"last"}\n$`,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			reader := &stoppedReader{resume: make(chan struct{})}
+			log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "error", Format: format})
+			require.NoError(t, err)
+			log.End() // a pause's timer would wait for a mutex, which stops simulated time
+
+			began := time.Now()
+			log.Error("first")
+			for range 10_000 {
+				log.Error("lost")
+			}
+			log.End()
+			require.Equal(t, time.Second, time.Since(began), "one wait for the whole stall")
+
+			close(reader.resume)
+			beforeNextLine := reader.taken()
+			require.Len(t, beforeNextLine, 2, "the number doesn't wait for another line")
+
+			log.Error("last")
+			require.Regexp(t, want, strings.Join(append(beforeNextLine, reader.taken()...), ""))
+		})
+	}
+}
+
+func TestLogThatPausesBrieflyLosesNoLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reader := &stoppedReader{resume: make(chan struct{})}
+		log, err := NewServiceLog(t.Context(), reader, config.Log{Level: "info", Format: "text"})
+		require.NoError(t, err)
+		log.End() // a pause's timer would wait for a mutex, which stops simulated time
+		time.AfterFunc(990*time.Millisecond, func() { close(reader.resume) })
+
+		for range 1000 {
+			log.Info("kept")
+		}
+
+		written := strings.Join(reader.taken(), "")
+		require.Equal(t, 1000, strings.Count(written, "msg=kept\n"))
+		require.NotContains(t, written, "dropped")
+	})
 }

@@ -2,19 +2,14 @@ package app
 
 import (
 	"context"
-	"io"
+	"log/slog"
 
 	"github.com/coordsvc/coordsvc/internal/config"
 )
 
 // Serve runs the service until ctx ends and the calls in flight have finished. It changes the
 // garbage collection of the whole process.
-func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Network, log io.Writer) error {
-	logger, end, err := newServiceLogger(ctx, log, loaded.Log)
-	if err != nil {
-		return err
-	}
-	defer end()
+func Serve(ctx context.Context, loaded *config.Loaded, build Build, network Network, logger *slog.Logger) error {
 	for _, cluster := range loaded.Clusters() {
 		attributes := []any{"version", build.Version, "brokers", cluster.Kafka.Brokers}
 		if cluster.Cluster != "" {
