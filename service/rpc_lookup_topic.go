@@ -26,7 +26,7 @@ func (s *CoordinatorService) guardInternalTopic(ctx context.Context, q *query) (
 func (s *CoordinatorService) refuseIfTopicMissing(ctx context.Context, q *query) ([]Result, error) {
 	ctx, cancel := context.WithDeadline(ctx, q.deadline)
 	defer cancel()
-	absence, err := s.inspector.TopicAbsent(ctx, q.keyType, q.keys)
+	absence, err := s.inspector.AwaitTopicAbsent(ctx, q.keyType, q.keys)
 	switch {
 	case errors.Is(err, kafkawire.ErrKeyType):
 		return s.refuse(q, failure(ReasonUnsupportedKeyType, ""), nil), nil

@@ -52,6 +52,34 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 	return absence, err
 }
 
+// AwaitTopicAbsent is like TopicAbsent, but while no broker can be reached, it retries until ctx ends, as a lookup does.
+func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
+	const retryAfter = 250 * time.Millisecond
+
+	var outage error
+	for {
+		absence, err := i.TopicAbsent(ctx, t, keys)
+
+		switch {
+		case pool.KindOf(err) == pool.Unreachable, pool.IsLoginOutage(err), errors.Is(err, errStarting):
+			outage = err
+		case isPlainTimeout(err):
+			outage = cmp.Or(outage, err) // an earlier error says more than that the time ran out
+		default:
+			return absence, err
+		}
+
+		if pause(ctx, retryAfter) == nil {
+			continue
+		}
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return nil, ctx.Err()
+		}
+
+		return nil, outage
+	}
+}
+
 // absence does the work of TopicAbsent for a view that has exactly one topic.
 func (i *Inspector) absence(ctx context.Context, view *View, keys []string) (*Absence, error) {
 	topic := &view.Topics[0]
