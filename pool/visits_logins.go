@@ -11,17 +11,40 @@ import (
 // This file keeps visits from repeating a refused login, which could lock the account. It learns from the pool's own
 // dials too, but doesn't restrict them: their backoff is in health.go.
 
-// refusedFor is how long an address gets no visit with the credentials that it has refused.
-const refusedFor = 2 * time.Hour
+// After an address has refused the credentials, it gets no visit with them for one of these pauses. An address that has
+// worked before starts with the short ones, because Kafka may just not have the new password yet. A usual policy locks an
+// account after five failures without a break of 30 minutes, and two instances must stay below that.
+const (
+	firstLoginPause  = 2 * time.Minute
+	secondLoginPause = 32 * time.Minute
+	longLoginPause   = 2 * time.Hour
+)
 
 // logins is what the latest logins at an address have shown. [Cluster.mu] guards it.
 type logins struct {
 	haveWorked   bool
-	wasClosed    bool  // the last connection closed during the login
-	refusedUntil int64 // 0 unless a login was refused
-	// refused is the refused password or token. It is empty if the mechanism has none, or if its issuer refused to provide
-	// one, as a token endpoint may.
-	refused string
+	wasClosed    bool          // the last connection closed during the login
+	refusedUntil int64         // 0 unless a login was refused
+	pause        time.Duration // the length of the last pause; 0 after a successful login
+	refused      string        // the refused password or token; empty if there was none
+	byIssuer     bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
+}
+
+// beginPause stops the visits to the address after a refusal.
+func (l *logins) beginPause(now int64) {
+	switch {
+	case l.byIssuer, !l.haveWorked:
+		l.pause = longLoginPause
+	case now < l.refusedUntil: // the pool's own dials follow each other within seconds, so they don't lengthen the pause
+	case l.pause == 0:
+		l.pause = firstLoginPause
+	case l.pause == firstLoginPause:
+		l.pause = secondLoginPause
+	default:
+		l.pause = longLoginPause
+	}
+
+	l.refusedUntil = now + int64(l.pause)
 }
 
 // noteLogin records the outcome of a dial or a visit, and reports whether its login was refused. The caller holds c.mu.
@@ -44,8 +67,9 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 		return false
 	}
 
-	l.refusedUntil = c.clock.now() + int64(refusedFor)
 	l.refused = dialer.LastCredential()
+	l.byIssuer = kafkaconn.LacksCredentials(err)
+	l.beginPause(c.clock.now())
 	return true
 }
 
@@ -56,8 +80,7 @@ func (c *Cluster) loginSucceeded(b *broker) {
 	b.logins = logins{haveWorked: true}
 
 	for _, other := range c.brokers {
-		issuerHadRefused := other.logins.refused == "" && c.cfg.SASL.Credential != nil
-		if hadRefused || issuerHadRefused {
+		if hadRefused || other.logins.byIssuer {
 			other.logins.refusedUntil = 0
 		}
 	}
@@ -77,9 +100,12 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	}
 
 	current, err := c.connections.Credential(ctx)
-	if err != nil && !IsLoginOutage(err) { // stop asking the issuer, because it can lock an account too
+	issuerRefuses := err != nil && !IsLoginOutage(err)
+	if issuerRefuses { // stop asking the issuer, because it can lock an account too
 		c.mu.Lock()
 		b.logins.refused = ""
+		b.logins.byIssuer = true
+		b.logins.beginPause(c.clock.now())
 		c.mu.Unlock()
 	}
 

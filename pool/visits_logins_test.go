@@ -48,8 +48,13 @@ func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
 				}
 				require.Equal(t, 1, m.dialsTo("a", "b"), "a refusal ends the round")
 
-				time.Sleep(10 * time.Minute)
-				require.Equal(t, 2, m.dialsTo("a", "b"))
+				for _, step := range []struct {
+					wait  time.Duration
+					dials int
+				}{{110 * time.Second, 2}, {190 * time.Second, 4}, {28 * time.Minute, 4}, {7 * time.Minute, 6}} {
+					time.Sleep(step.wait)
+					require.Equal(t, step.dials, m.dialsTo("a", "b"), "each address pauses for 2 minutes, and then for 32")
+				}
 				require.Equal(t, []string{"a", "b"}, m.down())
 
 				switch until {
@@ -66,13 +71,79 @@ func TestVisitsRepeatNoRefusedLogin(t *testing.T) {
 					m.point("b", eastAddr)
 				default:
 					accept(testPassword)
-					time.Sleep(109 * time.Minute)
-					require.Equal(t, 2, m.dialsTo("a", "b"))
-					time.Sleep(time.Minute)
+					time.Sleep(113 * time.Minute)
+					require.Equal(t, 6, m.dialsTo("a", "b"))
+					time.Sleep(2 * time.Minute)
 				}
 
 				time.Sleep(2 * oneRound)
 				require.Empty(t, m.down())
+			})
+		})
+	}
+}
+
+func TestVisitsResumeSoonAfterEachPasswordRotation(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		var password atomic.Pointer[string]
+		password.Store(new(testPassword))
+		sasl := m.startWithPassword(t, func() (string, error) { return *password.Load(), nil })
+
+		for _, next := range []string{"second", "third", "fourth"} {
+			password.Store(&next)
+			time.Sleep(time.Minute)
+			require.Equal(t, []string{"a", "b"}, m.down())
+
+			sasl.Change(func(s *kafkatest.SASL) { s.Users[testUser] = next })
+			time.Sleep(2 * time.Minute)
+			require.Empty(t, m.down())
+		}
+	})
+}
+
+func TestRefusedDialsDuringAPauseDoNotLengthenIt(t *testing.T) {
+	l := logins{haveWorked: true}
+	for second := range 30 {
+		l.beginPause(int64(second+1) * int64(time.Second))
+	}
+
+	require.EqualValues(t, 30*time.Second+2*time.Minute, l.refusedUntil)
+}
+
+func TestVisitsWithKerberosPauseLongOnlyIfTheKDCRefuses(t *testing.T) {
+	for name, c := range map[string]struct {
+		token string
+		err   error
+		dials int // in half an hour
+	}{
+		"the KDC refuses":    {err: errors.New("the client's credentials have been revoked"), dials: 1},
+		"the broker refuses": {token: "unknown", dials: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withMovingNames(t, func(t *testing.T, m *movingNames) {
+				var isRefused atomic.Bool
+				logIn := func(context.Context, string) (*KerberosLogin, error) {
+					login := &KerberosLogin{Token: []byte(testToken), Answer: func(offer []byte) ([]byte, error) { return offer, nil }, Refused: func() {}}
+					if !isRefused.Load() {
+						return login, nil
+					}
+
+					login.Token = []byte(c.token)
+					return login, c.err
+				}
+
+				m.east.RequireSASL(&kafkatest.SASL{Users: testUsers()})
+				m.point("a", eastAddr)
+				m.startPool(t, oneConnection, func(cfg *Config) {
+					cfg.MaxLifetime = 24 * time.Hour
+					cfg.SASL = &SASL{Mechanism: MechanismGSSAPI, Kerberos: logIn}
+				})
+				time.Sleep(4 * time.Minute)
+
+				m.point("a", eastAddr)
+				isRefused.Store(true)
+				time.Sleep(30 * time.Minute)
+				require.Equal(t, c.dials, m.dialsTo("a"))
 			})
 		})
 	}
@@ -96,7 +167,7 @@ func TestVisitsWhenALoginIsClosed(t *testing.T) {
 				time.Sleep(10 * time.Minute)
 
 				require.Equal(t, []string{"b", "never-worked"}, m.down())
-				require.Equal(t, 2, m.dialsTo("b"))
+				require.Equal(t, 3, m.dialsTo("b"))
 				require.Equal(t, 1, m.dialsTo("never-worked"))
 			})
 		})

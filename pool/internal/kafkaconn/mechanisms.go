@@ -86,7 +86,7 @@ func (s *SASL) credential(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", adviseOnLogin(fmt.Errorf("no credential to authenticate with: %w", err), "check kafka.sasl.*")
 	case secret == "":
-		return "", Advise(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
+		return "", adviseOnLogin(errors.New("no credential to authenticate with: it is empty"), "check kafka.sasl.*")
 	}
 	return secret, nil
 }

@@ -30,5 +30,13 @@ func adviseOnLogin(err error, advice string) error {
 	if dns.Failed(err) {
 		advice = dns.Advice
 	}
-	return Advise(asPrintable(err), advice)
+	return Advise(credentialsError{asPrintable(err)}, advice)
 }
+
+// A credentialsError comes from one of the functions in [SASL], and not from the broker.
+type credentialsError struct{ error }
+
+func (e credentialsError) Unwrap() error { return e.error }
+
+// LacksCredentials reports whether a login failed because coordsvc got no password, token, ticket or signature for it.
+func LacksCredentials(err error) bool { return errors.As(err, new(credentialsError)) }
