@@ -98,7 +98,8 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// dialing notes that a dial begins. If the pool itself cancels the dial, or DNS fails, it must call the returned function.
+// dialing notes that a dial begins. If the pool itself cancels the dial, or isLocalFailure is true of its error, it
+// must call the returned function.
 func (a *activity) dialing() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {

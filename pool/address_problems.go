@@ -227,7 +227,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	tunneled := false // at least one broker is reachable through the address map
 	for _, b := range c.brokers {
 		switch {
-		case b.neverReached() && b.sharedBy == nil && b.dnsTrouble() == nil:
+		case b.neverReached() && b.sharedBy == nil && b.dnsTrouble() == nil && !IsOutOfFiles(b.lastError.err):
 			failing = append(failing, b)
 		case b.isAlias():
 			aliases = append(aliases, b)

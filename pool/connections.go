@@ -103,7 +103,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	c.noteLogin(b, b.dialer, err)
 	c.mu.Unlock()
 
-	if errors.Is(ctx.Err(), context.Canceled) || dns.Failed(err) {
+	if errors.Is(ctx.Err(), context.Canceled) || isLocalFailure(err) {
 		undo()
 	}
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
@@ -60,7 +59,7 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
 		dialed := b.activity.unansweredDial()
 		contact.DialError = e
-		gotNoResponse := (e.Kind == Unreachable || e.Kind == Timeout) && !dns.Failed(e.err)
+		gotNoResponse := (e.Kind == Unreachable || e.Kind == Timeout) && !isLocalFailure(e.err)
 		contact.Unanswered = dialed != 0 && c.clock.at(e.Time) >= dialed && gotNoResponse
 	}
 	return contact

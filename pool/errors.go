@@ -3,6 +3,7 @@ package pool
 import (
 	"errors"
 
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 	"github.com/coordsvc/coordsvc/kafkawire"
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
@@ -60,6 +61,13 @@ var ErrNotListening = kafkaconn.ErrNotListening
 // ErrDropped says that the pool did not try to reach a broker, because Metadata had stopped listing it. The error around it
 // has the kind [Unreachable].
 var ErrDropped = errors.New("the cluster has not listed it")
+
+// IsOutOfFiles reports whether a dial failed because this process or its machine has too many open files. The kind of such
+// an error is [Unreachable], but it shows nothing about the broker.
+func IsOutOfFiles(err error) bool { return openfiles.Shortage(err) != nil }
+
+// isLocalFailure reports whether a dial failed for a cause that shows nothing about the broker or its address.
+func isLocalFailure(err error) bool { return IsDNSFailure(err) || IsOutOfFiles(err) }
 
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }

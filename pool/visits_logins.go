@@ -100,7 +100,7 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	}
 
 	current, err := c.connections.Credential(ctx)
-	issuerRefuses := err != nil && !IsLoginOutage(err)
+	issuerRefuses := err != nil && !IsLoginOutage(err) && !IsOutOfFiles(err)
 	if issuerRefuses { // stop asking the issuer, because it can lock an account too
 		c.mu.Lock()
 		b.logins.refused = ""

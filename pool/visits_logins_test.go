@@ -3,7 +3,9 @@ package pool
 import (
 	"context"
 	"errors"
+	"os"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -147,6 +149,26 @@ func TestVisitsWithKerberosPauseLongOnlyIfTheKDCRefuses(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLoginWithoutAFileDescriptorIsNoRefusal(t *testing.T) {
+	withMovingNames(t, func(t *testing.T, m *movingNames) {
+		var isShort atomic.Bool
+		m.startWithPassword(t, func() (string, error) {
+			if isShort.Load() {
+				return "", &os.PathError{Op: "open", Path: "token", Err: syscall.EMFILE}
+			}
+			return testPassword, nil
+		})
+
+		isShort.Store(true)
+		time.Sleep(10 * time.Minute)
+		require.Equal(t, []string{"a", "b"}, m.down())
+
+		isShort.Store(false)
+		time.Sleep(2 * oneRound)
+		require.Empty(t, m.down())
+	})
 }
 
 func TestVisitsWhenALoginIsClosed(t *testing.T) {

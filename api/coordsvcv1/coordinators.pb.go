@@ -2078,7 +2078,10 @@ type BrokerError struct {
 	HandshakeFailed bool `protobuf:"varint,6,opt,name=handshake_failed,json=handshakeFailed,proto3" json:"handshake_failed,omitempty"`
 	// Whether DNS did not answer, or not in time, so the error says nothing about the broker. It is
 	// false for a name that doesn't exist.
-	DnsFailed     bool `protobuf:"varint,7,opt,name=dns_failed,json=dnsFailed,proto3" json:"dns_failed,omitempty"`
+	DnsFailed bool `protobuf:"varint,7,opt,name=dns_failed,json=dnsFailed,proto3" json:"dns_failed,omitempty"`
+	// Whether coordsvc had too many open files to try the connection, so the error says nothing about
+	// the broker.
+	OutOfFiles    bool `protobuf:"varint,8,opt,name=out_of_files,json=outOfFiles,proto3" json:"out_of_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2158,6 +2161,13 @@ func (x *BrokerError) GetHandshakeFailed() bool {
 func (x *BrokerError) GetDnsFailed() bool {
 	if x != nil {
 		return x.DnsFailed
+	}
+	return false
+}
+
+func (x *BrokerError) GetOutOfFiles() bool {
+	if x != nil {
+		return x.OutOfFiles
 	}
 	return false
 }
@@ -4996,7 +5006,7 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\bproblems\x18\x06 \x03(\v2\x1b.coordsvc.v1.AddressProblemR\bproblems\"2\n" +
 	"\fVersionRange\x12\x10\n" +
 	"\x03min\x18\x01 \x01(\x05R\x03min\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x05R\x03max\"\xe7\x01\n" +
+	"\x03max\x18\x02 \x01(\x05R\x03max\"\x89\x02\n" +
 	"\vBrokerError\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12.\n" +
@@ -5005,7 +5015,9 @@ const file_coordsvc_v1_coordinators_proto_rawDesc = "" +
 	"\x06advice\x18\x05 \x01(\tR\x06advice\x12)\n" +
 	"\x10handshake_failed\x18\x06 \x01(\bR\x0fhandshakeFailed\x12\x1d\n" +
 	"\n" +
-	"dns_failed\x18\a \x01(\bR\tdnsFailed\"R\n" +
+	"dns_failed\x18\a \x01(\bR\tdnsFailed\x12 \n" +
+	"\fout_of_files\x18\b \x01(\bR\n" +
+	"outOfFiles\"R\n" +
 	"\x11BrokerConnections\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x05R\x04open\x12\x12\n" +
 	"\x04idle\x18\x02 \x01(\x05R\x04idle\x12\x15\n" +

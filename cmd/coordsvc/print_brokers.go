@@ -124,13 +124,16 @@ func stateText(b *coordsvcv1.Broker, notUp []*coordsvcv1.BrokerHealth) string {
 	return stateTexts[b.GetState()]
 }
 
-// notConnectedText doesn't call a broker or a cluster "down" if only DNS or coordsvc's handshake with it fails.
+// notConnectedText doesn't call a broker or a cluster "down" if only DNS or coordsvc's handshake with it fails, or if
+// coordsvc has too many open files to connect.
 func notConnectedText(last *coordsvcv1.BrokerError) string {
 	switch {
 	case last.GetHandshakeFailed():
 		return "unusable"
 	case last.GetDnsFailed():
 		return "unresolved"
+	case last.GetOutOfFiles():
+		return "untried"
 	default:
 		return "down"
 	}

@@ -1,6 +1,9 @@
 package remote
 
 import (
+	"context"
+	"net"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,7 +23,10 @@ func TestNameOfTheService(t *testing.T) {
 	for says, lookup := range map[string]dns.LookupFunc{
 		"DNS did not resolve localhost": dnstest.Dead,
 		"no such host":                  dnstest.Slow(time.Second),
-		"connection refused":            dnstest.Slow(4*time.Second, "127.0.0.1"),
+		"itself has too many open files": func(context.Context, string) ([]string, error) {
+			return nil, &net.DNSError{Err: "socket: " + syscall.EMFILE.Error()}
+		},
+		"connection refused": dnstest.Slow(4*time.Second, "127.0.0.1"),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			dialer := dns.Dialer{Lookup: lookup, LookupTimeout: timeout, Dial: kafkatest.NewNetwork().DialContext, Timeout: timeout}

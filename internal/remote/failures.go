@@ -22,6 +22,7 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/dns"
 	"github.com/coordsvc/coordsvc/internal/envproxy"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
 // Reasons in the ErrorInfo of the errors that this package makes.
@@ -76,6 +77,7 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err // without the query
 	}
+	shortage := openfiles.Shortage(err)
 	unresolved, _ := errors.AsType[*dns.Error](err)
 	untrusted, _ := errors.AsType[*tls.CertificateVerificationError](err)
 	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
@@ -86,6 +88,8 @@ func (c *Client) connectionFailure(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case shortage != nil:
+		return outage("cannot reach the service at %s%s: %s; raise the limit of open files (ulimit -n)", c.base, c.route, shortage)
 	case unresolved != nil:
 		return outage("cannot reach the service at %s%s: %s; %s", c.base, c.route, unresolved, dns.Advice)
 	case proxy != nil && proxy.Lasting:

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/crypto/cryptobyte"
 
 	"github.com/coordsvc/coordsvc/internal/files/reload"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 	"github.com/coordsvc/coordsvc/internal/text/redact"
 )
 
@@ -54,6 +55,9 @@ func readCache(path string, wanted principal) (*ticket, error) {
 		return nil, fail("does not exist")
 	}
 	content, err := reload.Read(path)
+	if shortage := openfiles.Shortage(err); shortage != nil { // kinit would not help
+		return nil, shortage
+	}
 	if err != nil {
 		return nil, fail("cannot be read (" + err.Error() + ")")
 	}

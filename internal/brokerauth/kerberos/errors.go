@@ -32,14 +32,14 @@ const (
 
 // A kdcError says why the KDCs of a realm gave no ticket.
 type kdcError struct {
-	code       int32
-	realm      string
-	addrs      []string
-	data       []byte // what the KDC has added to its code
-	unresolved error  // set if DNS has failed for a KDC
+	code   int32
+	realm  string
+	addrs  []string
+	data   []byte // what the KDC has added to its code
+	unsent error  // set if DNS has failed for a KDC, or if coordsvc could not open a socket
 }
 
-func (e *kdcError) Unwrap() error { return e.unresolved }
+func (e *kdcError) Unwrap() error { return e.unsent }
 
 func hasCode(err error, code int32) bool {
 	e, ok := errors.AsType[*kdcError](err)
@@ -59,8 +59,8 @@ func (e *kdcError) Error() string {
 		if e.addrs == nil {
 			return fmt.Sprintf("DNS or %s does not respond, and the [realms] section of krb5.conf lists no KDC for this realm", kdc)
 		}
-		if e.unresolved != nil {
-			return fmt.Sprintf("coordsvc cannot reach %s: %s", kdc, e.unresolved)
+		if e.unsent != nil {
+			return fmt.Sprintf("coordsvc cannot reach %s: %s", kdc, e.unsent)
 		}
 		const maxNamed = 3
 		return fmt.Sprintf("%s does not respond at %s", kdc, english.Some(e.addrs, maxNamed, len(e.addrs)))

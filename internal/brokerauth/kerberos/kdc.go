@@ -16,6 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 
 	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
 const (
@@ -117,13 +118,14 @@ func (l *kdcList) askInTurn(request []byte, patience time.Duration) ([]byte, err
 		case r := <-results:
 			ended++
 			refused, isRefusal := errors.AsType[messages.KRBError](r.err)
+			isUnsent := dns.Failed(r.err) || openfiles.Shortage(r.err) != nil
 			switch {
 			case r.err == nil:
 				return r.reply, nil
 			case errors.Is(r.err, errNotKerberos):
 				failure = &kdcError{code: notKDC, realm: l.realm, addrs: []string{l.addrs[r.index]}}
-			case dns.Failed(r.err) && failure.code == noResponse:
-				failure.unresolved = r.err
+			case isUnsent && failure.code == noResponse:
+				failure.unsent = r.err
 			case !isRefusal, refused.ErrorCode == errorcode.KRB_ERR_RESPONSE_TOO_BIG: // for UDP, and TCP has failed
 			case refused.ErrorCode == errorcode.KDC_ERR_SVC_UNAVAILABLE:
 				failure = l.failure(refused.ErrorCode)

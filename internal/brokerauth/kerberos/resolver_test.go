@@ -3,8 +3,10 @@ package kerberos
 import (
 	"context"
 	"slices"
+	"net"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,6 +72,15 @@ func TestDeadDNSIsAnOutageUnlessAnotherKDCResponds(t *testing.T) {
 	took, err = beginWithDNS(t, dnstest.Dead, byName(kdc), kdc)
 	require.ErrorContains(t, err, "is locked")
 	require.Equal(t, nextKDCAfter, took)
+}
+
+func TestTooManyOpenFilesIsNotTheFaultOfTheKDC(t *testing.T) {
+	noSocket := func(context.Context, string) ([]string, error) {
+		return nil, &net.DNSError{Err: "socket: " + syscall.EMFILE.Error()}
+	}
+
+	_, err := beginWithDNS(t, noSocket, "kdc.test:88")
+	require.True(t, pool.IsOutOfFiles(err), err)
 }
 
 func TestSlowDNSCompletesAShortNameAfterItWasTried(t *testing.T) {

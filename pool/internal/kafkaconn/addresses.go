@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
 // A name may stand for several addresses, of which some drop packets or lead to a broker that hangs. So the Dialer
@@ -97,6 +98,10 @@ func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]
 	}
+	if shortage := openfiles.Shortage(errors.Join(errs...)); shortage != nil { // the address that was left out may work
+		return shortage
+	}
+
 	var causes Causes
 	var telling *Error
 	for _, address := range slices.Sorted(slices.Values(addresses)) { // sorted, so that the same failures give the same text

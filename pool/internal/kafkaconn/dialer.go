@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/coordsvc/coordsvc/internal/dns"
+	"github.com/coordsvc/coordsvc/internal/openfiles"
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
@@ -104,6 +105,9 @@ func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 
 	if ctx.Err() == nil { // a canceled dial says nothing about the broker
 		d.failing.Store(err != nil)
+	}
+	if shortage := openfiles.Shortage(err); shortage != nil { // in any step, since DNS and the login need files too
+		err = &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: Advise(shortage, openfiles.Advice)}
 	}
 	if err != nil {
 		return nil, d.cfg.NamedError(err)
