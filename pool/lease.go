@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/jackc/puddle/v2"
@@ -131,6 +132,28 @@ func (l *Lease) Await(_, _ context.Context) (done int, err error) {
 
 // SilentFor returns how long the broker has kept requests waiting without responding on any connection, or 0.
 func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l.cluster.clock.now()) }
+
+// Latency returns the broker's average response time, or 0 if the pool has not measured it yet.
+func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
+
+// IsSlower reports whether the broker's latency is more than a fifth above that of another connected broker. It ignores
+// brokers that the pool would not use instead of this one, such as a frozen broker, whose latency is out of date.
+func (l *Lease) IsSlower() bool {
+	const tolerance = 1.2
+
+	c := l.cluster
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	now := c.clock.now()
+	ownRank := c.rank(l.broker, &Want{}, now)
+	ownLatency := float64(l.Latency())
+
+	return slices.ContainsFunc(c.brokers, func(b *broker) bool {
+		isFaster := tolerance*float64(b.activity.latency.Load()) < ownLatency
+		return isFaster && b.open() > 0 && c.rank(b, &Want{}, now) <= ownRank
+	})
+}
 
 // Reject reports an error code which means that the connection is unusable: ILLEGAL_SASL_STATE, if the broker has
 // forgotten the authentication. Release then closes it. The pool closes the idle connections to this broker

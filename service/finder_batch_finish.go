@@ -71,6 +71,7 @@ func (b *batch) settle(brokers int) {
 	b.deliver(brokers)
 
 	p.batches--
+	p.inFlight -= len(b.lookups)
 	if b.hedged {
 		p.hedged-- // the hedge has already queued the keys again
 	} else {

@@ -24,6 +24,7 @@ type pending struct {
 	isolating bool          // a batch of suspects is under way
 	batches   int           // the batches that are waiting for a connection or a response
 	hedged    int           // those of the batches whose keys were also sent to another broker
+	inFlight  int           // the number of keys in all batches
 	gathered  chan struct{} // closing it ends a linger; nil if no batch is lingering
 	single    bool          // the broker of the last batch takes only one key per request
 }
@@ -196,10 +197,26 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys
 	}
+
 	const minKeys = 4 // for fewer keys, another connection costs more time than it saves
 	connections := max(1, p.f.cluster.Connections())
-	evenShare := (from.queued + connections - 1) / connections
+	evenShare := (p.keysToSpread(from, lease) + connections - 1) / connections
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
+}
+
+// keysToSpread returns the number of keys of which a batch on this connection takes its share. The caller holds
+// Finder.mu.
+//
+// If only the queued keys count, each batch is smaller than the one before, and the last keys go to whichever connection
+// is free first. That keeps them away from a slow broker, but it costs extra round trips. So the keys in flight count
+// too, unless this broker is the slow one, or a round trip costs next to nothing.
+func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
+	const fastLink = 2 * time.Millisecond
+	if lease.Latency() < fastLink || lease.IsSlower() {
+		return from.queued
+	}
+
+	return from.queued + p.inFlight
 }
 
 // takesOneKey reports whether the broker needs a request for each key, as it does before FindCoordinator v4.
