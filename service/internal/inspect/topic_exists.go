@@ -53,6 +53,7 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 }
 
 // AwaitTopicAbsent is like TopicAbsent, but while no broker can be reached, it retries until ctx ends, as a lookup does.
+// It fails at once if no broker has ever responded, so that watch and the console show a wrong address without delay.
 func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	const retryAfter = 250 * time.Millisecond
 
@@ -69,7 +70,8 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 			return absence, err
 		}
 
-		if pause(ctx, retryAfter) == nil {
+		hasEverResponded := !i.cluster.Status().LastResponse.IsZero()
+		if hasEverResponded && pause(ctx, retryAfter) == nil {
 			continue
 		}
 		if errors.Is(ctx.Err(), context.Canceled) {
