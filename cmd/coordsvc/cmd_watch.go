@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -33,7 +35,7 @@ func (watchCmd) Help() string {
     coordsvc watch --until-stable 30s --wait 10m orders
     coordsvc watch --wait 1h -o json orders > changes.jsonl
 
-The command continues while Kafka or the service is down. It never creates an internal topic.
+The command continues while Kafka or the service is down. Its lookups are read-only, as with lookup --read-only.
 
 Exit codes: 0 the coordinators are stable or, without --until-stable, every key has a coordinator at the end; 1 --wait ended before that; 2 wrong usage; 3 the cluster or the service cannot be reached at the end; 130 Ctrl-C.`
 }
@@ -67,7 +69,7 @@ func (c *watchCmd) Run(inv *invocation) error {
 			warn(resp.GetWarning())
 			return resp.GetResults(), err
 		}}
-		if err := w.run(ctx, c.UntilStable); err == nil || ctx.Err() == nil {
+		if err := w.run(ctx, c.UntilStable); !errors.Is(err, errInterrupted) {
 			return err
 		}
 		return w.outOfTime(c.UntilStable)
@@ -93,6 +95,8 @@ type watcher struct {
 type watched struct {
 	outcome string // the coordinator or the reason of the error
 	warned  bool
+	// superseded means that the error of a failed call was printed after it, so it no longer looks current.
+	superseded bool
 }
 
 // watchEvery is the time between two lookups.
@@ -102,6 +106,8 @@ const watchEvery = time.Second
 // 0 for never.
 func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 	var since time.Time // of the last change, or of the last lookup without a coordinator
+	out := bufio.NewWriter(w.out)
+
 	for {
 		results, err := w.lookUp()
 		now := time.Now()
@@ -111,13 +117,18 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 		if err != nil && !mayPass(err) {
 			return err
 		}
-		w.showFailure(now, err)
+
+		w.showFailure(out, now, err)
 		w.called, w.lastErr, w.allFound = true, err, err == nil
 		changed := false
 		for _, result := range results {
-			changed = w.show(now, result) || changed
+			changed = w.show(out, now, result) || changed
 			w.allFound = w.allFound && result.GetCoordinator() != nil
 		}
+		if err := out.Flush(); err != nil {
+			return outputFailure(err)
+		}
+
 		settled := w.allFound && !changed
 		if !settled || since.IsZero() {
 			since = now
@@ -125,6 +136,7 @@ func (w *watcher) run(ctx context.Context, stable time.Duration) error {
 		if stable > 0 && settled && now.Sub(since) >= stable {
 			return nil
 		}
+
 		select {
 		case <-time.After(watchEvery):
 		case <-ctx.Done():
@@ -149,9 +161,10 @@ func (w *watcher) outOfTime(stable time.Duration) error {
 	}
 }
 
-// show prints what is known about a key if it has changed. A warning that comes or goes is printed, but doesn't count
-// as a change. If the time ran out before coordsvc could check the key, nothing is known about a change.
-func (w *watcher) show(now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
+// show prints what is known about a key if it has changed. It also prints the key if a warning comes or goes, and after a
+// failed call, but these don't count as changes. If the time ran out before coordsvc could check the key, nothing is known
+// about a change.
+func (w *watcher) show(out io.Writer, now time.Time, result *coordsvcv1.CoordinatorResult) (changed bool) {
 	key := result.GetKey()
 	before, seen := w.last[key]
 	current := watched{outcome: resultText(result), warned: result.GetWarning() != ""}
@@ -163,27 +176,33 @@ func (w *watcher) show(now time.Time, result *coordsvcv1.CoordinatorResult) (cha
 	w.last[key] = current
 	switch {
 	case w.json:
-		fmt.Fprintf(w.out, `{"time":%q,%s`+"\n", now.Format(time.RFC3339), mustJSON(result)[1:])
+		fmt.Fprintf(out, `{"time":%q,%s`+"\n", now.Format(time.RFC3339), mustJSON(result)[1:])
 	case current.warned:
-		printf(w.out, "%s  %s  %s  unreachable. %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome, pointToExplain(w.keyType, key))
+		printf(out, "%s  %s  %s  unreachable. %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome, pointToExplain(w.keyType, key))
 	default:
-		printf(w.out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome)
+		printf(out, "%s  %s  %s\n", now.Format(time.TimeOnly), displayKey(key), current.outcome)
 	}
 	return before.outcome != current.outcome
 }
 
-// showFailure prints the error of a whole call, unless the call before had the same one.
-func (w *watcher) showFailure(now time.Time, err error) {
+// showFailure prints the error of a whole call, unless the call before had the same one. The next results are printed
+// even if they haven't changed, which shows that the outage has ended.
+func (w *watcher) showFailure(out io.Writer, now time.Time, err error) {
 	text := ""
 	if err != nil {
 		text = lookupFailure(err).Error()
+		for key, state := range w.last {
+			state.superseded = true
+			w.last[key] = state
+		}
 	}
+
 	switch {
 	case text == "" || text == w.lastFailure:
 	case w.json:
-		fmt.Fprintf(w.out, `{"time":%q,"error":%s}`+"\n", now.Format(time.RFC3339), mustJSON(lookupErrorOf(err)))
+		fmt.Fprintf(out, `{"time":%q,"error":%s}`+"\n", now.Format(time.RFC3339), mustJSON(lookupErrorOf(err)))
 	default:
-		printf(w.out, "%s  %s\n", now.Format(time.TimeOnly), text)
+		printf(out, "%s  %s\n", now.Format(time.TimeOnly), text)
 	}
 	w.lastFailure = text
 }

@@ -3,7 +3,9 @@ package main
 import (
 	"bytes"
 	"context"
+	"io"
 	"regexp"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	coordsvcv1 "github.com/coordsvc/coordsvc/api/gen/coordsvc/v1"
+	"github.com/coordsvc/coordsvc/internal/democluster"
 )
 
 // A script has the node that each lookup returns: 1 or 2, W for 1 with a warning, 0 for no coordinator, E for a call
@@ -24,7 +27,8 @@ func TestWatch(t *testing.T) {
 		"stable from the start": {"1", "orders  a:1 (1)\n", 10 * time.Second},
 		"it moves twice":        {"1110221", "orders  a:1 (1)\norders  COORDINATOR_NOT_AVAILABLE\norders  a:1 (2)\norders  a:1 (1)\n", 16 * time.Second},
 		"a warning":             {"11WW1", "orders  a:1 (1)\norders  a:1 (1)  unreachable. To find out why, run: coordsvc explain orders\n" + "orders  a:1 (1)\n", 10 * time.Second},
-		"two failed calls":      {"11E1E1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\nBROKER_UNREACHABLE: no connection\n", 14 * time.Second},
+		"two failed calls":      {"11E1E1", "orders  a:1 (1)\n" + strings.Repeat("BROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 2), 14 * time.Second},
+		"a long outage":         {"1EEE1", "orders  a:1 (1)\nBROKER_UNREACHABLE: no connection\norders  a:1 (1)\n", 13 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -64,4 +68,37 @@ func TestWatchEndsWithCtrlC(t *testing.T) {
 		return nil, nil
 	}}
 	require.Equal(t, errInterrupted, w.run(ctx, 0))
+}
+
+func TestWatchPrintsEveryKeyAgainAfterAnOutage(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		time.AfterFunc(3500*time.Millisecond, func() { _ = s.cluster.Change(democluster.State{Crashed: []int32{1, 2, 3}}) })
+		time.AfterFunc(30*time.Second, func() { _ = s.cluster.Change(democluster.State{}) })
+
+		got := s.run(t, "watch", "orders", "payments", "--wait=1m", "-o", "json")
+		require.Equal(t, exitOK, got.code, got)
+
+		// The results can repeat, because the first ones warn if the pool has yet to reconnect to the coordinator.
+		const results = `.*"key":"orders","coordinator".*\n.*"key":"payments","coordinator".*\n`
+		require.Regexp(t, `^`+results+`(.*"error":.*\n)+(`+results+`)+$`, got.out)
+	})
+}
+
+func TestWatchFailsIfItCannotWriteItsOutput(t *testing.T) {
+	simulate(t, func(t *testing.T, n network) {
+		s := n.startStage(t, "staging")
+		reader, closed := io.Pipe()
+		reader.Close()
+
+		for _, format := range []string{"table", "json"} {
+			var stderr bytes.Buffer
+			began := time.Now()
+			code := run(t.Context(), wordsOf("coordsvc watch orders --wait=1m -o "+format+" "+s.brokers), streams{strings.NewReader(""), closed, &stderr}, nil, n.Network)
+
+			require.Equal(t, exitFailed, code, format)
+			require.Contains(t, stderr.String(), "cannot write the output")
+			require.Less(t, time.Since(began), time.Second)
+		}
+	})
 }

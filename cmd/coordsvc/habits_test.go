@@ -103,9 +103,9 @@ func TestTheTerminalShowsWhatTheServiceSays(t *testing.T) {
 
 func TestWatchIgnoresKeysThatWereNotChecked(t *testing.T) {
 	w := watcher{out: io.Discard, last: map[string]watched{}}
-	require.True(t, w.show(time.Now(), found("k", 1, "a")))
-	require.False(t, w.show(time.Now(), failed("k", "DEADLINE_EXCEEDED", "")))
-	require.False(t, w.show(time.Now(), found("k", 1, "a")))
+	require.True(t, w.show(w.out, time.Now(), found("k", 1, "a")))
+	require.False(t, w.show(w.out, time.Now(), failed("k", "DEADLINE_EXCEEDED", "")))
+	require.False(t, w.show(w.out, time.Now(), found("k", 1, "a")))
 }
 
 // Package shell tests that shells read its words as they were.
