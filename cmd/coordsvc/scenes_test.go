@@ -50,7 +50,7 @@ var scenes = map[string][]sceneRow{
 		{"ok-to-stop 3", "NOT_SAFE COMMITS_FAIL REPLICAS_LAGGING", exitFailed, ""},
 	},
 	"catching-up": {
-		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "orders Writes fail 12 Partition 0 has 2 of 3 replicas in sync and needs 2"},
+		{"ok-to-stop 2", "NOT_SAFE RECORDS_LOST WRITES_FAIL", exitFailed, "orders Writes fail 12 Partition 0 would have 1 of 3 replicas in sync, and needs 2"},
 		{"ok-to-stop 1", "SAFE", exitOK, "This check covered 150 coordinator partitions, 14 partitions of 3 topics and the controller quorum"},
 	},
 	"scratch": {

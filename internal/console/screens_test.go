@@ -85,7 +85,7 @@ func TestScreens(t *testing.T) {
 		"ok-to-stop?cluster=prod-us&nodeIds=1,4,7,10,19,":                        {"All of rack a b c", "Check prod-us SAFE to stop 5 brokers"},
 		"ok-to-stop?cluster=outage&nodeIds=1":                                    {"Broker 2 is down.", "already has no leader", "Start broker 2. This command", "If broker 2 is permanently lost", "__consumer_offsets-4, -9, -43 ≥ 99 0 3"},
 		"ok-to-stop?cluster=staging&hosts=kafka-2,&ignoreTopics=&ignoreBrokers=": {"SAFE to stop broker 2", "If you go ahead, check again", "coordsvc ok-to-stop kafka-2 --cluster staging --strict"},
-		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time"},
+		"ok-to-stop?cluster=staging&nodeIds=1,2":                                 {"NOT SAFE to stop brokers 1 and 2", "would fail.", "Checked at", "} Stop them one at a time", "Partition 0 would have 1 of 3 replicas in sync, and needs 2"},
 		"ok-to-stop?cluster=outage&nodeIds=1,3":                                  {"kafka-2.outage.example (Kafka doesn't list it)", "NOT SAFE to stop brokers 1 and 3 No broker would remain", "coordsvc ok-to-stop 1 3"},
 		"ok-to-stop?cluster=crashed&nodeIds=1":                                   {"UNKNOWN", "is refusing connections"},
 		"ok-to-stop?cluster=hidden&nodeIds=2": {"UNKNOWN whether broker 2 may stop coordsvc cannot tell, because",

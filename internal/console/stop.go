@@ -141,7 +141,7 @@ func (s *stopScreen) answer(ctx context.Context, p *page) (*answer, error) {
 	all := partitions(resp.GetPartitions())
 	showVerdict(a, resp, p.command("ok-to-stop", names, append(flags, "--wait", "10m")...))
 	a.Stop = &stopEffects{
-		Topics: newAffectedTopics(resp.GetTopics()), Flow: newFlow(p, resp), Covered: covered(resp),
+		Topics: newAffectedTopics(resp.GetTopics(), resp.GetNodeIds()), Flow: newFlow(p, resp), Covered: covered(resp),
 	}
 	gaps := a.Stop.addKeysAtRisk(ctx, p, all.withFate(coordsvcv1.Fate_NO_COORDINATOR, coordsvcv1.Fate_COMMITS_FAIL))
 	a.Unchecked = p.unchecked(slices.Concat(resp.GetGaps(), gaps))

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 	"github.com/coordsvc/coordsvc/internal/text/english"
@@ -29,19 +30,34 @@ var effectMarks = map[coordsvcv1.Effect]mark{
 }
 
 // newAffectedTopics returns nil if the response names no topic.
-func newAffectedTopics(topics *coordsvcv1.UserTopics) *affectedTopics {
+func newAffectedTopics(topics *coordsvcv1.UserTopics, stopping []int32) *affectedTopics {
 	if len(topics.GetWorst()) == 0 {
 		return nil
 	}
 	table := &affectedTopics{More: int(topics.GetAffectedTopics()) - len(topics.GetWorst())}
 	for _, t := range topics.GetWorst() {
-		example := fmt.Sprintf("Partition %d has %d of %d replicas in sync", t.GetExamplePartition(), len(t.GetInSync()), len(t.GetReplicas()))
-		if t.RequiredInSync != nil {
-			example += fmt.Sprintf(" and needs %d", t.GetRequiredInSync())
-		}
-		table.Rows = append(table.Rows, affectedTopic{t.GetTopic(), example, effectMarks[t.GetEffect()], int(t.GetPartitions())})
+		table.Rows = append(table.Rows, affectedTopic{t.GetTopic(), exampleOf(t, stopping), effectMarks[t.GetEffect()], int(t.GetPartitions())})
 	}
 	return table
+}
+
+// exampleOf counts the in-sync replicas of one partition: after the stop if the stop causes the effect, and otherwise now.
+func exampleOf(t *coordsvcv1.AffectedTopic, stopping []int32) string {
+	verb := "has"
+	inSync := t.GetInSync()
+
+	isAlreadySo := t.GetEffect() == coordsvcv1.Effect_EFFECT_ALREADY_FAILING || t.GetEffect() == coordsvcv1.Effect_EFFECT_LAGGING
+	if !isAlreadySo {
+		verb = "would have"
+		inSync = slices.DeleteFunc(slices.Clone(inSync), func(node int32) bool { return slices.Contains(stopping, node) })
+	}
+
+	example := fmt.Sprintf("Partition %d %s %d of %d replicas in sync", t.GetExamplePartition(), verb, len(inSync), len(t.GetReplicas()))
+	if t.RequiredInSync != nil {
+		example += fmt.Sprintf(", and needs %d", t.GetRequiredInSync())
+	}
+
+	return example
 }
 
 // covered says what a verdict rests on.
