@@ -100,6 +100,8 @@ func TestExplainSaysWhyAGroupIsStuck(t *testing.T) {
 		"classic consumers":                {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "max.poll.interval.ms. A dead member holds up the group until its session.timeout.ms ends. Kafka doesn't report which member"},
 		"Connect":                          {"classic/connect", "PreparingRebalance", assigned(), "is rebalancing", "Kafka Connect worker"},
 		"Schema Registry":                  {"classic/sr", "PreparingRebalance", assigned(), "is rebalancing", "Schema Registry instance"},
+		"repeated rebalances":              {"classic/consumer", "PreparingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
+		"repeated assignments":             {"classic/consumer", "CompletingRebalance", assigned(), "is rebalancing", "check the coordinator's log"},
 		"Connect assigns":                  {"classic/connect", "CompletingRebalance", assigned(), "assign the tasks", "failed assignment"},
 
 		"more members than partitions": {"consumer", "Stable", assigned(idle, member(5, 1, 1), idle), "", ""},

@@ -1,6 +1,7 @@
 package present
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -98,4 +99,28 @@ func TestNoLeaderAdvice(t *testing.T) {
 	p.InSync = nil // from Kafka 4.1 on; broker 4 cannot lead, because it stopped first
 	_, advice = healthWords(topic, p, partitions.NoLeader)
 	require.Contains(t, advice, "one broker may not be enough")
+}
+
+func TestAdviceForALostQuorumComesFirst(t *testing.T) {
+	const quorumAdvice = "Check that a majority of the controllers are running."
+	served := func(d *inspect.Description) inspect.Explanation {
+		p := &partitions.Partition{Leader: 1, Replicas: []int32{1, 2}, InSync: []int32{1, 2}}
+		return inspect.Explanation{Finding: inspect.Serving, Found: &inspect.Found{}, Partition: p, Description: d}
+	}
+
+	for ownAdvice, e := range map[string]inspect.Explanation{
+		"the client's bootstrap address": served(new(inspect.Description)),
+		"start a ":                       {Finding: inspect.TopicMissing},
+	} {
+		for _, keyType := range []kafkawire.KeyType{kafkawire.KeyTypeGroup, kafkawire.KeyTypeTransaction} {
+			for _, isLost := range []bool{true, false} {
+				e.Topic = &inspect.Topic{Name: partitions.Topic(keyType), MinInSync: 1, Evidence: &partitions.Evidence{Frozen: isLost}}
+				advice := NewExplanations(keyType, new(Presenter)).ToProto("payer", &e).GetAdvice()
+
+				require.Contains(t, strings.ToLower(advice), ownAdvice)
+				require.Equal(t, isLost, strings.HasPrefix(advice, quorumAdvice), advice)
+				require.Equal(t, isLost, strings.Contains(advice, "controllers"), advice)
+			}
+		}
+	}
 }
