@@ -228,7 +228,7 @@ groups:
           summary: "{{ $labels.instance }} may be answering from the wrong Kafka cluster{{ with $labels.cluster }} (cluster {{ . }}){{ end }}"
           description: >-
             The addresses in kafka.brokers have moved to another cluster, or belong to different clusters. The alerts about Kafka
-            can't fire for this instance. Run `coordsvc brokers --server URL` against it to see the cluster ids and what to do.
+            may describe the wrong cluster. Run `coordsvc brokers --server URL` against it to see the cluster ids and what to do.
 
       - alert: CoordsvcConnectionsFail
         expr: |

@@ -56,7 +56,7 @@ var (
 		"For the nodes \"unknown\" and \"other\", the value is the number of reachable brokers.", "node")
 	brokers = desc("brokers", "Known brokers, by whether coordsvc can reach them. A bootstrap address that no broker advertises counts only while coordsvc depends on it.", "reachable")
 
-	mixedClusters = desc("mixed_clusters", "1 if the addresses in kafka.brokers belong to different clusters or have moved to another cluster, and 0 otherwise. If it is 1, the metrics about coordinator partitions, the quorum and disks disappear at their next check.")
+	mixedClusters = desc("mixed_clusters", "1 if the addresses in kafka.brokers belong to different clusters or have moved to another cluster, and 0 otherwise. If it is 1, the other metrics keep describing the cluster that this instance uses, which may be the wrong one.")
 
 	waitingKeys    = desc("waiting_keys", "Keys in the lookup queue, which callers are waiting for.")
 	maxWaitingKeys = desc("waiting_keys_limit", "Capacity of the lookup queue in keys (limits.max-waiting-keys). When the queue is full, lookups fail with OVERLOADED.")
