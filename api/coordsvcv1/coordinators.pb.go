@@ -97,7 +97,9 @@ type BrokerState int32
 const (
 	// Never sent.
 	BrokerState_BROKER_STATE_UNSPECIFIED BrokerState = 0
-	// coordsvc has not connected yet, or is trying for the first time.
+	// coordsvc has not connected yet, or is trying for the first time. A bootstrap address that no
+	// broker advertises also has this state while coordsvc doesn't need it: its connections were
+	// closed as idle, or it works again after an error. That is not a failure.
 	BrokerState_BROKER_STATE_UNTRIED BrokerState = 1
 	// Connected, and in use.
 	BrokerState_BROKER_STATE_UP BrokerState = 2
@@ -362,9 +364,9 @@ type FindCoordinatorsRequest struct {
 	// before that deadline. The margin is 10% of the remaining time, but at most 100ms. The timeout
 	// must be greater than zero. Over REST, write it with a unit, such as 500ms. Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Never create an internal topic. If the topic for this type of key does not exist
-	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
-	// applies this to every call.
+	// Keep the lookup from making Kafka create an internal topic, unless it was deleted after
+	// coordsvc had seen it. If the topic for this type of key does not exist yet, the lookup fails
+	// with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only` applies this to every call.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// Explain every result: check that the coordinator really serves the key, or say why the key has
 	// no coordinator. A lookup with `explain` is read-only, and does not wait for a coordinator to
@@ -541,9 +543,9 @@ type GetCoordinatorRequest struct {
 	// How long coordsvc may take. Default: `lookup.default-timeout` (5s). Maximum:
 	// `lookup.max-timeout` (30s). Example: `2.5s`.
 	Timeout *durationpb.Duration `protobuf:"bytes,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// Never create an internal topic. If the topic for this type of key does not exist
-	// yet, the lookup fails with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only`
-	// applies this to every call.
+	// Keep the lookup from making Kafka create an internal topic, unless it was deleted after
+	// coordsvc had seen it. If the topic for this type of key does not exist yet, the lookup fails
+	// with INTERNAL_TOPIC_MISSING. The setting `lookup.read-only` applies this to every call.
 	ReadOnly bool `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`
 	// Check that the coordinator really serves the key, or say why the key has no coordinator. The
 	// lookup is then read-only, and does not wait for a coordinator to become available.
@@ -1657,7 +1659,9 @@ type Broker struct {
 	// The broker's rack. Empty if it is not known. Example: `eu-west-1a`.
 	Rack string `protobuf:"bytes,4,opt,name=rack,proto3" json:"rack,omitempty"`
 	// Whether the broker has accepted a connection from coordsvc, and the last connection attempt or
-	// request succeeded. False before the first connection.
+	// request succeeded. False before the first connection. It is also false for a bootstrap address
+	// that coordsvc doesn't need at the moment, and so has no connection to, even if that address
+	// works. Its `state` is then BROKER_STATE_UNTRIED.
 	Reachable bool `protobuf:"varint,5,opt,name=reachable,proto3" json:"reachable,omitempty"`
 	// The FindCoordinator version that coordsvc uses with this broker, 0 to 6. Absent before
 	// the first connection.

@@ -14,7 +14,7 @@ type lookupCmd struct {
 	Type   keyType `short:"t" default:"group" choices:"group,transaction,share" placeholder:"TYPE" help:"Type of the keys: group (the default), transaction or share."`
 	Output string  `short:"o" enum:"table,json" default:"table" placeholder:"FORMAT" help:"table (the default), or json as in REST."`
 
-	ReadOnly bool `help:"Never make Kafka create an internal topic. If the topic does not exist yet, every key fails with INTERNAL_TOPIC_MISSING."`
+	ReadOnly bool `help:"Keep Kafka from creating an internal topic, unless it was deleted after coordsvc had seen it. If the topic does not exist yet, every key fails with INTERNAL_TOPIC_MISSING."`
 
 	Keys []string `arg:"" optional:"" name:"key" help:"Keys to look up. Pass - to read them from standard input, one per line."`
 

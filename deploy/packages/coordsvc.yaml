@@ -254,8 +254,8 @@ lookup:
   # Maximum timeout of a call. If a call asks for more, coordsvc uses this value.
   #max-timeout: 30s
 
-  # Never let a lookup make Kafka create an internal topic. If the topic does not exist yet, the
-  # lookup fails with INTERNAL_TOPIC_MISSING.
+  # Keep lookups from making Kafka create an internal topic, unless it was deleted after coordsvc
+  # had seen it. If the topic does not exist yet, the lookup fails with INTERNAL_TOPIC_MISSING.
   #read-only: false
 
 # gRPC port.

@@ -536,7 +536,7 @@ var table = []*Setting{
 	{
 		Path:    "lookup.read-only",
 		Default: "false",
-		Doc:     "Never let a lookup make Kafka create an internal topic. If the topic does not exist yet, the lookup fails with INTERNAL_TOPIC_MISSING.",
+		Doc:     "Keep lookups from making Kafka create an internal topic, unless it was deleted after coordsvc had seen it. If the topic does not exist yet, the lookup fails with INTERNAL_TOPIC_MISSING.",
 		field:   func(s *Settings) any { return &s.Lookup.ReadOnly },
 	},
 
