@@ -62,8 +62,7 @@ func TestTooManyOpenFilesIsNotTheFaultOfABroker(t *testing.T) {
 func TestServiceRaisesTheAlarmOnlyForARefusedConnection(t *testing.T) {
 	for errno, wantOutage := range map[syscall.Errno]bool{syscall.EMFILE: false, syscall.ENFILE: false, syscall.ECONNREFUSED: true} {
 		simulate(t, func(t *testing.T, n network) {
-			s := n.startStage(t, "staging")
-			s.cluster.Report(func(l *democluster.Layout) { l.Alter = democluster.Scene("hidden-quorum").Alter })
+			s := n.startWithUnreadableQuorum(t, 3)
 			isFailing := s.failDials(errno, s.cluster.Addrs()[1])
 			isFailing.Store(false)
 			s.serve(t, "--pool-max-lifetime=1m")

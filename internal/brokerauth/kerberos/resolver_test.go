@@ -2,8 +2,8 @@ package kerberos
 
 import (
 	"context"
-	"slices"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
