@@ -15,7 +15,7 @@ func (c clock) now() int64 { return int64(time.Since(c.start)) + 1 }
 
 func (c clock) at(t time.Time) int64 { return int64(t.Sub(c.start)) + 1 }
 
-// timeOf is the inverse of at. It returns the zero time for 0, which means never.
+// timeOf converts a reading of the clock to a time. It returns the zero time for 0, which means never.
 func (c clock) timeOf(at int64) time.Time {
 	if at == 0 {
 		return time.Time{}
@@ -26,28 +26,29 @@ func (c clock) timeOf(at int64) time.Time {
 // activity records when a broker last responded, how fast, and whether a response is due. All connections
 // to the broker update it, without a lock.
 type activity struct {
-	clock          clock
-	inFlight       atomic.Int32  // exchanges in progress
-	waitingSince   atomic.Int64  // when the first exchange in progress began, or the last response came
-	respondedAt    atomic.Int64  // when the last response came
-	servedAt       atomic.Int64  // when the last response came on a ready connection
-	dialedAt       atomic.Int64  // when the first dial after a response began
-	connectingAt   atomic.Int64  // when the first dial after servedAt began; 0 once a dial has succeeded
-	abandoned      atomic.Int64  // the longest wait that ended without a response, since the last response
-	latency        atomic.Int64  // the average response time, see Took
-	throttledUntil atomic.Int64  // when the broker's quota stops throttling us
-	cluster        *atomic.Int64 // when any broker last responded on a ready connection
-	requests       *requestCounts
+	clock             clock
+	inFlight          atomic.Int32  // exchanges in progress
+	waitingSince      atomic.Int64  // when the broker got busy or last responded, whichever is later
+	respondedAt       atomic.Int64  // when the last response came
+	servedAt          atomic.Int64  // when the last response came on a ready connection
+	dialedAt          atomic.Int64  // when the first dial after respondedAt began
+	connectingAt      atomic.Int64  // when the first dial after servedAt began; 0 once a dial has succeeded
+	longestUnanswered atomic.Int64  // the longest wait that has ended without a response since respondedAt
+	latency           atomic.Int64  // the average response time, see Took
+	throttledUntil    atomic.Int64  // when the broker's quota stops throttling us
+	clusterServedAt   *atomic.Int64 // like servedAt, but for all brokers of the cluster
+	requests          *requestCounts
 
-	// The time that dials wait for DNS is not the broker's silence.
+	// These fields measure how long dials wait for DNS, because that time must not count against the broker.
 	resolving           dns.Watch
-	dnsBeforeDialed     atomic.Int64 // the total of resolving at dialedAt
-	dnsBeforeConnecting atomic.Int64 // the total of resolving at connectingAt
+	dnsBeforeDialed     atomic.Int64 // the value of resolving.Total at dialedAt
+	dnsBeforeConnecting atomic.Int64 // the value of resolving.Total at connectingAt
 }
 
-// separateActivity returns an observer for connections that must not make the pool ready, or a broker look silent.
+// separateActivity returns an activity that belongs to no broker. Visits use it, because they must neither make the pool
+// ready nor make a broker look unresponsive.
 func (c *Cluster) separateActivity() *activity {
-	return &activity{clock: c.clock, cluster: new(atomic.Int64), requests: &c.count.requests}
+	return &activity{clock: c.clock, clusterServedAt: new(atomic.Int64), requests: &c.count.requests}
 }
 
 // Begin notes the start of an exchange. It and the exported methods below implement [kafkaconn.Observer].
@@ -60,27 +61,27 @@ func (a *activity) Begin() {
 
 // End notes the end of an exchange.
 func (a *activity) End() {
-	if silence := int64(a.silentFor(a.clock.now())); silence > a.abandoned.Load() {
-		a.abandoned.Store(silence)
+	if silence := int64(a.silentFor(a.clock.now())); silence > a.longestUnanswered.Load() {
+		a.longestUnanswered.Store(silence)
 	}
 	a.inFlight.Add(-1)
 }
 
-// Responded notes a response. On a connection that is not ready yet, it shows that the broker runs, but
-// not that it serves us: it may be about to reject a password.
+// Responded notes a response. A response on a connection that is not ready yet shows that the broker is running, but not
+// that it will serve us, because it may be about to reject the password.
 func (a *activity) Responded(ready bool) {
 	now := a.clock.now()
 	a.waitingSince.Store(now)
 	a.respondedAt.Store(now)
-	a.abandoned.Store(0)
+	a.longestUnanswered.Store(0)
 	if ready {
 		a.servedAt.Store(now)
-		a.cluster.Store(now)
+		a.clusterServedAt.Store(now)
 	}
 }
 
-// Took notes the latency of the first response of an exchange. The average falls immediately and rises
-// slowly, because a response for many keys takes longer.
+// Took adds the latency of an exchange's first response to the average. A lower value replaces the average at once, but
+// a higher value raises it only slowly, because the request may just have had many keys.
 func (a *activity) Took(d time.Duration) {
 	average := a.latency.Load()
 	if took := int64(d); average == 0 || took < average {
@@ -90,7 +91,7 @@ func (a *activity) Took(d time.Duration) {
 	}
 }
 
-// Throttled notes that a quota throttles us for d. That time does not count as silence.
+// Throttled notes that a client quota throttles us for d. The broker doesn't count as unresponsive during that time.
 func (a *activity) Throttled(d time.Duration) { a.throttledUntil.Store(a.clock.now() + int64(d)) }
 
 // Sent counts requests.
@@ -98,9 +99,9 @@ func (a *activity) Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
 	a.requests.add(key, v, requests)
 }
 
-// dialing notes that a dial begins. If the pool itself cancels the dial, or isLocalFailure is true of its error, it
-// must call the returned function.
-func (a *activity) dialing() (undo func()) {
+// beginDial notes the start of a dial. The caller must call undo if the dial ends for a reason that says nothing about
+// the broker: the pool canceled it, or isLocalFailure is true for its error.
+func (a *activity) beginDial() (undo func()) {
 	now := a.clock.now()
 	if a.unansweredDial() == 0 {
 		a.dnsBeforeDialed.Store(int64(a.resolving.Total()))
@@ -116,7 +117,8 @@ func (a *activity) dialing() (undo func()) {
 	}
 }
 
-// unansweredDial returns since when the pool has been dialing the broker without getting any response, or 0.
+// unansweredDial returns when the pool began dialing the broker, if no response has arrived since. Otherwise it returns
+// 0.
 func (a *activity) unansweredDial() int64 {
 	if at := a.dialedAt.Load(); at > a.respondedAt.Load() {
 		return at
@@ -132,13 +134,13 @@ func (a *activity) silentFor(now int64) time.Duration {
 	return time.Duration(max(0, now-max(a.waitingSince.Load(), a.throttledUntil.Load())))
 }
 
-// silence is like silentFor, but also counts unanswered dials, and waits that ended without a response. The next
-// response resets it.
+// silence is like silentFor, but also counts unanswered dials, and waits that ended without a response. The result goes
+// back to zero when the broker responds.
 func (a *activity) silence(now int64) time.Duration {
-	return max(a.silentFor(now), time.Duration(a.abandoned.Load()), a.unansweredFor(now))
+	return max(a.silentFor(now), time.Duration(a.longestUnanswered.Load()), a.unansweredFor(now))
 }
 
-// unansweredFor returns the time since unansweredDial, without the waits for DNS.
+// unansweredFor returns how long the pool has been dialing the broker without any response, not counting waits for DNS.
 func (a *activity) unansweredFor(now int64) time.Duration {
 	at := a.unansweredDial()
 	if at == 0 {
@@ -148,7 +150,8 @@ func (a *activity) unansweredFor(now int64) time.Duration {
 	return a.withoutDNS(now-at, a.dnsBeforeDialed.Load())
 }
 
-// connectingFor returns [Contact.Connecting].
+// connectingFor returns how long the pool has been dialing without getting a ready connection, or a response on one.
+// Waits for DNS don't count.
 func (a *activity) connectingFor(now int64) time.Duration {
 	at := a.connectingAt.Load()
 	if at <= a.servedAt.Load() {

@@ -12,18 +12,19 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file checks where addresses lead. address_problems.go draws the conclusions.
+// This file checks which cluster and broker each address leads to. address_problems.go turns the results into problems.
 
-// checkTimeout is how long a caller waits for a silent address, in addition to the time of two normal dials.
+// checkTimeout is how long a caller waits for the check of an address that doesn't respond, on top of twice the usual
+// dial time.
 const checkTimeout = 500 * time.Millisecond
 
-// A check is work in the background that callers may wait for. [Cluster.mu] guards the pointers to it.
+// A check is a background task that callers can wait for. [Cluster.mu] guards the fields that point to a check.
 type check struct {
 	done chan struct{} // closed when the work has ended, or has taken too long
-	end  func()        // closes the channel done; it may be called repeatedly
+	end  func()        // closes done, and is safe to call repeatedly
 }
 
-// beginCheck runs work in the background. c.mu is held, and the cluster is not closed.
+// beginCheck runs work in the background. The caller holds c.mu, and has checked that the cluster is not closed.
 func (c *Cluster) beginCheck(work func(*check)) *check {
 	k := &check{done: make(chan struct{})}
 	k.end = sync.OnceFunc(func() { close(k.done) })
@@ -34,8 +35,8 @@ func (c *Cluster) beginCheck(work func(*check)) *check {
 	return k
 }
 
-// forEach calls f concurrently for all brokers, and waits for the calls. If they take too long, it releases the callers
-// that wait for k, while the calls continue.
+// forEach runs f concurrently for each of the brokers, and returns when all have finished. If that takes too long, it
+// ends k early, so that callers stop waiting for the check while f keeps running.
 func (c *Cluster) forEach(k *check, brokers []*broker, f func(*broker)) {
 	defer time.AfterFunc(checkTimeout+2*time.Duration(c.dialTook.Load()), func() {
 		if c.IDsDenied() { // allow more time: identifyBy may probe a broker twice, settlePause apart
@@ -61,9 +62,9 @@ func (k *check) wait(ctx context.Context) {
 	}
 }
 
-// CheckBootstrap returns when the pool has tried every bootstrap address once, or when ctx ends. Afterwards,
-// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. After the first broker has
-// responded, it waits about half a second for silent addresses, and later calls do not wait at all.
+// CheckBootstrap waits until the pool has tried every bootstrap address once, or until ctx ends. Afterwards,
+// [Cluster.AddressProblems] shows whether the addresses belong to different clusters. Once a broker has responded,
+// CheckBootstrap waits only about half a second for addresses that don't respond, and later calls don't wait at all.
 func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.mu.Lock()
 	k := c.checkBootstrap()
@@ -72,7 +73,8 @@ func (c *Cluster) CheckBootstrap(ctx context.Context) {
 	c.CheckBrokerLists(ctx)
 }
 
-// checkBootstrap begins the check, unless it has begun before. It returns nil if there is nothing to compare. c.mu is held.
+// checkBootstrap starts compareBootstrap unless it has been started before, and returns its check. It returns nil if
+// there is only one bootstrap address, and so nothing to compare. The caller holds c.mu.
 func (c *Cluster) checkBootstrap() *check {
 	if c.bootstrapCheck == nil && len(c.cfg.Bootstrap) > 1 && !c.closed {
 		c.bootstrapCheck = c.beginCheck(c.compareBootstrap)
@@ -103,12 +105,12 @@ func (b *broker) isUnchecked() bool { return b.bootstrap && !b.clusterChecked }
 func (c *Cluster) checkCluster(b *broker) {
 	lease, err := c.acquire(c.base, Want{Addr: b.addr}, math.MaxInt)
 	if err != nil {
-		return // the dial has already recorded the error, and the cluster id if it was a foreign one
+		return // the dial has already recorded the error, and the cluster id if it found another cluster
 	}
 	defer lease.Release()
 
 	if slices.Contains(c.brokersWith((*broker).isUnchecked), b) {
-		_, _ = lease.listBrokers(c.base) // sawCluster gets the response
+		_, _ = lease.listBrokers(c.base) // listBrokers passes the response to sawCluster
 	}
 }
 
@@ -118,8 +120,9 @@ func (c *Cluster) brokersWith(keep func(*broker) bool) []*broker {
 	return slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !keep(b) })
 }
 
-// sawCluster notes the cluster behind a bootstrap address. If an address moves to another cluster later,
-// [identity.verify] rejects its connections, and the visits report the move.
+// sawCluster is called with each Metadata response that [identity.verify] checks. It records the sender's broker list,
+// and for a bootstrap address also the cluster id. It ignores an address that moves to another cluster later, because
+// verify rejects those connections, and visits report the move.
 func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 	id := resp.ClusterID
 	list := c.shareList(resp)
@@ -136,7 +139,7 @@ func (c *Cluster) sawCluster(addr string, resp *kafkawire.MetadataResponse) {
 
 	mayHaveNewIDs := !c.cfg.DiscoverBrokers && before != nil && !maps.Equal(before, b.listed)
 	if mayHaveNewIDs {
-		c.label(resp)
+		c.assignNodeIDs(resp)
 	}
 }
 
@@ -154,7 +157,8 @@ func (c *Cluster) noteCluster(b *broker, id string, list *sharedList) {
 }
 
 // recheckBootstrap makes the pool check the bootstrap addresses again, because the cluster may have been recreated. If
-// they led to different clusters, that problem stays reported, because the pool may now switch clusters. c.mu is held.
+// the addresses led to different clusters, it keeps their cluster ids so that the problem stays reported, because the
+// pool may now switch to the other cluster. The caller holds c.mu.
 func (c *Cluster) recheckBootstrap() {
 	mixed := c.differentIDs() != nil
 	for _, b := range c.brokers {
@@ -167,8 +171,9 @@ func (c *Cluster) recheckBootstrap() {
 	c.bootstrapCheck = nil
 }
 
-// CheckAddresses runs CheckBootstrap, and then asks the connected brokers for their ids, once per connection. Afterwards,
-// [Cluster.AddressProblems] has every problem that the pool can see. If no broker responds, it returns immediately.
+// CheckAddresses runs CheckBootstrap, and then asks the connected brokers for their node ids, once per connection.
+// Afterwards, [Cluster.AddressProblems] lists every problem that the pool can detect. If no broker is responding,
+// CheckAddresses returns immediately.
 func (c *Cluster) CheckAddresses(ctx context.Context) {
 	if !c.Ready() {
 		return
@@ -223,11 +228,12 @@ func (c *Cluster) acquireNode(ctx context.Context, want Want) (*Lease, error) {
 		lease.Release()
 		return nil, err
 	}
-	lease.required = &node
+	lease.requiredNode = &node
 	return lease, nil
 }
 
-// requireNode returns an error if the broker that was found on the lease is known, and is not the required node.
+// requireNode returns an error if the lease leads to the broker with the id found instead of node. It returns nil if
+// found is NoNode, which means that the broker could not be identified.
 func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	if found == node || found == kafkawire.NoNode {
 		return nil
@@ -238,7 +244,8 @@ func (c *Cluster) requireNode(l *Lease, node, found int32) error {
 	return p.asError()
 }
 
-// whyUnreachable returns the problem of a broker that the pool could not connect to, or nil if it may just be down.
+// whyUnreachable returns the address problem that explains why the pool could not connect to a broker, or nil if the
+// broker may just be down.
 func (c *Cluster) whyUnreachable(ctx context.Context, node int32) *AddressProblem {
 	if len(c.brokersWith(func(b *broker) bool { return b.node.Load() == node && b.neverReached() })) == 0 {
 		return nil
@@ -253,7 +260,8 @@ func (c *Cluster) whyUnreachable(ctx context.Context, node int32) *AddressProble
 	return c.problemOf(node)
 }
 
-// tryAdvertised waits briefly for the first dial to each discovered broker.
+// tryAdvertised dials up to maxBackgroundDials discovered brokers that the pool has not tried yet, and waits briefly for
+// the results.
 func (c *Cluster) tryAdvertised(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

@@ -15,27 +15,27 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file detects bootstrap addresses of different clusters that have the same cluster id, or none. The sign is that
-// their broker lists have no address in common. But that is also true for two listeners of one cluster, so the pool
-// also compares broker configs and topics. It misses two clusters that advertise a common address, and a clone whose
-// configs it may not read.
+// This file detects bootstrap addresses that lead to different clusters, when those clusters have the same cluster id or
+// none. The sign is that their broker lists have no address in common. But that is also true for two listeners of one
+// cluster, so the pool then compares broker configs and topics as well. It can't detect two clusters that advertise a
+// common address, or a cloned cluster whose configs it is not allowed to read.
 
 const (
-	// compareAgainAfter is when to repeat a comparison that failed or found a problem. A clean result lasts for
-	// askAgainAfter.
+	// compareAgainAfter is how soon the pool repeats a comparison that failed or found a problem. A comparison that
+	// found no problem is repeated after askAgainAfter.
 	compareAgainAfter = 10 * time.Second
 	compareTimeout    = 5 * time.Second
-	// comparePause is the time that a new topic gets to reach all brokers.
+	// comparePause is the pause between two reads of the topics, which gives a new topic time to reach all brokers.
 	comparePause = 250 * time.Millisecond
 )
 
 // comparison is the state of the comparison of bootstrap addresses that list different brokers. [Cluster.mu] guards it.
 type comparison struct {
-	of      []*broker
-	first   *check // the first comparison of these addresses; callers do not wait for repeats
-	running bool
-	due     int64
-	problem *AddressProblem
+	addresses []*broker // the addresses being compared, one for each suspected cluster
+	first     *check    // the first comparison of these addresses; callers do not wait for repeats
+	running   bool
+	due       int64
+	problem   *AddressProblem
 }
 
 func overlap[K comparable, V any](a, b map[K]V) bool {
@@ -56,14 +56,15 @@ func (c *Cluster) CheckBrokerLists(ctx context.Context) {
 	k.wait(ctx)
 }
 
-// checkBrokerLists begins a comparison if one is due. c.mu is held.
+// checkBrokerLists begins a comparison if one is due. The caller holds c.mu.
 func (c *Cluster) checkBrokerLists() *check {
 	m := &c.comparison
 	if m.running || c.closed || len(c.cfg.Bootstrap) < 2 {
 		return m.first
 	}
-	sides := c.sides()
-	if len(sides) < 2 || c.differentIDs() != nil {
+
+	suspects := c.suspectedClusters()
+	if len(suspects) < 2 || c.differentIDs() != nil {
 		solved := m.problem != nil
 		*m = (comparison{})
 		if solved {
@@ -71,43 +72,48 @@ func (c *Cluster) checkBrokerLists() *check {
 		}
 		return nil
 	}
-	if known := slices.Equal(sides, m.of); !known || c.clock.now() > m.due {
-		k := c.beginCheck(func(*check) { c.compare(sides) })
+
+	if known := slices.Equal(suspects, m.addresses); !known || c.clock.now() > m.due {
+		k := c.beginCheck(func(*check) { c.compare(suspects) })
 		m.running = true
 		if !known {
-			m.of, m.first = sides, k
+			m.addresses, m.first = suspects, k
 		}
 	}
 	return m.first
 }
 
-// sides returns one bootstrap address for each suspected cluster: no two of their broker lists overlap. c.mu is held.
-func (c *Cluster) sides() (sides []*broker) {
+// suspectedClusters returns one bootstrap address for each cluster that the addresses seem to lead to. No two of the
+// returned addresses have a broker in common in their broker lists. The caller holds c.mu.
+func (c *Cluster) suspectedClusters() (suspects []*broker) {
 	all := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return !b.bootstrap || len(b.listed) == 0 })
 	slices.SortFunc(all, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	for _, b := range all {
-		if !slices.ContainsFunc(sides, func(side *broker) bool { return overlap(b.listed, side.listed) }) {
-			sides = append(sides, b)
+		if !slices.ContainsFunc(suspects, func(suspect *broker) bool { return overlap(b.listed, suspect.listed) }) {
+			suspects = append(suspects, b)
 		}
 	}
-	return sides
+	return suspects
 }
 
-// compare compares the first side with each other one.
-func (c *Cluster) compare(sides []*broker) {
+// compare compares the cluster behind the first address with the cluster behind each other address, and records the
+// result in c.comparison.
+func (c *Cluster) compare(suspects []*broker) {
 	ctx, cancel := context.WithTimeout(Yielding(c.base, nil), compareTimeout)
 	defer cancel()
+
 	var problem *AddressProblem
 	var err error
-	for i := 1; i < len(sides) && problem == nil && err == nil; i++ {
-		problem, err = c.comparePair(ctx, sides[0], sides[i])
+	for i := 1; i < len(suspects) && problem == nil && err == nil; i++ {
+		problem, err = c.comparePair(ctx, suspects[0], suspects[i])
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := &c.comparison
 	m.running, m.due = false, c.clock.now()+int64(compareAgainAfter)
 	if err != nil {
-		for _, b := range sides {
+		for _, b := range suspects {
 			if b.open() == 0 { // the address is down, so its list may be old
 				b.listed = nil
 				b.agreesWith = nil
@@ -115,8 +121,9 @@ func (c *Cluster) compare(sides []*broker) {
 		}
 		return
 	}
+
 	m.problem = problem
-	if problem == nil && c.IDsPaused() { // the listener configs are still to be compared
+	if problem == nil && c.IDsPaused() { // the listener configs could not be read, so compare again after the pause
 		m.due = c.idsPausedUntil.Load()
 	} else if problem == nil {
 		m.due = c.clock.now() + int64(askAgainAfter)
@@ -124,16 +131,17 @@ func (c *Cluster) compare(sides []*broker) {
 	c.noteProblems()
 }
 
-// comparePair returns a problem if two addresses lead to different clusters. Either their listener configs prove that,
-// or a difference in their topics or brokers is still there after comparePause.
+// comparePair returns a problem if two addresses lead to different clusters. It concludes this if their listener configs
+// prove it, or if a difference in their topics or brokers is still there after comparePause.
 func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*AddressProblem, error) {
 	a, b, err := c.readProfiles(ctx, first, second, (*profile).readListeners)
 	switch {
-	case err != nil || !a.apartFrom(b) || a.advertises(b.brokers) || b.advertises(a.brokers):
+	case err != nil || !a.isDisjointFrom(b) || a.advertises(b.brokers) || b.advertises(a.brokers):
 		return nil, err
 	case a.contradicts(b) && b.contradicts(a):
 		return differentLists(a, b, "belong to different clusters"), nil
 	}
+
 	if a, b, err = c.readProfiles(ctx, first, second, (*profile).readTopics); err != nil {
 		return nil, err
 	}
@@ -141,6 +149,7 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 	if len(before) == 0 {
 		return nil, nil // nothing suggests two clusters
 	}
+
 	select {
 	case <-time.After(comparePause):
 	case <-ctx.Done():
@@ -155,16 +164,16 @@ func (c *Cluster) comparePair(ctx context.Context, first, second *broker) (*Addr
 type profile struct {
 	addr, clusterID string
 	brokers         brokerList
-	// From readListeners, if the broker returns its settings:
+	// readListeners sets these fields, if the broker returns its configs:
 	node      int32
 	listeners []string
-	// From readTopics:
+	// readTopics sets these fields:
 	topicIDs map[[16]byte]bool
-	topics   map[uint64]bool // hashes of the name, the id and the replicas
+	topics   map[uint64]bool // one hash per topic, of its name, id and replica assignment
 }
 
-// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls the function read to add
-// the rest.
+// readProfiles builds a profile for each of two addresses. It fetches the broker list, and calls read to fill in the
+// rest of the profile.
 func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read func(*profile, context.Context, *Lease) error) (a, b *profile, err error) {
 	one := func(of *broker) (*profile, error) {
 		lease, err := c.acquire(ctx, Want{Addr: of.addr}, math.MaxInt)
@@ -185,6 +194,7 @@ func (c *Cluster) readProfiles(ctx context.Context, first, second *broker, read 
 	return a, b, err
 }
 
+// readListeners finds out the node id of the broker on the lease, and the addresses of its listeners.
 func (p *profile) readListeners(ctx context.Context, l *Lease) (err error) {
 	c, guess := l.cluster, int32(0)
 	if len(p.brokers) > 0 {
@@ -193,16 +203,19 @@ func (p *profile) readListeners(ctx context.Context, l *Lease) (err error) {
 	if node, listed := p.brokers[strings.ToLower(p.addr)]; listed {
 		guess = node
 	}
-	if p.node, err = c.askBySettings(ctx, l, guess); err != nil {
-		c.pauseIDs() // the server may close the connection at this request
+
+	if p.node, err = c.askByConfigs(ctx, l, guess); err != nil {
+		c.pauseIDs() // some servers close the connection on this request, so don't repeat it soon
 	}
 	if p.node == kafkawire.NoNode {
 		return err
 	}
+
 	described, err := c.describeBroker(ctx, l, p.node, "advertised.listeners", "listeners")
 	if described == nil {
 		return err
 	}
+
 	values := map[string]string{}
 	for _, s := range described.Settings {
 		values[s.Name] = strings.ToLower(s.Value)
@@ -220,7 +233,7 @@ func (p *profile) readTopics(ctx context.Context, l *Lease) error {
 	return l.Do(ctx, &kafkawire.MetadataRequest{AllTopics: true}, &topicsInto{profile: p})
 }
 
-// topicsInto is a Metadata response that adds its topics to a profile, and does not keep them.
+// topicsInto decodes a Metadata response into a profile, one topic at a time, without keeping the topics in memory.
 type topicsInto struct {
 	kafkawire.MetadataResponse
 	profile *profile
@@ -232,7 +245,7 @@ func (r *topicsInto) Decode(src []byte, v kafkawire.Version) error {
 			r.profile.topicIDs[t.TopicID] = true
 		}
 		sum := hashOf(t.Name, t.TopicID)
-		for i := range t.Partitions { // a sum, so that the order of the partitions does not matter
+		for i := range t.Partitions { // add the hashes up, so that the order of the partitions does not matter
 			sum += hashOf(t.Partitions[i].Partition, t.Partitions[i].Replicas)
 		}
 		r.profile.topics[sum] = true
@@ -245,26 +258,27 @@ func hashOf(values ...any) uint64 {
 	return h.Sum64()
 }
 
-// apartFrom reports whether the two broker lists have no address in common. It is false if a list is empty, as it is
+// isDisjointFrom reports whether the two broker lists have no address in common. It is false if a list is empty, as it is
 // for a broker that has just started.
-func (p *profile) apartFrom(other *profile) bool {
+func (p *profile) isDisjointFrom(other *profile) bool {
 	return len(p.brokers) > 0 && len(other.brokers) > 0 && !overlap(p.brokers, other.brokers)
 }
 
-// advertises reports whether the address that the given list has for p's node id is one of p's own listeners.
+// advertises reports whether list shows p's broker at an address that is one of that broker's own listeners.
 func (p *profile) advertises(list brokerList) bool {
 	return slices.Contains(p.listeners, list.addrOf(p.node))
 }
 
-// contradicts reports whether the other cluster has a different broker with p's node id. It is false behind a proxy
-// that rewrites addresses, where even p's own broker list does not match p's listeners.
+// contradicts reports whether other lists a different broker under p's node id, at an address that is not one of p's
+// listeners. It is false behind a proxy that rewrites addresses, where even p's own broker list does not match p's
+// listeners.
 func (p *profile) contradicts(other *profile) bool {
 	return p.advertises(p.brokers) && other.brokers.addrOf(p.node) != "" && !p.advertises(other.brokers)
 }
 
 // differences returns a hash for each difference which suggests that the profiles come from two clusters.
 func (p *profile) differences(other *profile) map[uint64]bool {
-	if !p.apartFrom(other) || overlap(p.topicIDs, other.topicIDs) { // topic ids are random, so a shared id proves that it is one cluster
+	if !p.isDisjointFrom(other) || overlap(p.topicIDs, other.topicIDs) { // topic ids are random, so a shared id proves that it is one cluster
 		return nil
 	}
 	signs := map[uint64]bool{}
@@ -276,8 +290,9 @@ func (p *profile) differences(other *profile) map[uint64]bool {
 		}
 	}
 	sameNode := slices.ContainsFunc(slices.Collect(maps.Values(p.brokers)), func(node int32) bool { return other.brokers.addrOf(node) != "" })
-	// Disjoint broker lists are suspicious if the node ids differ too, or if Kafka is too old for cluster ids. Such a
-	// version has only one listener per security protocol, so a second listener cannot explain the lists.
+	// Disjoint broker lists are suspicious if they have no node id in common either, or if Kafka is too old for cluster
+	// ids. Those old versions have only one listener per security protocol, so a second listener cannot explain the
+	// lists.
 	if !sameNode || p.clusterID == "" || other.clusterID == "" {
 		signs[hashOf("brokers")] = true
 	}

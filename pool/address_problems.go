@@ -17,7 +17,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file decides which addresses do not lead to their brokers, from what the pool has seen. It has no I/O.
+// This file decides which addresses lead to the wrong broker, to the wrong cluster or nowhere, from what the pool has
+// already seen. It does no I/O.
 
 // An AddressProblemKind names a type of problem. Its values are stable, so programs can compare them.
 type AddressProblemKind string
@@ -30,7 +31,7 @@ const (
 	SharedAddress AddressProblemKind = "SHARED_ADDRESS"
 	// WrongBroker means that the address of a broker leads to another broker.
 	WrongBroker AddressProblemKind = "WRONG_BROKER"
-	// AdvertisedUnreachable means that a broker runs, but the pool cannot reach the address that it advertises.
+	// AdvertisedUnreachable means that a broker is running, but the pool cannot reach the address that it advertises.
 	AdvertisedUnreachable AddressProblemKind = "ADVERTISED_UNREACHABLE"
 )
 
@@ -38,9 +39,9 @@ const (
 // fails because of one, its error has the kind [Unreachable] and wraps a *AddressProblem.
 type AddressProblem struct { //nolint:errname // most callers get it as data
 	Kind AddressProblemKind
-	// Nodes are the ids of the brokers that the problem concerns, sorted. Nil means all.
+	// Nodes lists the ids of the affected brokers, sorted. Nil means all brokers.
 	Nodes []int32
-	// Message says what is wrong, in one sentence without a period. Advice has whole sentences.
+	// Message says what is wrong, in one sentence without a period. Advice says what to do, in whole sentences.
 	Message, Advice string
 }
 
@@ -61,7 +62,7 @@ func (c *Cluster) AddressProblems() []AddressProblem {
 	return nil
 }
 
-// problemOf returns the problem that names a broker, or nil.
+// problemOf returns the address problem whose Nodes include node, or nil.
 func (c *Cluster) problemOf(node int32) *AddressProblem {
 	for _, p := range c.AddressProblems() {
 		if slices.Contains(p.Nodes, node) {
@@ -71,25 +72,27 @@ func (c *Cluster) problemOf(node int32) *AddressProblem {
 	return nil
 }
 
-// noteProblems updates the result of AddressProblems, and logs new problems. c.mu is held.
+// noteProblems updates the result of AddressProblems, and logs new problems. The caller holds c.mu.
 func (c *Cluster) noteProblems() {
-	list := c.moved()
+	list := c.movedToOtherCluster()
 	if list == nil {
 		list = c.differentIDs()
 	}
 	if p := c.comparison.problem; list == nil && p != nil {
 		list = append(list, *p)
 	}
+
 	for _, b := range c.brokers {
 		switch {
 		case b.sharedBy != nil:
 			list = append(list, sharedAddress(b))
-		case c.misleads(b):
+		case c.leadsToWrongBroker(b):
 			list = append(list, c.wrongBroker(b.identified, b.node.Load(), b.identified.leadsTo))
 		}
 	}
 	list = append(list, c.advertisedUnreachable()...)
 	slices.SortFunc(list, func(a, b AddressProblem) int { return slices.Compare(a.Nodes, b.Nodes) })
+
 	before := c.AddressProblems()
 	for i := range list {
 		p := &list[i]
@@ -107,10 +110,10 @@ func (p *AddressProblem) continues(old AddressProblem) bool {
 	return p.Kind == old.Kind && slices.Equal(p.Nodes, old.Nodes) && !hasOtherCause
 }
 
-// moved returns one problem if a bootstrap address leads to another cluster and none leads to ours, and otherwise nil.
-// The pool doesn't follow a move, because a restart loop could then get the new cluster's SAFE, and stop a broker of the
-// old cluster. The caller holds c.mu.
-func (c *Cluster) moved() []AddressProblem {
+// movedToOtherCluster returns one problem if a bootstrap address now leads to another cluster and none leads to ours,
+// and otherwise nil. The pool doesn't follow the move, because a rolling restart script could then get a SAFE verdict
+// from the new cluster, and stop a broker of the old cluster. The caller holds c.mu.
+func (c *Cluster) movedToOtherCluster() []AddressProblem {
 	ours := c.id.id.Load()
 	if ours == nil {
 		return nil
@@ -141,7 +144,7 @@ func (c *Cluster) moved() []AddressProblem {
 	}}
 }
 
-// clustersAt lists cluster ids with their addresses.
+// clustersAt formats cluster ids and their addresses for a message.
 func clustersAt(byCluster map[string][]string) string {
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(byCluster)) {
@@ -155,11 +158,12 @@ func clustersAt(byCluster map[string][]string) string {
 const keepOneCluster = "Keep only the addresses of one cluster in kafka.brokers. To use several clusters, give each one a name in the clusters section of the settings."
 
 // differentIDs returns one problem if the bootstrap addresses have different cluster ids, and otherwise nil.
-// address_mixed.go handles separate clusters that have the same id. c.mu is held.
+// address_mixed.go handles separate clusters that have the same id. The caller holds c.mu.
 func (c *Cluster) differentIDs() []AddressProblem {
 	byCluster := map[string][]string{}
 	for _, b := range c.brokers {
-		// Without discovery the pool never starts over, so the id of an address that is down may be old.
+		// Without discovery the pool never rebootstraps, so the cluster id of an address that is down may be out of
+		// date.
 		if b.bootstrap && b.clusterID != "" && (c.cfg.DiscoverBrokers || b.open() > 0) {
 			byCluster[b.clusterID] = append(byCluster[b.clusterID], b.addr)
 		}
@@ -191,8 +195,9 @@ func sharedAddress(b *broker) AddressProblem {
 	}
 }
 
-// misleads reports whether an open connection to the address of a broker leads to another broker. c.mu is held.
-func (c *Cluster) misleads(b *broker) bool {
+// leadsToWrongBroker reports whether an open connection to the address of a broker leads to another broker. The caller
+// holds c.mu.
+func (c *Cluster) leadsToWrongBroker(b *broker) bool {
 	node, found := b.node.Load(), c.leadsTo(b)
 	return node != kafkawire.NoNode && found != kafkawire.NoNode && found != node
 }
@@ -215,19 +220,19 @@ func (c *Cluster) wrongBroker(cn *conn, node, found int32) AddressProblem {
 	return p
 }
 
-// listedWhileDown is how long Metadata must keep listing a broker to prove that it is running. A crashed broker stays
-// listed for only 9 seconds with KRaft, and 18 with ZooKeeper.
+// listedWhileDown is how long Metadata must keep listing an unreachable broker before we conclude that the broker is
+// running. A crashed broker stays listed for only 9 seconds with KRaft, and 18 seconds with ZooKeeper.
 const listedWhileDown = time.Minute
 
-// advertisedUnreachable reports the brokers whose advertised address coordsvc has never reached, as a single problem.
-// It leaves out a broker that may simply have crashed. So it needs evidence that the broker is running, or that the
+// advertisedUnreachable returns a single problem for the brokers whose advertised address coordsvc has never reached, or
+// nil. A broker may simply have crashed, so it is included only if something shows that it is running, or that the
 // network is at fault. The caller holds c.mu.
 func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	var failing, aliases []*broker
 	tunneled := false // at least one broker is reachable through the address map
 	for _, b := range c.brokers {
 		switch {
-		case b.neverReached() && b.sharedBy == nil && b.dnsTrouble() == nil && !IsOutOfFiles(b.lastError.err):
+		case b.neverReached() && b.sharedBy == nil && b.dnsError() == nil && !IsOutOfFiles(b.lastError.err):
 			failing = append(failing, b)
 		case b.isAlias():
 			aliases = append(aliases, b)
@@ -235,6 +240,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 			tunneled = true
 		}
 	}
+
 	allFail := len(failing) == c.discovered && len(aliases) > 0
 	failing = slices.DeleteFunc(failing, func(b *broker) bool {
 		runs := c.aliasOf(b, aliases) != nil || c.discovery.appliedAt-b.listedAt > int64(listedWhileDown)
@@ -243,6 +249,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	if len(failing) == 0 {
 		return nil
 	}
+
 	slices.SortFunc(failing, func(a, b *broker) int { return cmp.Compare(a.node.Load(), b.node.Load()) })
 	slices.SortFunc(aliases, func(a, b *broker) int { return cmp.Compare(a.addr, b.addr) })
 	p := AddressProblem{Kind: AdvertisedUnreachable, Advice: c.tunnelAdvice(failing, aliases)}
@@ -250,6 +257,7 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 	for _, b := range failing {
 		p.Nodes, addrs = append(p.Nodes, b.node.Load()), append(addrs, b.addr)
 	}
+
 	works := "other brokers respond"
 	if len(aliases) > 0 {
 		works = "the bootstrap address " + aliases[0].addr + " works"
@@ -263,16 +271,19 @@ func (c *Cluster) advertisedUnreachable() []AddressProblem {
 		p.Message += "; either the address doesn't work from here, or the broker is hung"
 		p.Advice = "If the broker's other clients have begun to time out too, it is probably hung, so restart it once every other node is up. " + p.Advice
 	}
+
 	return []AddressProblem{p}
 }
 
-// mayBeHung reports whether the last dial timed out. A hung broker stops accepting connections once its queues are full.
+// mayBeHung reports whether the broker's last error is a timeout. That can mean that the broker is hung, because a hung
+// broker stops accepting connections once its queues are full.
 func (b *broker) mayBeHung() bool {
 	timeout, ok := errors.AsType[net.Error](b.lastError.err)
 	return b.lastError.Kind == Timeout || ok && timeout.Timeout()
 }
 
-// neverReached reports whether Metadata lists the broker, and no dial has found it at its address.
+// neverReached reports whether Metadata lists the broker, but the pool has never connected to it, and the last dial
+// found no Kafka broker responding at its address.
 func (b *broker) neverReached() bool {
 	return b.discovered && b.newest == nil && b.lastError != nil && slices.Contains([]ErrorKind{Unreachable, Timeout, NotKafka}, b.lastError.Kind)
 }
@@ -282,7 +293,7 @@ func (b *broker) isAlias() bool {
 	return b.bootstrap && !b.discovered && b.health.connected && b.health.accepted
 }
 
-// aliasOf returns the alias that leads to a broker, or nil. c.mu is held.
+// aliasOf returns the alias that leads to the broker b, or nil. See [broker.isAlias]. The caller holds c.mu.
 func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	for _, e := range aliases {
 		if c.discovered == 1 || c.leadsTo(e) == b.node.Load() {
@@ -292,8 +303,8 @@ func (c *Cluster) aliasOf(b *broker, aliases []*broker) *broker {
 	return nil
 }
 
-// tunnelAdvice returns advice with a value for --kafka-address-map. The value includes the existing entries, because
-// the flag replaces the whole map. c.mu is held.
+// tunnelAdvice returns advice with a value for --kafka-address-map. The value includes the existing entries, because the
+// flag replaces the whole map. The caller holds c.mu.
 func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	targets := map[string]string{}
 	maps.Copy(targets, c.cfg.AddressMap)
@@ -307,10 +318,12 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 		}
 		targets[strings.ToLower(b.addr)] = target
 	}
+
 	var entries []string
 	for _, addr := range slices.Sorted(maps.Keys(targets)) {
 		entries = append(entries, addr+"="+targets[addr])
 	}
+
 	advice := "Change advertised.listeners only if the other clients of this listener fail too. " +
 		"Behind Docker, a port-forward or a tunnel, set kafka.address-map: --kafka-address-map " + shell.Quote(strings.Join(entries, ","))
 	if unknown != nil {
@@ -319,9 +332,10 @@ func (c *Cluster) tunnelAdvice(failing, aliases []*broker) string {
 	return advice
 }
 
-// notGiven returns a problem if Metadata lists node, but the pool may not dial it because discovery is off, and the
-// pool is connected through a bootstrap address that no broker advertises. Otherwise it returns nil. c.mu is held.
-func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
+// discoveryOffProblem explains why the pool can't use a broker while discovery is off. It returns a problem if Metadata
+// lists node, and the pool is connected through a bootstrap address that no broker advertises. Otherwise, or if
+// discovery is on, it returns nil. The caller holds c.mu.
+func (c *Cluster) discoveryOffProblem(resp *kafkawire.MetadataResponse, node int32) *AddressProblem {
 	m := slices.IndexFunc(resp.Brokers, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node && dialable(&m) })
 	e := slices.IndexFunc(c.brokers, func(b *broker) bool { return b.isAlias() && b.node.Load() == kafkawire.NoNode && b.sharedBy == nil })
 	if c.cfg.DiscoverBrokers || m < 0 || e < 0 {
@@ -340,7 +354,7 @@ func (c *Cluster) notGiven(resp *kafkawire.MetadataResponse, node int32) *Addres
 	}
 }
 
-// maxNamed limits the lists in a problem: Metadata may list thousands of brokers.
+// maxNamed is how many brokers or addresses a problem's text names at most, because Metadata may list thousands.
 const maxNamed = 20
 
 func someNodes(nodes []int32) string {

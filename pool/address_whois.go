@@ -11,30 +11,32 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file finds out which broker responds on a connection. No response of Kafka names its sender, so there are
-// three indirect ways. The pool uses the second and third one only if Kafka denies the first. Lookups never need them.
+// This file finds out which broker responds on a connection. Lookups never need to know this. No Kafka response names
+// its sender, so the pool has three indirect methods. It uses the second and third only if Kafka denies the first.
 //
-//  1. A broker returns only its own settings, and names its id when it refuses those of another broker. That works
-//     from Kafka 0.11 on, with DESCRIBE_CONFIGS on the cluster.
-//  2. From Kafka 4.4 on, a broker refuses ApiVersions with the id of another broker (KIP-1242). That needs no ACL.
+//  1. A broker returns only its own broker configs, and names its id when it refuses to return another broker's. This
+//     works from Kafka 0.11 on, and needs DESCRIBE_CONFIGS on the cluster.
+//  2. From Kafka 4.4 on, a broker refuses an ApiVersions request that carries another broker's id (KIP-1242). This needs
+//     no ACL.
 //  3. A broker serves only the keys that it coordinates, see address_whois_keys.go.
 
 // askAgainAfter is how long the pool stops asking for broker ids after a refusal, because Kafka logs each denial.
 const askAgainAfter = 10 * time.Minute
 
-// checkAgainAfter is how long a check of addresses pauses after a failure that may pass.
+// checkAgainAfter is how long the pool stops asking for broker ids after a failure that may be temporary.
 const checkAgainAfter = 30 * time.Second
 
 // unexpectedID extracts a broker's own id from the error that Kafka and Redpanda return for another broker's configs.
 var unexpectedID = regexp.MustCompile(`^Unexpected broker id.*? expected (\d+)`)
 
-// identify returns the id of the broker on the connection of a lease, or NoNode if it cannot find out. It asks once per
-// connection. It asks for the expected broker's configs, so the request causes no error if the address is right.
+// identify returns the id of the broker on a lease's connection, or NoNode if it cannot find out. It asks only once per
+// connection. It requests the configs of the expected broker, so that Kafka sees no invalid request if the address is
+// right.
 func (c *Cluster) identify(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	if l.conn.identified {
 		return c.noteID(l, l.conn.leadsTo), nil
 	}
-	node, err := c.askBySettings(ctx, l, expected)
+	node, err := c.askByConfigs(ctx, l, expected)
 	for _, ask := range []func(context.Context, *Lease, int32) (int32, error){c.askByVersions, c.askByGroups} {
 		if err == nil && node == kafkawire.NoNode && c.IDsDenied() && !c.IDsPaused() && len(c.listedNodes()) > 1 {
 			node, err = ask(ctx, l, expected)
@@ -65,19 +67,19 @@ func (c *Cluster) noteID(l *Lease, node int32) int32 {
 		return known
 	}
 	changed := b.identified != cn || cn.leadsTo != node
-	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.misleads(b)
+	isExpected := (node == b.node.Load() || node == kafkawire.NoNode) && !c.leadsToWrongBroker(b)
 	cn.identified, cn.leadsTo = true, node
-	if changed && (b.identified == cn || !c.misleads(b)) { // keep a wrong connection as evidence, even if later ones are right
+	if changed && (b.identified == cn || !c.leadsToWrongBroker(b)) { // don't forget a connection to the wrong broker
 		b.identified = cn
-		if !isExpected { // skip the usual case: noteProblems scans all brokers, and ok-to-stop identifies many connections
+		if !isExpected { // noteProblems scans all brokers, so skip it in the usual case that the id is right
 			c.noteProblems()
 		}
 	}
 	return node
 }
 
-// Identified reports whether the pool knows which broker responds at the address of a broker. If the cluster has only
-// one broker, it is true. It sends no request.
+// Identified reports whether the pool knows which broker actually responds at the address of node. It is always true if
+// the cluster has only one broker. It sends no request.
 func (c *Cluster) Identified(node int32) bool {
 	c.mu.Lock()
 	isKnown := slices.ContainsFunc(c.byNode[node], func(b *broker) bool { return c.leadsTo(b) != kafkawire.NoNode })
@@ -89,8 +91,9 @@ func (c *Cluster) Identified(node int32) bool {
 // the cluster would let the pool identify every broker.
 func (c *Cluster) IDsDenied() bool { return c.idsDenied.Load() }
 
-// IDsPaused reports whether the pool has briefly stopped asking brokers for their ids, because that request has failed.
-// Meanwhile, the address of a broker that is not [Cluster.Identified] may lead to another broker.
+// IDsPaused reports whether the pool has briefly stopped asking brokers for their ids, because such a request has
+// failed. Meanwhile, the pool won't notice if the address of a broker that is not [Cluster.Identified] leads to another
+// broker.
 func (c *Cluster) IDsPaused() bool { return c.clock.now() < c.idsPausedUntil.Load() }
 
 // listedNodes returns the ids of the brokers whose addresses the pool knows.
@@ -113,7 +116,7 @@ func (c *Cluster) listedNodes() (nodes []int32) {
 func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, settings ...string) (*kafkawire.DescribedConfigs, error) {
 	v := l.conn.Versions().Common(kafkawire.APIKeyDescribeConfigs)
 	if v < 0 || c.IDsPaused() || c.clock.now() < c.noIDsUntil.Load() {
-		return nil, nil // the connection still works
+		return nil, nil // no configs, but no error either, because the connection still works
 	}
 	req := &kafkawire.DescribeConfigsRequest{Resources: []kafkawire.ConfigResource{
 		{Type: kafkawire.ConfigResourceBroker, Name: strconv.Itoa(int(node)), Settings: settings},
@@ -123,16 +126,19 @@ func (c *Cluster) describeBroker(ctx context.Context, l *Lease, node int32, sett
 		return nil, err
 	}
 	if len(resp.Resources) != 1 {
-		return nil, nil // the connection still works
+		return nil, nil // no configs, but no error either, because the connection still works
 	}
 	return &resp.Resources[0], nil
 }
 
-func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (int32, error) {
+// askByConfigs identifies a broker by requesting the configs of the expected broker. Any other broker refuses, and names
+// its own id in the error. It returns NoNode if the response doesn't show the id.
+func (c *Cluster) askByConfigs(ctx context.Context, l *Lease, expected int32) (int32, error) {
 	r, err := c.describeBroker(ctx, l, expected, "broker.id", "node.id")
 	if r == nil {
 		return kafkawire.NoNode, err
 	}
+
 	c.idsDenied.Store(r.ErrorCode == kafkawire.ErrClusterAuthorizationFailed)
 	switch r.ErrorCode {
 	case kafkawire.ErrNone:
@@ -151,6 +157,7 @@ func (c *Cluster) askBySettings(ctx context.Context, l *Lease, expected int32) (
 	default:
 		c.noIDsUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
+
 	return kafkawire.NoNode, nil
 }
 
@@ -180,7 +187,8 @@ func (c *Cluster) askByVersions(ctx context.Context, l *Lease, expected int32) (
 
 func (c *Cluster) pauseIDs() { c.idsPausedUntil.Store(c.clock.now() + int64(checkAgainAfter)) }
 
-// leadsTo returns the broker that an open connection to the address of b leads to, or NoNode. c.mu is held.
+// leadsTo returns the id of the broker that responds at b's address, or NoNode if no open connection has shown that. The
+// caller holds c.mu.
 func (c *Cluster) leadsTo(b *broker) int32 {
 	if _, open := c.open[b.identified]; !open {
 		return kafkawire.NoNode
@@ -189,7 +197,8 @@ func (c *Cluster) leadsTo(b *broker) int32 {
 }
 
 // acquireIdentified acquires a connection and identifies its broker. Some servers close the connection when they get a
-// request that they don't support, so after two lost connections it pauses the check, and returns the lease without an id.
+// request that they don't support. So after two lost connections, acquireIdentified pauses identification (see
+// [Cluster.IDsPaused]), and returns a lease whose broker may be unidentified.
 func (c *Cluster) acquireIdentified(ctx context.Context, want Want, expected int32) (*Lease, int32, error) {
 	for attempt := 1; ; attempt++ {
 		lease, err := c.acquire(ctx, want, c.cfg.MaxWaiters)

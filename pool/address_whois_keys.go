@@ -8,20 +8,22 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file identifies a broker by its keys. If a broker serves a key, and also says that broker 2 coordinates this
-// key, it is broker 2. Both responses come from one connection, so a broker with stale metadata still agrees with itself.
+// This file identifies a broker by the keys that it serves. If a broker serves a key, and also says that broker 2
+// coordinates this key, then it is broker 2. Both responses come from the same connection, so this works even if the
+// broker's metadata is stale.
 
 const (
-	// settlePause is the pause between two probes. It outlasts the time for which a broker may still serve a partition
-	// after it has named the new leader.
+	// settlePause is the pause between two probes. After a partition has moved, its old leader may briefly go on serving
+	// it while already naming the new leader, and this pause is longer than that.
 	settlePause = 500 * time.Millisecond
-	// inferredFor is how long a connection stays open after its keys have shown that it leads to the wrong broker. The
-	// next connection is checked again, so a wrong conclusion does not last.
+	// inferredFor is the remaining lifetime of a connection after probes have shown that it leads to the wrong broker.
+	// The connection that replaces it is checked again, so a wrong conclusion does not last.
 	inferredFor = time.Minute
 )
 
-// madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default. Each prefix
-// gives 25 consecutive hashes. The two runs are 25 × 31 apart, which is 25 modulo 50, so they cover all partitions.
+// madeUpGroups are unused group names, one for each of the 50 partitions that __consumer_offsets has by default. The 25
+// names with each prefix have consecutive hash codes. The hash codes for the two prefixes are 25 × 31 apart, which is 25
+// modulo 50, so together the names cover all partitions.
 var madeUpGroups = func() (keys []string) {
 	for _, prefix := range []string{MadeUpKey + "-a", MadeUpKey + "-z"} {
 		for last := 'a'; last < 'z'; last++ {
@@ -31,9 +33,9 @@ var madeUpGroups = func() (keys []string) {
 	return keys
 }()
 
-// Identify finds out which broker responds on the connection, from a few groups or transactional ids that this broker
-// has listed. Call it unless [Cluster.Identified] is true. If the keys point to a broker other than [Lease.Node], the
-// error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil.
+// Identify finds out which broker responds on the connection, by probing a few groups or transactional ids that this
+// broker has listed. There is no need to call it if [Cluster.Identified] is true. If the keys point to a broker other
+// than [Lease.Node], the error wraps a *[AddressProblem]. If they are inconclusive, Identify returns nil.
 func (l *Lease) Identify(ctx context.Context, t kafkawire.KeyType, keys []string) error {
 	seen, err := l.identifyBy(ctx, l.node, t, keys)
 	if err != nil || seen.node == kafkawire.NoNode {
@@ -52,23 +54,23 @@ func (c *Cluster) askByGroups(ctx context.Context, l *Lease, expected int32) (in
 	if seen.denied {
 		c.noProbesUntil.Store(c.clock.now() + int64(askAgainAfter))
 	}
-	if seen.node != expected && !seen.refuses { // some vendors serve every group on every node
+	if seen.node != expected && !seen.refuses { // inconclusive: with some vendors, every node serves every group
 		return kafkawire.NoNode, err
 	}
 	return seen.node, err
 }
 
-// keyEvidence is what some keys show about a broker.
+// keyEvidence is what probing some keys has shown about a broker's identity.
 type keyEvidence struct {
-	node    int32 // the coordinator that the broker names for all keys that it serves; NoNode if there is no single one
-	refuses bool  // the broker does not serve all keys
-	denied  bool
+	node    int32 // the coordinator that the broker names for the keys that it serves; NoNode if it names none or several
+	refuses bool  // the broker returned NOT_COORDINATOR for at least one key
+	denied  bool  // an ACL denied a probe
 }
 
 // identifyBy identifies a broker by the keys that it serves. If they point to an unexpected broker, it probes again
 // after settlePause and believes the result only if both probes agree, because a partition may just have moved.
 func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
-	first, err := l.look(ctx, expected, t, keys)
+	first, err := l.probeKeys(ctx, expected, t, keys)
 	if err != nil || first.node == expected || first.node == kafkawire.NoNode {
 		return first, err
 	}
@@ -77,7 +79,7 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	case <-ctx.Done():
 		return keyEvidence{node: kafkawire.NoNode}, canceledWait(ctx.Err())
 	}
-	second, err := l.look(ctx, expected, t, keys)
+	second, err := l.probeKeys(ctx, expected, t, keys)
 	if second.node == first.node {
 		l.conn.expires = min(l.conn.expires, l.cluster.clock.now()+int64(inferredFor))
 	} else if second.node != expected {
@@ -86,10 +88,10 @@ func (l *Lease) identifyBy(ctx context.Context, expected int32, t kafkawire.KeyT
 	return second, err
 }
 
-// look finds out which keys the broker serves, and which broker it names as their coordinator. It probes in batches of
-// 1, 2, 4 and so on, and stops early. So an ACL that denies all keys costs only one line in the broker's log, and the
-// expected broker has to refuse only a few keys.
-func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
+// probeKeys finds out which keys the broker serves, and which broker it names as their coordinator. It probes 1 key,
+// then 2, then 4 and so on, and stops at a denial, or as soon as the expected broker is named. That way an ACL that
+// denies all keys causes only one line in the broker's log, and the expected broker gets only a few probes.
+func (l *Lease) probeKeys(ctx context.Context, expected int32, t kafkawire.KeyType, keys []string) (keyEvidence, error) {
 	seen := keyEvidence{node: kafkawire.NoNode}
 	var named []int32
 	for size := 1; len(keys) > 0 && !slices.Contains(named, expected); size *= 2 {
@@ -102,6 +104,7 @@ func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, k
 		if err != nil {
 			return seen, err
 		}
+
 		var served []string
 		for n, code := range codes {
 			switch code {
@@ -109,17 +112,19 @@ func (l *Lease) look(ctx context.Context, expected int32, t kafkawire.KeyType, k
 				served = append(served, some[n])
 			case kafkawire.ErrNotCoordinator:
 				seen.refuses = true
-			default: // inconclusive: a broker that is loading a partition may serve others that it lost minutes ago
+			default: // inconclusive: while a broker loads a partition, it may still serve partitions that it lost minutes ago
 				seen.denied = code == kafkawire.ErrGroupAuthorizationFailed || code == kafkawire.ErrTransactionalIDAuthorizationFailed
 				return seen, nil
 			}
 		}
+
 		nodes, err := l.coordinators(ctx, t, served)
 		if err != nil {
 			return seen, err
 		}
 		named = append(named, nodes...)
 	}
+
 	if named = slices.Compact(named); len(named) == 1 {
 		seen.node = named[0]
 	}

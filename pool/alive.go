@@ -10,26 +10,28 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A firewall may forget an idle connection, which then looks open but stays silent. This file replaces such connections:
+// A firewall may silently drop an idle connection, which then looks open but never delivers a response. This file
+// replaces such connections:
 //
-//  1. The pool sends a ping before the first request on a lease, unless that request is as cheap as a ping. Lookups
-//     need no ping, because the Finder asks another broker if one is slow.
+//  1. The pool sends a ping before the first request on a lease, unless that request is as cheap as a ping. Lookups need
+//     no ping, because the Finder asks another broker if the first is slow.
 //  2. If the response is late, the pool sends the same request on a new connection. A slow broker responds on the old
-//     connection first, and a frozen broker on neither. In both cases nothing changes.
-//  3. If only the new connection gets a response, it replaces the old one, and the pool closes the others to that broker.
-//     It also pings the other brokers now, because they are probably behind the same firewall.
+//     connection first, and a hung broker on neither. In both cases the lease keeps the old connection.
+//  3. If only the new connection gets a response, it replaces the old connection, and the pool closes its other
+//     connections to that broker. The pool also pings the other brokers now, because they are probably behind the same
+//     firewall.
 
-// overtakeBy is how long the pool still waits for the old connection after the new connection has responded. A broker
+// oldConnGrace is how long the pool still waits for the old connection after the new connection has responded. A broker
 // that was only paused responds on both at about the same time.
-const overtakeBy = 50 * time.Millisecond
+const oldConnGrace = 50 * time.Millisecond
 
-var errForgotten = errors.New("a new connection has replaced this one")
+var errReplaced = errors.New("a new connection has replaced this one")
 
-// needsPing reports whether to ping before a request. Without a ping, a frozen broker or a forgotten connection would
-// block the request's lane. A response within the last two round trips is as good as a ping, which saves much time on
-// a slow link.
+// needsPing reports whether to ping the broker before a request. Without a ping, a hung broker or a connection that a
+// firewall has dropped would block the request's lane. A response within the last two round trips is as good as a ping,
+// which saves much time on a slow link.
 func (l *Lease) needsPing(kind requestKind) bool {
-	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // a read-only lookup sends such a request to find its topic
+	searchesTopic := kind.api == kafkawire.APIKeyMetadata && !kind.slow // a read-only lookup's check of its topic
 	isLookup := kind.waits == never && !l.yields && !searchesTopic
 	if isLookup || l.responded || l.conn.Err() != nil {
 		return false
@@ -40,9 +42,9 @@ func (l *Lease) needsPing(kind requestKind) bool {
 // manyBrokers is the cluster size at which the broker list becomes larger than an ApiVersions response.
 const manyBrokers = 20
 
-// ping makes sure that the broker responds on the connection. It normally asks for the broker list, which also shows
-// which brokers are cut off. In a large cluster it sends ApiVersions instead, because fetching the list from every
-// broker would cause quadratic traffic, and the lists that discovery reads are enough.
+// ping checks that the broker responds on the connection. It normally asks for the broker list, which also shows which
+// brokers are cut off. In a large cluster it sends ApiVersions instead, because fetching the list from every broker
+// would cause quadratic traffic, and the lists from refreshes are enough.
 func (l *Lease) ping(ctx context.Context) error {
 	if l.conn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 && !l.mayPingWithoutList() {
 		_, err := l.listBrokers(ctx)
@@ -52,7 +54,8 @@ func (l *Lease) ping(ctx context.Context) error {
 	return err
 }
 
-// mayPingWithoutList reports whether the cluster is large, and the broker has already shown that it belongs to it.
+// mayPingWithoutList reports whether ApiVersions is enough as a ping. That requires a large cluster, and a broker that
+// has already shown that it is a member.
 func (l *Lease) mayPingWithoutList() bool {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
@@ -61,7 +64,7 @@ func (l *Lease) mayPingWithoutList() bool {
 	return hasVersions && b.discovered && len(b.listed) >= manyBrokers && !b.cutOff && l.conn.Accepted()
 }
 
-// listBrokers asks for Metadata without topics, which costs a broker least.
+// listBrokers asks for Metadata without topics, which is the cheapest form, and checks the cluster id in the response.
 func (l *Lease) listBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
 	v, err := l.Version(kafkawire.APIKeyMetadata)
 	if err != nil {
@@ -88,31 +91,34 @@ func (l *Lease) exchangeOrReplace(ctx context.Context, x exchange) (done int, er
 	late := time.AfterFunc(hedgeAfter+2*time.Duration(l.broker.activity.latency.Load()), func() {
 		defer close(tried)
 		if fresh = c.tryOnNew(trial, l.broker, x); fresh != nil {
-			old.Abort(Timeout, errForgotten)
+			old.Abort(Timeout, errReplaced)
 		}
 	})
+
 	done, err = old.Exchange(ctx, x.reqs, x.resps, x.v, 1)
 	endTrial()
 	if !late.Stop() {
 		<-tried
 	}
+
 	if fresh == nil {
 		l.noteResult(err)
 		return done, err
 	}
+
 	c.replace(l.broker, l.conn, fresh)
 	l.responded = true
-	if l.required != nil { // behind a load balancer, the new connection may lead to another broker
-		found, err := c.identify(ctx, l, *l.required)
-		if err = cmp.Or(err, c.requireNode(l, *l.required, found)); err != nil {
+	if l.requiredNode != nil { // behind a load balancer, the new connection may lead to another broker
+		found, err := c.identify(ctx, l, *l.requiredNode)
+		if err = cmp.Or(err, c.requireNode(l, *l.requiredNode, found)); err != nil {
 			return 0, err
 		}
 	}
 	return l.exchange(ctx, x)
 }
 
-// tryOnNew sends a request on a new connection. After the response, it waits for overtakeBy and then returns the
-// connection. It returns nil if the request fails, or if ctx ends first.
+// tryOnNew sends a request on a new connection, and returns that connection if the broker responds. Before it returns,
+// it gives the old connection oldConnGrace to respond too. It returns nil if the request fails, or if ctx ends first.
 func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	cn := c.dialExtra(ctx, b)
 	if cn == nil {
@@ -120,7 +126,7 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	}
 	if _, err := cn.Exchange(ctx, x.reqs, []kafkawire.Response{discarded{x.resps[0]}}, x.v, 1); err == nil {
 		select {
-		case <-time.After(overtakeBy):
+		case <-time.After(oldConnGrace):
 			return cn
 		case <-ctx.Done():
 		}
@@ -130,13 +136,14 @@ func (c *Cluster) tryOnNew(ctx context.Context, b *broker, x exchange) *conn {
 	return nil
 }
 
-// discarded stands in for the caller's response on the new connection, and decodes nothing. The old connection may
-// be decoding into the real response at the same time.
+// discarded is a Response that decodes nothing. tryOnNew uses it in place of the caller's response, because the old
+// connection may be decoding into the caller's response at the same time.
 type discarded struct{ kafkawire.Response }
 
 func (discarded) Decode([]byte, kafkawire.Version) error { return nil }
 
-// dialExtra returns a connection that MaxConnectionsPerBroker does not count, or nil. It obeys the backoff of dials.
+// dialExtra opens a connection that doesn't count toward MaxConnectionsPerBroker. It returns nil if the dial fails, or
+// if the broker's dial backoff has not ended.
 func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	c.mu.Lock()
 	mayDial := b.health.mayDial(c.clock.now())
@@ -149,7 +156,7 @@ func (c *Cluster) dialExtra(ctx context.Context, b *broker) *conn {
 	return cn
 }
 
-// dialNow is like dialExtra, but ignores the backoff.
+// dialNow is like dialExtra, but ignores the backoff, and returns the error of a failed dial.
 func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	opened := c.clock.now()
 	cn, err := c.connect(ctx, b)
@@ -166,20 +173,22 @@ func (c *Cluster) dialNow(ctx context.Context, b *broker) (*conn, error) {
 	return cn, err
 }
 
-// replace moves the socket of the fresh connection into cn, whose lease stays valid.
+// replace closes the socket of cn and gives cn the socket of fresh, so that the lease on cn stays valid.
 func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	b.log.Warn("a connection was silent, but a new one works; check the idle timeout of firewalls between coordsvc and the broker")
 	cn.Close()
 	c.count.closed[closedBroken].Add(1)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if cn.epoch == b.epoch { // this is the first of the forgotten connections
-		c.zooKeeper.lose(b)
+	if cn.epoch == b.epoch { // this is the first dropped connection to b that we notice
+		c.zooKeeper.closeIfSlow(b)
 		for _, ln := range b.lanes {
-			ln.lose(b)
+			ln.closeIfSlow(b)
 		}
 	}
 	c.reset(b, cn)
+
 	cn.Conn = fresh.Conn
 	cn.accepted = fresh.accepted
 	cn.epoch = b.epoch
@@ -191,8 +200,9 @@ func (c *Cluster) replace(b *broker, cn, fresh *conn) {
 	if b.identified == cn {
 		b.identified = nil
 	}
+
 	b.dialSucceeded(cn)
-	c.forgottenAt = c.clock.now()
+	c.replacedSilentAt = c.clock.now()
 	c.serveQueue()
 	c.wake()
 }

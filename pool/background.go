@@ -12,19 +12,19 @@ const (
 	pingInterval = 5 * time.Second
 	// unhealthyPingInterval is how often the pool pings an unhealthy broker.
 	unhealthyPingInterval = time.Second
-	// readyFor is how long one response keeps the cluster ready. Up to two pings may be lost.
+	// readyFor is how long the cluster counts as ready after a response. It is long enough for two pings to be lost.
 	readyFor = 15 * time.Second
 	// maxBackgroundDials is the maximum number of concurrent background dials.
 	maxBackgroundDials = 16
 	// backgroundDialEvery is the interval between background dials after a burst of maxBackgroundDials. The dials are
 	// paced because Metadata may list thousands of brokers that refuse connections.
 	backgroundDialEvery = 5 * time.Millisecond
-	// minRound is the minimum time between two scheduled runs of [Cluster.round].
-	minRound = 20 * time.Millisecond
+	// minMaintainPause is the minimum time that [Cluster.maintain] sleeps, unless it is woken.
+	minMaintainPause = 20 * time.Millisecond
 )
 
-// Start begins the work in the background: it connects to a broker, discovers the others, and keeps one connection
-// to each ready. It returns immediately, even if Kafka is down. Further calls do nothing.
+// Start begins the background work: the pool connects to a broker, discovers the other brokers, and keeps a ready
+// connection to each. Start returns immediately, even if Kafka is down. Further calls do nothing.
 func (c *Cluster) Start() {
 	c.start.Do(func() {
 		c.mu.Lock()
@@ -48,6 +48,7 @@ func (c *Cluster) Ready() bool {
 	return at != 0 && time.Duration(c.clock.now()-at) <= readyFor
 }
 
+// maintain is the pool's background goroutine. It runs until the pool is closed.
 func (c *Cluster) maintain() {
 	defer c.work.Done()
 	sweepDue := int64(0)
@@ -58,7 +59,7 @@ func (c *Cluster) maintain() {
 			sweepDue = now + int64(jittered(c.pingEvery()))
 			c.sweep()
 		}
-		next := min(sweepDue, c.round())
+		next := min(sweepDue, c.startDueWork())
 		if _, at := c.renewalsDue(0); at != 0 {
 			next = min(next, at)
 		}
@@ -67,16 +68,17 @@ func (c *Cluster) maintain() {
 		case <-c.base.Done():
 			return
 		case <-c.wakeup:
-		case <-time.After(max(minRound, time.Duration(next-c.clock.now()))):
+		case <-time.After(max(minMaintainPause, time.Duration(next-c.clock.now()))):
 		}
 	}
 }
 
-// pingEvery returns the interval of pings. It is below MaxIdleTime, so that one connection remains open.
+// pingEvery returns the interval between pings. It is shorter than MaxIdleTime, so that pings keep one connection to
+// each broker open.
 func (c *Cluster) pingEvery() time.Duration { return min(pingInterval, c.cfg.MaxIdleTime/2) }
 
-// round starts the work that is due, and returns when to look again.
-func (c *Cluster) round() int64 {
+// startDueWork starts the refreshes, address checks, dials and pings that are due. It returns when to call it again.
+func (c *Cluster) startDueWork() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
@@ -84,7 +86,8 @@ func (c *Cluster) round() int64 {
 	if c.closed {
 		return next
 	}
-	if why := c.discovery.startOver; why != "" {
+
+	if why := c.discovery.rebootstrapReason; why != "" {
 		c.rebootstrap(why)
 	}
 	refreshing := false
@@ -93,16 +96,18 @@ func (c *Cluster) round() int64 {
 		refreshing, due = c.discover(now)
 		next = min(next, due)
 	}
+
 	if c.discovered > 0 || !c.cfg.DiscoverBrokers && c.Ready() {
 		c.checkBootstrap()
 		c.checkBrokerLists()
 	}
 	c.noteProblems()
-	next = min(next, c.reach(now))
+
+	next = min(next, c.dialIfUnconnected(now))
 	for _, b := range c.brokers {
 		b.noteState(now)
 		isUnconnected := b.open()+b.dialing == 0
-		if c.keepsWarm(b) && (isUnconnected || c.lacksSpare(b, now)) {
+		if c.keepsWarm(b) && (isUnconnected || c.needsPreparedDial(b, now)) {
 			switch paced := c.warmAt - maxBackgroundDials*int64(backgroundDialEvery); {
 			case now < b.health.noDialUntil || now < paced || c.dialing >= maxBackgroundDials:
 				next = min(next, max(b.health.noDialUntil, paced))
@@ -111,6 +116,7 @@ func (c *Cluster) round() int64 {
 				c.dial(b) // the dial wakes this goroutine when it ends
 			}
 		}
+
 		if !c.wantsPings(b, now) {
 			continue
 		}
@@ -123,13 +129,14 @@ func (c *Cluster) round() int64 {
 			go c.ping(b, c.takeFrom(b, &Want{}, now).res)
 		}
 	}
-	c.serveQueue() // a backoff may have ended, or a broker may have gone silent
+
+	c.serveQueue() // a backoff may have ended, or a broker may have stopped responding
 	return next
 }
 
-// reach dials one broker if the pool has no open connection at all. It returns the time at which to call it again. The
-// caller holds c.mu.
-func (c *Cluster) reach(now int64) int64 {
+// dialIfUnconnected dials one broker if the pool has no open connection at all. It returns the time at which to call it
+// again. The caller holds c.mu.
+func (c *Cluster) dialIfUnconnected(now int64) int64 {
 	next := now + int64(pingInterval)
 	for _, b := range c.brokers {
 		if b.open() > 0 {
@@ -139,7 +146,7 @@ func (c *Cluster) reach(now int64) int64 {
 			next = min(next, max(now, b.health.noDialUntil))
 		}
 	}
-	if c.dialing > c.slow {
+	if c.dialing > c.slowDials {
 		return now + int64(pingInterval) // the running dial wakes this goroutine when it ends
 	}
 	if b := c.nextDial(&Want{}, now); b != nil {
@@ -148,18 +155,19 @@ func (c *Cluster) reach(now int64) int64 {
 	return next
 }
 
-// keepsWarm reports whether the pool always keeps a connection to the broker. While discovery works, the pool keeps no
-// such connection to an address that is only a bootstrap address, unless that address seems to be cut off.
+// keepsWarm reports whether the pool always keeps a connection open to b. That is true for every discovered broker. For
+// a bootstrap address that no broker advertises, it is true only if discovery is off or isn't working, or if the address
+// seems to be cut off and must be checked again.
 func (c *Cluster) keepsWarm(b *broker) bool {
 	needsRecheck := b.cutOff && b.health.failedDials == 0
 	return b.discovered || needsRecheck || !c.cfg.DiscoverBrokers || c.onBootstrap()
 }
 
-// onBootstrap reports whether the pool uses the bootstrap addresses, because it cannot discover brokers or cannot
-// connect to any of them. c.mu is held.
+// onBootstrap reports whether the pool has fallen back to the bootstrap addresses, because it cannot discover brokers or
+// cannot connect to any of them. The caller holds c.mu.
 func (c *Cluster) onBootstrap() bool {
 	if c.discovered == 0 {
-		return c.discovery.none
+		return c.discovery.foundNoBrokers
 	}
 	return !slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.discovered && (b.health.connected || b.health.failedDials == 0) })
 }
@@ -175,6 +183,7 @@ func (c *Cluster) wantsPings(b *broker, now int64) bool {
 	return isInUse || b.health.unhealthy(now)
 }
 
+// pingDue returns when the next ping to b is due.
 func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	if !c.cfg.DiscoverBrokers && !c.Ready() { // without discovery, only a ping can make the cluster ready
 		if b.pingedAt == 0 {
@@ -182,7 +191,7 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 		}
 		return b.pingedAt + int64(unhealthyPingInterval)
 	}
-	if max(b.activity.respondedAt.Load(), b.pingedAt) < c.forgottenAt {
+	if max(b.activity.respondedAt.Load(), b.pingedAt) < c.replacedSilentAt {
 		return now
 	}
 	every := c.pingEvery()
@@ -192,7 +201,7 @@ func (c *Cluster) pingDue(b *broker, now int64) int64 {
 	case !b.health.accepted || b.health.unhealthy(now):
 		every = min(every, unhealthyPingInterval)
 	}
-	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, to notice one that is cut off
+	if !c.cfg.DiscoverBrokers && len(c.brokers) > 1 { // ping busy brokers too, because only pings show who is cut off
 		return b.pingedAt + int64(every)
 	}
 	return max(b.activity.respondedAt.Load(), b.pingedAt) + int64(every)
@@ -234,7 +243,7 @@ func (c *Cluster) sweepBroker(b *broker) {
 	c.mu.Unlock()
 
 	now := c.clock.now()
-	for _, res := range slices.Backward(all) { // backward keeps the order, because puddle is a stack
+	for _, res := range slices.Backward(all) { // puddle is a stack, so returning the connections backward keeps their order
 		if why := res.Value().expired(now, &c.cfg); why != keep {
 			c.closeInUse(b, res, why)
 		} else {
@@ -243,8 +252,9 @@ func (c *Cluster) sweepBroker(b *broker) {
 	}
 }
 
-// renewalsDue reports whether a SASL session must be renewed now, and returns when to check again. Only the earliest
-// renewal is stored; giveBack schedules the next one as connections return to the pool.
+// renewalsDue reports whether a SASL session must be renewed now. If not, it returns the time of the next renewal, or 0.
+// The pool stores only the earliest renewal time, and giveBack schedules the following renewal as connections return to
+// the pool.
 func (c *Cluster) renewalsDue(now int64) (due bool, next int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,53 +19,53 @@ import (
 // warnEvery is the minimum time between two warnings about a broker that the pool cannot connect to.
 const warnEvery = 10 * time.Second
 
-// broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
+// A broker is one address with its connections. [Cluster.mu] guards the fields after "Under mu".
 //
-// The puddle pool stores the connections once they are ready. All its methods are called with the lock held, so b.idle
-// and b.inUse always equal its own counts. These two fields exist because [puddle.Pool.Stat] allocates.
+// The puddle pool stores the connections once they are ready. Its methods are called with the lock held, so b.idle and
+// b.inUse always equal puddle's own counts. We keep these copies because [puddle.Pool.Stat] allocates.
 type broker struct {
 	addr     string // host:port
 	host     string
 	port     int32
 	log      *slog.Logger
 	dialer   *kafkaconn.Dialer
-	visitor  *kafkaconn.Dialer // only for visits to a bootstrap address
+	visitor  *kafkaconn.Dialer // makes the connections for visits; only a bootstrap address has one
 	activity *activity
 	pool     *puddle.Pool[*conn]
 	base     context.Context // the context of dials
-	leave    func()          // cancels b.base when the broker has left the cluster
-	node     atomic.Int32    // id; -1: not known
+	cancel   func()          // cancels b.base when the broker has left the cluster
+	node     atomic.Int32    // the node id, or -1 if it is not known
 
 	// Under mu:
 	health           health
 	stall            stall
 	lanes            map[kafkawire.APIKey]*lane
 	rack             string
-	bootstrap        bool // an address of the configuration
-	discovered       bool // Metadata lists it
-	removed          bool
-	listedAt         int64                      // when Metadata first listed it
-	sharedBy         []kafkawire.MetadataBroker // the brokers that advertise the address, if there are several; b.node is then -1
-	identified       *conn                      // the connection that shows which broker is at the address, see [Cluster.leadsTo]
-	clusterID        string                     // the cluster behind a bootstrap address, see [Cluster.sawCluster]
-	listed           brokerList                 // the brokers that this broker last listed
-	agreesWith       *sharedList                // the same list, if the broker is in it
-	peerList         peerList                   // the list of another broker, which shows whether this one is cut off
-	cutOff           bool                       // see cutoff.go
-	clusterChecked   bool
+	bootstrap        bool                       // this is a bootstrap address
+	discovered       bool                       // Metadata lists this address
+	removed          bool                       // the pool has dropped this address
+	listedAt         int64                      // when Metadata began to list this address
+	sharedBy         []kafkawire.MetadataBroker // set if several brokers advertise this address; b.node is then -1
+	identified       *conn                      // the connection on which we learned which broker responds here
+	clusterID        string                     // the id of the cluster that a bootstrap address leads to
+	listed           brokerList                 // the brokers in this broker's latest Metadata response
+	agreesWith       *sharedList                // b.listed in its shared form; nil if it omits this address
+	peerList         peerList                   // another broker's list, which shows whether this broker is cut off
+	cutOff           bool                       // another broker no longer lists this broker, see cutoff.go
+	clusterChecked   bool                       // this bootstrap address has told us its cluster id
 	idle             int
 	inUse            int
-	yielding         []*conn // in use by callers that yield, oldest first
+	yielding         []*conn // the connections that yielding callers hold, oldest first
 	dialing          int
-	slow             int   // dials that take longer than hedgeAfter
-	epoch            int64 // see [Cluster.reset]
+	slowDials        int   // dials in progress that have taken longer than hedgeAfter
+	epoch            int64 // raised by [Cluster.reset]; connections of an older epoch are not reused
 	newest           *conn // the latest connection, which may be closed; nil before the first
 	pinging          bool
 	pingedAt         int64
-	state            brokerChange // see noteState
+	state            brokerChange // the current state, see [broker.noteState]
 	previous         brokerChange
 	lastError        *BrokerError
-	lastSlowName     *BrokerError // reused by slowName, so that an unchanged BrokerStatus stays equal
+	lastSlowDNSError *BrokerError // reused by slowDNSError, so that an unchanged BrokerStatus stays equal
 	refusedAt        int64        // when a dial last found nothing listening
 	recovered        bool         // a dial or a visit has succeeded since lastError
 	logged           bool         // a connection failure was logged as a warning, and no recovery has been logged since
@@ -73,10 +73,10 @@ type broker struct {
 	loggedAt         int64
 	throttleLoggedAt int64
 
-	handshake           *handshake // nil unless one is running, see certificates.go
+	handshake           *handshake // the certificate check in progress, or nil
 	certificateLoggedAt int64
 
-	visiting bool // see visits.go
+	visiting bool // a visit to this address is in progress
 	visits   visits
 	logins   logins
 }
@@ -86,8 +86,8 @@ func (b *broker) open() int { return b.idle + b.inUse }
 // version returns the FindCoordinator version of the newest connection, which must exist.
 func (b *broker) version() kafkawire.Version { return b.newest.Versions().FindCoordinator }
 
-// cost estimates how long one more caller would wait: the latency times the connections in use, including that
-// caller's. All latencies below a millisecond count as equal.
+// cost estimates how long one more caller would wait for this broker. It multiplies the latency by the number of
+// connections that would then be in use. All latencies below a millisecond count as equal.
 func (b *broker) cost() int64 {
 	return max(b.activity.latency.Load(), int64(time.Millisecond)) * int64(b.inUse+1)
 }
@@ -100,24 +100,24 @@ func (b *broker) dialSucceeded(cn *conn) {
 }
 
 func (c *Cluster) dialFailed(b *broker, err error, now int64) {
-	b.note(err)
+	b.noteError(err)
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		b.refusedAt = now
 	}
 	if b.open() == 0 {
-		b.peerList = peerList{} // a restarted broker has fresh Metadata, so forget the old evidence
+		b.peerList = peerList{} // the broker may be restarting, and will then no longer be cut off
 	}
 	kind := KindOf(err)
 	if IsLoginOutage(err) { // retry soon: nobody has refused the credentials, so no account can be locked
 		kind = Unreachable
 	}
 	b.health.dialFailed(kind, b.open() > 0, now)
-	b.logTrouble("cannot connect to the broker", c.forLog(b, err), now)
+	b.logConnectFailure("cannot connect to the broker", c.forLog(b, err), now)
 	b.logCertificate(err, now)
 }
 
-// forLog drops the advice to start Kafka while other brokers work, as they do in every rolling restart. The caller holds
-// c.mu.
+// forLog prepares a dial error for the log. If b refuses connections while other brokers work, as in every rolling
+// restart, it removes the advice to start Kafka. The caller holds c.mu.
 func (c *Cluster) forLog(b *broker, err error) error {
 	works := func(other *broker) bool { return other != b && other.health.connected && other.open() > 0 }
 	if !errors.Is(err, ErrNotListening) || !slices.ContainsFunc(c.brokers, works) {
@@ -136,12 +136,13 @@ func (b *broker) released(cn *conn) {
 	}
 }
 
-// logTrouble logs a warning if the broker cannot be connected to, once for each reason.
-func (b *broker) logTrouble(message string, err error, now int64) {
+// logConnectFailure logs a failure to connect. It warns only if the broker has no working connection and the cause is
+// new, and at most once per warnEvery. Otherwise it logs at debug level.
+func (b *broker) logConnectFailure(message string, err error, now int64) {
 	level := slog.LevelDebug
 	works := b.health.connected && b.open() > 0
 	recent := b.loggedAt != 0 && now-b.loggedAt <= int64(warnEvery)
-	why, _ := kafkaconn.Parts(err) // the whole error for an expired certificate has the current time
+	why, _ := kafkaconn.Parts(err) // compare only the cause: an expired certificate's full error includes the current time
 	if !works && !recent && (!b.logged || why != b.loggedError) {
 		level = slog.LevelWarn
 		b.logged, b.loggedError, b.loggedAt = true, why, now
@@ -149,7 +150,7 @@ func (b *broker) logTrouble(message string, err error, now int64) {
 	b.log.Log(context.Background(), level, message, "error", err.Error())
 }
 
-// logThrottle logs a warning if a quota throttles us, at most every warnEvery.
+// logThrottle warns that a client quota is throttling us, at most once per warnEvery.
 func (b *broker) logThrottle(d time.Duration, clientID string, now int64) {
 	if b.throttleLoggedAt == 0 || now-b.throttleLoggedAt > int64(warnEvery) {
 		b.throttleLoggedAt = now
@@ -164,8 +165,8 @@ func (b *broker) logRecovery() {
 	}
 }
 
-// note keeps the error for [Cluster.Brokers].
-func (b *broker) note(err error) {
+// noteError records the broker's latest error, which [Cluster.Brokers] reports.
+func (b *broker) noteError(err error) {
 	b.recovered = false
 	b.lastError = newBrokerError(err, time.Now())
 }
@@ -179,10 +180,10 @@ func newBrokerError(err error, at time.Time) *BrokerError {
 	return &BrokerError{Kind: kind, Message: err.Error(), Cause: cause, Advice: advice, Time: at, err: err}
 }
 
-// trouble returns an error that says why the broker has no connection. While a dial is in progress, it takes care not
-// to present the error of an earlier dial as the result of this dial.
-func (b *broker) trouble() error {
-	if slow := b.slowName(); slow != nil {
+// whyUnconnected returns an error that says why the broker has no connection. While a dial is in progress, it takes care
+// not to present the error of an earlier dial as the result of the current dial.
+func (b *broker) whyUnconnected() error {
+	if slow := b.slowDNSError(); slow != nil {
 		return slow.err
 	}
 
@@ -192,7 +193,8 @@ func (b *broker) trouble() error {
 		return b.dialer.NoResponseYet()
 	case isFirstAttempt:
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: ErrStillConnecting}
-	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)): // these two kinds are still accurate during a dial
+	case b.dialing > 0 && !slices.Contains([]ErrorKind{Unreachable, Timeout}, KindOf(b.lastError.err)):
+		// An earlier Unreachable or Timeout still describes the broker during a new dial, but any other error may not.
 		return &Error{Kind: Unreachable, Addr: b.addr, Err: fmt.Errorf("still connecting; the previous attempt failed: %w", b.lastError.err)}
 	case b.lastError != nil:
 		return b.lastError.err
@@ -205,11 +207,11 @@ func (b *broker) trouble() error {
 type BrokerError struct {
 	Kind    ErrorKind
 	Message string
-	// Cause says what failed, without the address. Advice is empty unless the pool knows how to fix it.
+	// Cause says what failed, without the address. Advice says how to fix it, and is empty if the pool doesn't know.
 	Cause, Advice string
 	Time          time.Time
 	err           error
 }
 
-// Err returns the error itself.
+// Err returns the original error.
 func (e *BrokerError) Err() error { return e.err }

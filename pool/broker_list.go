@@ -6,7 +6,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A brokerList has the address of each broker in a Metadata response, in lower case, and its node id. It never changes.
+// A brokerList maps the lower-case address of each broker in a Metadata response to its node id. It is never modified.
 type brokerList map[string]int32
 
 func newBrokerList(resp *kafkawire.MetadataResponse) brokerList {
@@ -34,8 +34,9 @@ func (list brokerList) addrOf(node int32) string {
 	return ""
 }
 
-// A sharedList stands for all responses that list the same brokers. Every new connection reads such a list, so in a large
-// cluster, an unchanged list must cost neither a new map nor a comparison under the pool's lock.
+// A sharedList is a brokerList that is reused for all Metadata responses that list the same brokers. Every new
+// connection fetches the list, so in a large cluster it pays to recognize an unchanged list by its pointer, without
+// building a new map or comparing maps under the pool's lock.
 type sharedList struct {
 	list      brokerList
 	endpoints map[int32]advertised
@@ -46,8 +47,8 @@ type advertised struct {
 	port int32
 }
 
-// shareList returns the list of a response. If it has the same brokers as the previous one, in any order, the result is the
-// same pointer. It takes no lock.
+// shareList returns the broker list of a response. If the response lists the same brokers as the previous response, in
+// any order, shareList returns the same pointer again. It takes no lock.
 func (c *Cluster) shareList(resp *kafkawire.MetadataResponse) *sharedList {
 	brokers := resp.Brokers[:min(len(resp.Brokers), maxBrokers)]
 	if last := c.lastList.Load(); last != nil && last.matches(brokers) {

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A connection outlives the certificate of its handshake, so it doesn't prove that a new client or a restarted broker
-// can connect.
+// A connection keeps working after the broker's certificate has expired, so it doesn't prove that a new client or a
+// restarted broker can connect. This file checks the certificate with a new connection.
 
 // warnOfCertificateEvery is the minimum time between two warnings about the certificate of a connected broker.
 const warnOfCertificateEvery = 10 * time.Minute
@@ -17,12 +17,12 @@ const warnOfCertificateEvery = 10 * time.Minute
 type handshake struct {
 	*check
 
-	err error // under Cluster.mu
+	err error // guarded by Cluster.mu
 }
 
-// CheckCertificates makes one new connection to each connected broker whose certificate has expired, or has failed
-// verification in the last handshake. It returns the errors of those that fail verification now, by node id. A dial that
-// fails in another way, or doesn't end in time, says nothing about the certificate.
+// CheckCertificates makes one new connection to each connected broker whose certificate has expired, or failed
+// verification in the last handshake. It returns the verification errors of these connections, by node id. Dials that
+// fail in another way or don't finish in time are left out, because they say nothing about the certificate.
 func (c *Cluster) CheckCertificates(ctx context.Context) map[int32]error {
 	handshakes := c.beginHandshakes()
 	for _, h := range handshakes {
@@ -78,8 +78,8 @@ func (c *Cluster) runHandshake(b *broker) {
 	}
 }
 
-// logCertificate warns if the certificate of a connected broker fails verification. [broker.logTrouble] is silent about
-// such a broker, because it still works for us.
+// logCertificate warns if the certificate of a connected broker fails verification. [broker.logConnectFailure] doesn't
+// warn in this case, because the open connections still work.
 func (b *broker) logCertificate(err error, now int64) {
 	isDue := b.certificateLoggedAt == 0 || now-b.certificateLoggedAt > int64(warnOfCertificateEvery)
 	if isDue && b.open() > 0 && kafkaconn.FailedVerification(err) {

@@ -16,20 +16,20 @@ func NewCluster(cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{
-		cfg:      cfg.withDefaults(),
-		clock:    clock{time.Now()},
-		wakeup:   make(chan struct{}, 1),
-		starting: make(chan struct{}, maxStarting),
-		open:     make(map[*conn]struct{}),
-		byAddr:   make(map[string]*broker),
-		departed: make(map[int32]departure),
+		cfg:       cfg.withDefaults(),
+		clock:     clock{time.Now()},
+		wakeup:    make(chan struct{}, 1),
+		givingWay: make(chan struct{}, maxGivingWay),
+		open:      make(map[*conn]struct{}),
+		byAddr:    make(map[string]*broker),
+		departed:  make(map[int32]departure),
 
 		zooKeeper: newZooKeeperLane(cfg.OneHandler),
 	}
 	c.connections = c.cfg.connections()
-	c.connections.Check, c.id.saw = c.id.check, c.sawCluster
+	c.connections.Check, c.id.onMetadata = c.id.check, c.sawCluster
 	c.base, c.cancel = context.WithCancel(context.Background())
-	for _, i := range rand.Perm(len(cfg.Bootstrap)) { // or all instances would start with the same broker
+	for _, i := range rand.Perm(len(cfg.Bootstrap)) { // shuffle, so that instances don't all start with the same broker
 		host, port, _ := splitAddr(cfg.Bootstrap[i])
 		if c.byAddr[endpointKey(host, port)] == nil {
 			c.add(host, port).bootstrap = true
@@ -38,50 +38,49 @@ func NewCluster(cfg Config) (*Cluster, error) {
 	return c, nil
 }
 
-// Acquire returns a ready connection to a healthy broker that supports FindCoordinator version least or
-// later. The caller must Release it.
+// Acquire returns a ready connection to a healthy broker. The argument least is the lowest FindCoordinator version that
+// the broker must support. The caller must Release the lease.
 //
-//   - Acquire prefers the broker with the lowest latency, times the connections in use. Brokers that respond
-//     within a millisecond take turns. The table in health.go says when the pool avoids a broker.
-//   - If all connections are in use, Acquire waits, first come, first served (but see [Yielding]). After AcquireTimeout, or
-//     immediately if MaxWaiters callers wait, the error has kind [Exhausted].
-//   - If no broker is connected, the pool dials them. After all have failed, the error has the kind that they
-//     share, such as [NotKafka], or [Unreachable].
-//   - If no reachable broker supports least, the error has kind [Unsupported]. It is [Unreachable] if a broker
-//     that may support it is not connected.
+//   - Acquire prefers the broker for which the latency multiplied by the connections in use is lowest. Brokers that
+//     respond within a millisecond take turns. The table in health.go says when the pool avoids a broker.
+//   - If all connections are in use, Acquire waits, first come, first served (but see [Yielding]). It fails with the
+//     kind [Exhausted] after AcquireTimeout, or immediately if MaxWaiters callers are already waiting.
+//   - If no broker is connected, the pool dials the brokers. If all dials fail with the same kind of error, such as
+//     [NotKafka], Acquire fails with that kind, and otherwise with [Unreachable].
+//   - If no reachable broker supports the version, the error has kind [Unsupported]. But if a broker that is not
+//     connected might support it, the kind is [Unreachable].
 //
 // Before Start, Acquire knows only the bootstrap addresses.
 func (c *Cluster) Acquire(ctx context.Context, least kafkawire.Version) (*Lease, error) {
 	return c.AcquireFor(ctx, Want{FindCoordinator: least})
 }
 
-// AcquireBut is Acquire, but avoids the brokers at addrs while another healthy one is connected.
+// AcquireBut is like Acquire, but avoids the brokers at addrs as long as another healthy broker is connected.
 func (c *Cluster) AcquireBut(ctx context.Context, least kafkawire.Version, addrs ...string) (*Lease, error) {
 	return c.AcquireFor(ctx, Want{FindCoordinator: least, Avoid: addrs})
 }
 
-// AcquireFor returns a ready connection to a broker that want accepts. It chooses, waits and fails
-// as [Cluster.Acquire] does. The caller must Release the lease.
+// AcquireFor returns a ready connection to a broker that matches want. It chooses, waits and fails as [Cluster.Acquire]
+// does. The caller must Release the lease.
 //
-// If want names one broker, three errors can be told apart:
+// If want names one broker, the caller can tell three errors apart:
 //
-//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. For an unknown
-//     node id, AcquireFor asks a broker for Metadata before it says so, so it also finds a broker
-//     that has just joined, and works before Start.
-//   - KindOf(err) is [Unreachable], or the kind of the failure, such as [TLSFailed], without
-//     ErrUnknownBroker: the broker is down, or refuses connections. Brokers that are down for
-//     longer are missing in Metadata, but the Cluster remembers them.
-//   - errors.As finds a *[AddressProblem]: the broker may run, but its address does not lead to it.
+//   - errors.Is(err, [ErrUnknownBroker]): the cluster has never listed this broker. AcquireFor fetches Metadata before
+//     it reports a node id as unknown, so it finds a broker that has just joined, and works before Start.
+//   - KindOf(err) is [Unreachable] or a more specific kind such as [TLSFailed], without ErrUnknownBroker: the broker is
+//     down, or refuses connections. This includes a broker that Metadata has stopped listing, because the Cluster
+//     remembers it.
+//   - errors.As finds a *[AddressProblem]: the broker may be running, but its address does not lead to it.
 //
-// For a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that leads
-// to another broker. If the broker cannot tell (see [Cluster.Identified]),
-// AcquireFor trusts an address that only this broker advertises.
+// If want has a node id, AcquireFor asks the broker for its id once per connection, and never lends a connection that
+// leads to another broker. If the id can't be found out (see [Cluster.Identified]), AcquireFor trusts the address,
+// provided that no other broker advertises it.
 func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err error) {
 	if want.Node != nil && isYielding(ctx) {
 		c.giveWay(ctx)
 	}
 
-	want.recalls = true
+	want.mayPreempt = true
 	if want.Node != nil {
 		lease, err = c.acquireNode(ctx, want)
 	} else {
@@ -94,9 +93,9 @@ func (c *Cluster) AcquireFor(ctx context.Context, want Want) (lease *Lease, err 
 	return lease, nil
 }
 
-// Shun makes the pool avoid the brokers at addrs for five seconds. Call it when another broker resolved
-// keys that they could not resolve. A broker that returned a coordinator within the last second is not
-// avoided, because its keys only needed time.
+// Shun makes the pool avoid the brokers at addrs for five seconds. Call it when these brokers failed to find
+// coordinators that another broker then found. A broker that has returned a coordinator within the last second is
+// exempt, because it works, and the failed keys probably just needed more time.
 func (c *Cluster) Shun(addrs []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +106,7 @@ func (c *Cluster) Shun(addrs []string) {
 	}
 }
 
-// TryAcquire is Acquire without waiting. It returns nil if no connection is idle.
+// TryAcquire is like Acquire, but never waits. It returns nil if no suitable connection is idle.
 func (c *Cluster) TryAcquire(least kafkawire.Version) *Lease {
 	for {
 		g, ok := c.tryTake(Want{FindCoordinator: least})
@@ -127,11 +126,12 @@ func (c *Cluster) TryAcquire(least kafkawire.Version) *Lease {
 // closeGrace is how long Close waits for callers to notice that it closed their connections.
 const closeGrace = 100 * time.Millisecond
 
-// Close ends the pool. Waiting callers get an error. Idle connections are closed immediately, and connections in
-// use when their caller releases them. If ctx ends first, Close closes the connections that callers still hold,
-// and returns an error with their number. It returns nil if there were none.
+// Close shuts the pool down. Waiting callers get an error. Idle connections are closed immediately, and connections in
+// use when their caller releases them. If ctx ends first, Close closes the connections that callers still hold, and
+// returns an error that says how many there were, or nil if there were none.
 func (c *Cluster) Close(ctx context.Context) error {
 	c.shut()
+
 	done := make(chan struct{})
 	go func() {
 		c.work.Wait()
@@ -142,6 +142,7 @@ func (c *Cluster) Close(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 	}
+
 	lent := c.closeAll()
 	grace := time.NewTimer(closeGrace)
 	defer grace.Stop()
@@ -149,6 +150,7 @@ func (c *Cluster) Close(ctx context.Context) error {
 	case <-done:
 	case <-grace.C:
 	}
+
 	if lent == 0 {
 		return nil
 	}
@@ -173,7 +175,7 @@ func (c *Cluster) shut() {
 	}
 }
 
-// closeAll closes every connection, and returns how many callers held one.
+// closeAll closes every connection, and returns how many of them were lent to callers.
 func (c *Cluster) closeAll() (lent int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

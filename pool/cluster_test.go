@@ -697,7 +697,7 @@ func TestLifetimesAreJittered(t *testing.T) {
 		lives := map[time.Duration]bool{}
 		for range 100 {
 			cn := acquire(t, c).conn
-			life := time.Duration(cn.expires - cn.idle)
+			life := time.Duration(cn.expires - cn.idleSince)
 			require.True(t, 900*time.Millisecond <= life && life <= time.Second, life)
 			lives[life] = true
 		}

@@ -18,11 +18,11 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// Config says how to reach a cluster. Durations and counts of zero mean their default. [DefaultConfig] returns all
+// Config says how to reach a cluster. A duration or count that is zero gets its default. [DefaultConfig] returns all
 // defaults.
 type Config struct {
-	// Bootstrap has the first addresses, as host:port; at least one. The pool tries them in random order, and
-	// resolves names for each dial.
+	// Bootstrap lists the addresses to connect to first, as host:port. At least one is required. The pool tries them in
+	// random order, and resolves their names again for each dial.
 	Bootstrap []string
 
 	// ClientID appears in the broker's logs and quotas. Default "coordsvc"; at most 32,767 bytes.
@@ -42,21 +42,22 @@ type Config struct {
 	// broker takes one DialTimeout plus up to two seconds. The pool then skips ApiVersions there for ten minutes.
 	DialTimeout time.Duration
 
-	// RequestTimeout is the maximum wait for each response. If requests are pipelined, it begins with the previous
-	// response. Default 10s. The caller's context may end the wait earlier.
+	// RequestTimeout is the maximum wait for each response. If requests are pipelined, the wait starts when the previous
+	// response arrives. Default 10s. The caller's context may end the wait earlier.
 	RequestTimeout time.Duration
 
-	// MaxAPIVersions is the highest version of ApiVersions to send; 0 is a valid choice. [DefaultConfig] has 3, which
-	// every broker answers or rejects in a known way. Azure Event Hubs resets the connection from version 4 on.
+	// MaxAPIVersions is the highest version of ApiVersions to send. Zero means version 0, and not the default.
+	// [DefaultConfig] sets 3, which every broker answers or rejects in a known way. Azure Event Hubs resets the
+	// connection if it gets version 4 or later.
 	MaxAPIVersions kafkawire.Version
 
-	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials. Default 4. A
-	// connection that only waits for an overdue response does not count.
+	// MaxConnectionsPerBroker is the maximum number of connections to one broker, including dials in progress. Default
+	// 4. A connection that stays open only to wait for the response to an overdue request does not count.
 	MaxConnectionsPerBroker int
 
-	// MaxIdleTime is how long a connection may be unused before the pool closes it. Default 3m, because brokers close
-	// it after 10m (connections.max.idle.ms), and Azure Event Hubs after 4m. Pings keep one connection per broker in
-	// use.
+	// MaxIdleTime is how long a connection may be unused before the pool closes it. Default 3m, because brokers close an
+	// idle connection after 10m (connections.max.idle.ms), and Azure Event Hubs after 4m. Pings keep one connection per
+	// broker from reaching this limit.
 	MaxIdleTime time.Duration
 
 	// MaxLifetime is the maximum age of a connection. Default 1h. Each connection gets a random 90 to 100% of it, so
@@ -66,12 +67,12 @@ type Config struct {
 	// AcquireTimeout is the maximum wait for a connection. Default 2s. The caller's context may end the wait earlier.
 	AcquireTimeout time.Duration
 
-	// MaxWaiters is the maximum number of callers that wait for a connection. The next one gets an error immediately.
-	// Default 1024.
+	// MaxWaiters is the maximum number of callers that may wait for a connection. Any further caller gets an error
+	// immediately. Default 1024.
 	MaxWaiters int
 
-	// TLS returns the configuration for a new connection. The pool calls it for each one. Without a ServerName, the
-	// certificate must have the broker's host. Nil means plaintext.
+	// TLS returns the TLS configuration, and is called for each new connection. If the result has no ServerName, the
+	// certificate must be valid for the broker's host. Nil means plaintext.
 	TLS func() *tls.Config
 
 	// SASL says how connections authenticate. Nil means that they do not.
@@ -85,18 +86,19 @@ type Config struct {
 	// respect ctx. Nil means a [net.Dialer], which does both.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	// LookupHost returns the addresses of a name, which Dial then gets one by one. If an address has not responded
-	// after about 250 ms, the pool tries the next one as well. LookupHost may take up to a minute, which counts neither
-	// toward DialTimeout nor as a broker's silence. For a name that doesn't exist, it should return a [net.DNSError] with
-	// IsNotFound. Nil means that Dial gets the name, and must resolve it within DialTimeout.
+	// LookupHost resolves a name, and the pool passes the resulting addresses to Dial one by one. If an address has not
+	// responded after about 250 ms, the pool tries the next address as well. LookupHost may take up to a minute, which
+	// doesn't count toward DialTimeout, and doesn't make the broker look unresponsive. For a name that doesn't exist, it
+	// should return a [net.DNSError] with IsNotFound. Nil means that Dial gets the name, and must resolve it within
+	// DialTimeout.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
 
 	// AddressMap redirects dials from a bootstrap or advertised address (the key) to another address (the value). Both
 	// are host:port, and keys are case-insensitive. Errors, results and TLS still use the original address.
 	AddressMap map[string]string
 
-	// Proxy is a SOCKS5 proxy for all connections. The pool uses its host:port, user and password. The proxy resolves
-	// names, after AddressMap. Nil means none.
+	// Proxy is a SOCKS5 proxy for all connections. The pool uses the URL's host:port, user and password. AddressMap is
+	// applied first, and the proxy then resolves the broker's name. Nil means no proxy.
 	Proxy *url.URL
 
 	// MaxListBytes is the maximum size of a response to ListGroups or ListTransactions. Default 64 MiB.
@@ -110,11 +112,11 @@ type Config struct {
 	// kafka.tls.ca-file. Applying it twice must give the same result as applying it once. Nil changes nothing.
 	SettingNames func(text string) string
 
-	// Logger gets what an operator should know. Nil means no log.
+	// Logger receives the events that an operator should know about. Nil means no logging.
 	Logger *slog.Logger
 }
 
-// DefaultConfig returns the defaults, with DiscoverBrokers.
+// DefaultConfig returns the default configuration, in which DiscoverBrokers is on.
 func DefaultConfig() Config {
 	return Config{DiscoverBrokers: true, MaxAPIVersions: 3}.withDefaults()
 }
@@ -131,6 +133,7 @@ func (cfg Config) withDefaults() Config {
 	orDefault(&cfg.AcquireTimeout, 2*time.Second)
 	orDefault(&cfg.MaxWaiters, 1024)
 	orDefault(&cfg.MaxListBytes, 64<<20)
+
 	given := cfg.AddressMap
 	cfg.AddressMap = nil
 	for addr, target := range given {
@@ -140,6 +143,7 @@ func (cfg Config) withDefaults() Config {
 		host, port, _ := splitAddr(addr) // Validate has checked it
 		cfg.AddressMap[endpointKey(host, port)] = target
 	}
+
 	if cfg.Dial == nil {
 		cfg.Dial = (&net.Dialer{}).DialContext
 	}
@@ -166,7 +170,7 @@ func (cfg *Config) connections() *kafkaconn.Config {
 	return c
 }
 
-// dialAddr returns where to dial for an address.
+// dialAddr returns the address that AddressMap redirects addr to, or addr itself.
 func (cfg *Config) dialAddr(addr string) string {
 	return cmp.Or(cfg.AddressMap[strings.ToLower(addr)], addr)
 }
@@ -201,6 +205,7 @@ func (cfg *Config) Validate() error {
 			wrong = append(wrong, fmt.Errorf("proxy: %w", err))
 		}
 	}
+
 	if cfg.MaxListBytes < 0 {
 		wrong = append(wrong, fmt.Errorf("max list bytes is %d; want 1 or more, or zero for the default", cfg.MaxListBytes))
 	}
@@ -210,6 +215,7 @@ func (cfg *Config) Validate() error {
 	if cfg.MaxAPIVersions < 0 {
 		wrong = append(wrong, fmt.Errorf("max ApiVersions version is %d; want 0 or more", cfg.MaxAPIVersions))
 	}
+
 	for _, d := range []struct {
 		name  string
 		value time.Duration
@@ -224,6 +230,7 @@ func (cfg *Config) Validate() error {
 			wrong = append(wrong, fmt.Errorf("%s is %s; want more than zero, or zero for the default", d.name, d.value))
 		}
 	}
+
 	if cfg.MaxConnectionsPerBroker < 0 || cfg.MaxConnectionsPerBroker > maxConnectionsPerBroker {
 		wrong = append(wrong, fmt.Errorf("max connections per broker is %d; want 1 to %d", cfg.MaxConnectionsPerBroker, maxConnectionsPerBroker))
 	}
@@ -235,13 +242,15 @@ func (cfg *Config) Validate() error {
 			wrong = append(wrong, err)
 		}
 	}
+
 	return errors.Join(wrong...)
 }
 
-// maxConnectionsPerBroker caps Config.MaxConnectionsPerBroker. It is generous, because a broker has few request threads.
+// maxConnectionsPerBroker caps Config.MaxConnectionsPerBroker. It is far more than anyone needs, because a broker has
+// only a few request handler threads.
 const maxConnectionsPerBroker = 1000
 
-// splitAddr splits host:port and checks both.
+// splitAddr splits host:port, and validates the host and the port.
 func splitAddr(addr string) (host string, port int32, err error) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -262,5 +271,5 @@ func joinAddr(host string, port int32) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
 
-// endpointKey returns the same key for equal addresses: the case of host names does not matter.
+// endpointKey returns an address in lower case, for use as a map key, because host names are case-insensitive.
 func endpointKey(host string, port int32) string { return strings.ToLower(joinAddr(host, port)) }

@@ -7,25 +7,25 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// conn is a connection and what the pool decides about it. Times are those of the cluster's clock.
+// A conn is a connection together with the pool's bookkeeping for it. Times are on the cluster's clock.
 type conn struct {
 	*kafkaconn.Conn
-	accepted       bool                    // the broker had accepted us when the connection became ready
-	epoch          int64                   // of the broker when the dial began, see [Cluster.reset]
+	accepted       bool                    // the result of Conn.Accepted when the connection became ready
+	epoch          int64                   // the broker's epoch when the dial began, see [Cluster.reset]
 	opened         int64                   // when the dial began
-	expires        int64                   // MaxLifetime ends
-	respondedAt    int64                   // last; only the holder of the lease writes this
-	idle           int64                   // since when it is idle
-	closeOnRelease bool                    // see [Lease.Retire]
-	awaited        bool                    // [Cluster.awaitResponse] closes it; only the holder of the lease writes this
-	session        atomic.Pointer[session] // nil: not authenticated
-	lent           atomic.Bool             // a caller holds a lease; false while the pool itself uses it
-	authorizer     presence                // of the broker; belongs to the holder of the lease
-	identified     bool                    // leadsTo is set; only the holder of the lease writes both, under the cluster's lock
-	leadsTo        int32                   // the broker that responds, or NoNode if it cannot tell
+	expires        int64                   // when the connection reaches its maximum age
+	respondedAt    int64                   // when the last response came; only the lease's holder writes this
+	idleSince      int64                   // when the connection last became idle
+	closeOnRelease bool                    // set by [Lease.Retire]
+	awaitsResponse bool                    // [Cluster.awaitResponse] will close the socket; only the lease's holder writes this
+	session        atomic.Pointer[session] // the SASL session; nil if the connection has not authenticated
+	lent           atomic.Bool             // a caller holds the connection; false while the pool itself uses it
+	authorizer     presence                // whether the broker has an authorizer; only the lease's holder uses this
+	identified     bool                    // leadsTo is valid; only the lease's holder writes both, under Cluster.mu
+	leadsTo        int32                   // the id of the broker at the other end; NoNode if we couldn't find out
 }
 
-// presence says whether a broker has something.
+// presence records whether a broker has a feature, or that we don't know yet.
 type presence uint8
 
 const (
@@ -34,13 +34,13 @@ const (
 	absent
 )
 
-// staleAfter is how long a connection must have been idle before the pool looks whether it is still open. Earlier,
-// the look would cost more than it finds.
+// staleAfter is how long a connection must have been idle before the pool checks that the broker hasn't closed it. After
+// a shorter time, that is too unlikely to be worth the check.
 const staleAfter = 10 * time.Millisecond
 
-// expired returns why the pool must close an idle connection, or keep.
+// expired returns the reason why the pool must close an idle connection, or the constant keep if it is still usable.
 func (c *conn) expired(now int64, cfg *Config) closeReason {
-	idle := time.Duration(now - c.idle)
+	idle := time.Duration(now - c.idleSince)
 	switch {
 	case now > c.expires:
 		return closedLifetime

@@ -14,18 +14,19 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file makes connections, takes them back from callers, and closes them. It and queue.go call each other:
-// each change here may serve a waiter, and waiters need dials.
+// This file makes connections, takes them back from callers, and closes them. It and queue.go call each other: a new or
+// returned connection goes to a waiting caller, and a waiting caller can start a dial.
 
-// connectSteps times DialTimeout limits a whole dial. It is more than [kafkaconn.Dialer.Connect] can need for all its steps.
+// connectSteps limits a whole dial to connectSteps * DialTimeout. That is more than [kafkaconn.Dialer.Connect] can need
+// for all of its steps.
 const connectSteps = 20
 
 // hedgeAfter is how long callers wait for a dial before the pool dials another broker, too. Otherwise, a host that
 // drops packets would delay them for a whole dial timeout.
 const hedgeAfter = 250 * time.Millisecond
 
-// dial begins a dial in the background. The first waiter that the connection suits gets it. c.mu is held, and
-// the cluster is not closed.
+// dial starts connecting to b in the background. The new connection goes to the first waiter that can use it. The caller
+// holds c.mu, and has checked that the cluster is not closed.
 func (c *Cluster) dial(b *broker) {
 	b.dialing++
 	c.dialing++
@@ -35,20 +36,21 @@ func (c *Cluster) dial(b *broker) {
 
 func (c *Cluster) runDial(b *broker, epoch int64) {
 	defer c.work.Done()
-	slow, done := false, false // under c.mu
+	slow, done := false, false // guarded by c.mu
 	markSlowIf := func(isSlow func() bool) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if !done && !slow && isSlow() {
 			slow = true
-			b.slow++
-			c.slow++
+			b.slowDials++
+			c.slowDials++
 			c.serveQueueAt(b.node.Load())
 		}
 	}
 	hedge := time.AfterFunc(hedgeAfter, func() { markSlowIf(func() bool { return true }) })
-	hasSlowName := func() bool { return b.bootstrap && b.slowName() != nil }
-	defer time.AfterFunc(hedgeSlowNameAfter, func() { markSlowIf(hasSlowName) }).Stop()
+	waitsForDNS := func() bool { return b.bootstrap && b.slowDNSError() != nil }
+	defer time.AfterFunc(hedgeSlowDNSAfter, func() { markSlowIf(waitsForDNS) }).Stop()
+
 	opened := c.clock.now()
 	cn, err := c.connect(b.base, b)
 	hedge.Stop()
@@ -58,11 +60,12 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 	defer c.mu.Unlock()
 	done = true
 	if slow {
-		b.slow--
-		c.slow--
+		b.slowDials--
+		c.slowDials--
 	}
 	b.dialing--
 	c.dialing--
+
 	switch {
 	case err == nil && (b.removed || c.closed):
 		c.count.closed[c.whyRemoved()].Add(1)
@@ -79,14 +82,15 @@ func (c *Cluster) runDial(b *broker, epoch int64) {
 			c.discovery.refreshSoon(now)
 		}
 		if kafkaconn.WantsRebootstrap(err) {
-			c.discovery.startOver = "a broker asked for it: " + err.Error()
+			c.discovery.rebootstrapReason = "a broker asked for it: " + err.Error()
 		}
 	}
+
 	c.serveQueueAt(b.node.Load())
 	c.wake()
 }
 
-// connect makes a connection ready. It recovers from panics in the functions of the configuration.
+// connect opens a connection to b and makes it ready. If a callback in the Config panics, connect returns an error.
 func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -96,7 +100,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	ctx, cancel := dns.WithTimeout(b.activity.resolving.Attach(ctx), connectSteps*c.cfg.DialTimeout)
 	defer cancel()
 	created := c.clock.now()
-	undo := b.activity.dialing()
+	undo := b.activity.beginDial()
 	ready, err := b.dialer.Connect(ctx)
 
 	c.mu.Lock()
@@ -111,7 +115,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	}
 	b.activity.connectingAt.Store(0)
 	c.dialTook.Store(c.clock.now() - created)
-	cn = &conn{Conn: ready, accepted: ready.Accepted(), opened: created, idle: c.clock.now(), respondedAt: c.clock.now(),
+	cn = &conn{Conn: ready, accepted: ready.Accepted(), opened: created, idleSince: c.clock.now(), respondedAt: c.clock.now(),
 		expires: created + int64((0.9+0.1*rand.Float64())*float64(c.cfg.MaxLifetime))}
 	if ready.Versions().Guessed {
 		cn.expires = min(cn.expires, c.clock.now()+int64(kafkaconn.GuessedFor))
@@ -120,7 +124,7 @@ func (c *Cluster) connect(ctx context.Context, b *broker) (cn *conn, err error) 
 	return cn, nil
 }
 
-// put adds a ready connection to the idle ones of b. c.mu is held.
+// put adds a new connection to b's idle connections. The caller holds c.mu.
 func (c *Cluster) put(b *broker, cn *conn) {
 	b.dialSucceeded(cn)
 	if err := b.pool.CreateResource(context.Background()); err != nil { // the constructor returns b.newest, which is now cn
@@ -130,36 +134,39 @@ func (c *Cluster) put(b *broker, cn *conn) {
 	c.idle++
 	c.open[cn] = struct{}{}
 	c.noteRenewal(cn)
-	if c.discovery.starved {
-		c.discovery.starved, c.discovery.due = false, 0
+	if c.discovery.lackedConnection {
+		c.discovery.lackedConnection, c.discovery.due = false, 0
 	}
 }
 
-// giveBack makes a connection idle again, or closes it if it must not be reused. If the argument used is true, its idle
-// time restarts.
+// giveBack returns a connection to the pool, or closes it if it must not be reused. If used is true, the connection's
+// idle time starts again from zero.
 func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	cn := res.Value()
 	now := c.clock.now()
 	if used {
-		cn.idle = now
+		cn.idleSince = now
 	}
+
 	c.mu.Lock()
 	b.released(cn)
-	b.endLoan(cn)
+	b.releaseShare(cn)
 	if why := c.mustClose(b, cn, now); why != keep {
 		c.mu.Unlock()
 		c.closeInUse(b, res, why)
 		return
 	}
 	defer c.mu.Unlock()
-	if rest := time.Until(cn.ThrottledUntil()); rest > 0 {
-		c.rest(b, res, rest)
+
+	if remaining := time.Until(cn.ThrottledUntil()); remaining > 0 {
+		c.holdThrottled(b, res, remaining)
 		return
 	}
 	if cn.session.Load().due(now) {
 		c.beginRenewal(b, res)
 		return
 	}
+
 	c.noteRenewal(cn)
 	b.inUse--
 	b.idle++
@@ -169,16 +176,18 @@ func (c *Cluster) giveBack(b *broker, res *puddle.Resource[*conn], used bool) {
 	} else {
 		res.ReleaseUnused()
 	}
+
 	if c.waiters.Len() > 0 {
 		c.handOut(b.node.Load())
 	}
 }
 
-// rest keeps a connection from callers while a quota throttles it. It counts as in use meanwhile. c.mu is held.
-func (c *Cluster) rest(b *broker, res *puddle.Resource[*conn], d time.Duration) {
+// holdThrottled keeps a connection away from callers for d, while a client quota throttles it. The connection counts as
+// in use meanwhile. The caller holds c.mu.
+func (c *Cluster) holdThrottled(b *broker, res *puddle.Resource[*conn], d time.Duration) {
 	b.logThrottle(d, c.cfg.ClientID, c.clock.now())
 	c.count.throttled.Add(1)
-	c.resting++
+	c.throttled++
 	c.work.Add(1)
 	go func() {
 		defer c.work.Done()
@@ -189,7 +198,7 @@ func (c *Cluster) rest(b *broker, res *puddle.Resource[*conn], d time.Duration) 
 		case <-c.base.Done():
 		}
 		c.mu.Lock()
-		c.resting--
+		c.throttled--
 		c.mu.Unlock()
 		c.giveBack(b, res, false)
 	}()
@@ -214,10 +223,10 @@ func (c *Cluster) mustClose(b *broker, cn *conn, now int64) closeReason {
 	}
 }
 
-// closeInUse closes a connection that is in use and frees its place.
+// closeInUse closes a connection that is in use, which makes room for a new connection to the broker.
 func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeReason) {
 	cn := res.Value()
-	if !cn.awaited {
+	if !cn.awaitsResponse {
 		cn.Close()
 	}
 	c.count.closed[why].Add(1)
@@ -225,8 +234,8 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.open, cn)
-	b.endLoan(cn)
-	res.Hijack() // unlike Destroy, it frees the place in puddle immediately
+	b.releaseShare(cn)
+	res.Hijack() // unlike Destroy, Hijack frees puddle's slot immediately
 	b.inUse--
 	if b.open() == 0 {
 		c.wake()
@@ -234,8 +243,8 @@ func (c *Cluster) closeInUse(b *broker, res *puddle.Resource[*conn], why closeRe
 	c.serveQueue()
 }
 
-// destroy is puddle's destructor, for connections that were idle when their pool was closed. Puddle runs it in
-// goroutines that do not recover.
+// destroy is puddle's destructor, for connections that were idle when their puddle pool was closed. It recovers from
+// panics, because puddle runs it in goroutines that don't.
 func (c *Cluster) destroy(cn *conn) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -249,7 +258,7 @@ func (c *Cluster) destroy(cn *conn) {
 	delete(c.open, cn)
 }
 
-// whyRemoved returns why the pool of a broker was closed.
+// whyRemoved returns why a broker's puddle pool was closed: the whole Cluster was closed, or the broker has left.
 func (c *Cluster) whyRemoved() closeReason {
 	if c.base.Err() != nil {
 		return closedClosed
@@ -257,7 +266,8 @@ func (c *Cluster) whyRemoved() closeReason {
 	return closedRemoved
 }
 
-// lookupFailed handles a failed exchange of a caller. It calls exchangeFailed, and counts the failure for lookupBackoff.
+// lookupFailed handles a failed exchange on a caller's lease. It calls exchangeFailed, and if the broker is to blame, it
+// also counts the failure toward lookupBackoff.
 func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	if !c.exchangeFailed(b, cn, err) {
 		return
@@ -268,9 +278,9 @@ func (c *Cluster) lookupFailed(b *broker, cn *conn, err error) {
 	b.health.lookupFailed(c.clock.at(since), KindOf(err) == Unreachable, c.clock.now())
 }
 
-// exchangeFailed changes the health of a broker after a failed exchange. It reports false if the failure says
-// nothing about the broker: the request could not be encoded, the pool was closed, the caller's deadline was
-// short, or one of our limits ended the exchange.
+// exchangeFailed updates a broker's health after a failed exchange. It returns false and changes nothing if the broker
+// is not to blame: the request could not be encoded, the pool was closed, the caller gave up early, or one of our own
+// limits ended the exchange.
 func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	kind := KindOf(err)
 	_, silence := cn.Waited()
@@ -286,20 +296,20 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	}
 
 	noted := err
-	if errors.Is(err, context.Canceled) { // other callers get this error, and they have canceled nothing
+	if errors.Is(err, context.Canceled) { // other callers will see the recorded error, so it must not say "canceled"
 		noted = &Error{Kind: Timeout, Addr: b.addr, Err: errors.New("the broker left a request unanswered")}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.clock.now()
-	b.note(noted)
+	b.noteError(noted)
 	c.noteStall(b, cn.opened, err)
 	b.log.Debug("exchange failed", "error", err.Error())
 	if kind == Unreachable {
 		c.reset(b, cn)
-		if b.health.rejected() {
-			b.logTrouble("broker closes connections at the first request", err, now)
+		if b.health.closedWithoutResponse() {
+			b.logConnectFailure("broker closes connections at the first request", err, now)
 		}
 	} else {
 		b.health.requestFailed(now)
@@ -310,18 +320,19 @@ func (c *Cluster) exchangeFailed(b *broker, cn *conn, err error) bool {
 	return true
 }
 
-// sessionLost closes the idle connections of a broker that has forgotten an authentication.
+// sessionLost closes the idle connections to a broker that has lost the SASL session of cn.
 func (c *Cluster) sessionLost(b *broker, cn *conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	b.note(cn.Err())
+	b.noteError(cn.Err())
 	c.reset(b, cn)
 	c.serveQueue()
 	c.wake()
 }
 
-// reset closes all connections to a broker after one was lost: idle connections now, and those in use when they come
-// back. They are most likely dead too, and each would make one caller fail. c.mu is held.
+// reset closes all connections to a broker after one of them was lost, because the others are most likely dead too, and
+// each would make a caller fail. It closes the idle connections now, and raises b.epoch so that the connections in use
+// are closed when they come back. The caller holds c.mu.
 func (c *Cluster) reset(b *broker, lost *conn) {
 	if lost.epoch != b.epoch || b.removed || c.closed {
 		return // the connections have been reset or drained already
@@ -329,7 +340,7 @@ func (c *Cluster) reset(b *broker, lost *conn) {
 	b.epoch++
 	for _, res := range c.takeAll(b) {
 		b.inUse--
-		res.Hijack() // as in closeInUse
+		res.Hijack() // frees puddle's slot immediately
 		c.count.closed[closedReset].Add(1)
 		res.Value().Close()
 		delete(c.open, res.Value())
@@ -337,7 +348,8 @@ func (c *Cluster) reset(b *broker, lost *conn) {
 	b.health.connectionLost()
 }
 
-// noteRenewal schedules the background goroutine for when the connection's SASL session must be renewed. c.mu is held.
+// noteRenewal makes sure that the background goroutine wakes up when the connection's SASL session must be renewed. The
+// caller holds c.mu.
 func (c *Cluster) noteRenewal(cn *conn) {
 	s := cn.session.Load()
 	if s == nil || s.renewAt == 0 || c.renewalAt != 0 && c.renewalAt <= s.renewAt {
@@ -347,7 +359,8 @@ func (c *Cluster) noteRenewal(cn *conn) {
 	c.wake()
 }
 
-// beginRenewal re-authenticates a connection. It counts as in use meanwhile. c.mu is held.
+// beginRenewal re-authenticates a connection in the background. The connection counts as in use meanwhile. The caller
+// holds c.mu.
 func (c *Cluster) beginRenewal(b *broker, res *puddle.Resource[*conn]) {
 	c.renewing++
 	c.work.Add(1)
@@ -368,7 +381,7 @@ func (c *Cluster) runRenewal(b *broker, res *puddle.Resource[*conn]) {
 		c.giveBack(b, res, true)
 		return
 	}
-	// No caller is affected. A new connection shows whether the credentials still work.
+	// No caller sees this failure. The next dial will show whether the credentials still work.
 	if c.base.Err() == nil {
 		c.count.failedRenewals.Add(1)
 		b.log.Warn("re-authentication failed, the connection is replaced", "error", err.Error())
@@ -377,7 +390,8 @@ func (c *Cluster) runRenewal(b *broker, res *puddle.Resource[*conn]) {
 	c.closeInUse(b, res, closedSession)
 }
 
-// drain closes the idle connections of a broker, and waits in the background for those in use to come back. c.mu is held.
+// drain closes a broker's idle connections, and waits in the background until the connections in use have come back. The
+// caller holds c.mu.
 func (c *Cluster) drain(b *broker) {
 	c.idle -= b.idle
 	b.idle = 0
@@ -391,13 +405,13 @@ func (c *Cluster) drain(b *broker) {
 func (c *Cluster) newBroker(host string, port int32) *broker {
 	b := &broker{addr: joinAddr(host, port), host: host, port: port, lanes: map[kafkawire.APIKey]*lane{}}
 	b.node.Store(kafkawire.NoNode)
-	b.activity = &activity{clock: c.clock, cluster: &c.respondedAt, requests: &c.count.requests}
+	b.activity = &activity{clock: c.clock, clusterServedAt: &c.respondedAt, requests: &c.count.requests}
 	b.health = newHealth(b.activity, c.cfg.RequestTimeout)
 	b.dialer = kafkaconn.NewDialer(c.connections, b.addr, b.activity)
 	b.log = c.cfg.Logger.With("broker", b.addr)
-	b.base, b.leave = context.WithCancel(c.base)
+	b.base, b.cancel = context.WithCancel(c.base)
 	pool, err := puddle.NewPool(&puddle.Config[*conn]{
-		Constructor: func(context.Context) (*conn, error) { return b.newest, nil }, // see [Cluster.put]
+		Constructor: func(context.Context) (*conn, error) { return b.newest, nil }, // [Cluster.put] sets b.newest first
 		Destructor:  func(cn *conn) { c.destroy(cn) },
 		MaxSize:     int32(c.cfg.MaxConnectionsPerBroker),
 	})

@@ -10,28 +10,31 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A Contact has the pool's evidence about whether a broker is alive. A single failed request proves nothing, because
-// the request may have waited in our own queue, or a proxy may have cut its connection.
+// A Contact holds what the pool knows about whether a broker is alive. Use it instead of judging by one failed request,
+// which may have waited in our own queue, or lost its connection at a proxy.
 type Contact struct {
 	// Worked reports that the broker has, at some point, authenticated the pool or responded to more than ApiVersions.
 	Worked bool
-	// Silence is how long dials or small requests have waited since the broker's last response of any kind.
+	// Silence is how long the broker has kept dials or small requests waiting without any response. Any response resets
+	// it.
 	Silence time.Duration
-	// Connecting is how long the pool has been dialing without getting a ready connection, or a response on one.
+	// Connecting is how long the pool has been dialing without getting a ready connection, or a response on a ready
+	// connection.
 	Connecting time.Duration
 	// Stalled is how long the broker has accepted new connections without answering any request after the login, while
 	// other brokers responded.
 	Stalled time.Duration
 	// LastServed is when the broker last answered a request after the login. It is zero if it never has.
 	LastServed time.Time
-	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if none ever has.
+	// LastRefused is when a dial last found nothing listening at the broker's address. It is zero if that has never
+	// happened.
 	LastRefused time.Time
-	// DialError is nil unless the last dial failed.
+	// DialError is the error of the last dial, or nil if that dial didn't fail.
 	DialError *BrokerError
 	// Unanswered reports that the dial in DialError failed without any response from the broker.
 	Unanswered bool
-	// DNSError is set if the broker has no connection because DNS is slow or has failed. Silence and Connecting leave out
-	// the waits for DNS. A name that doesn't exist is only a DialError.
+	// DNSError is set if the broker has no connection because DNS is slow or has failed. Silence and Connecting don't
+	// include the waits for DNS. A name that doesn't exist sets DialError, but not DNSError.
 	DNSError *BrokerError
 	// Dropped reports that the pool no longer connects to the broker, because Metadata has stopped listing it.
 	Dropped bool
@@ -53,7 +56,7 @@ func (c *Cluster) Contact(node int32) Contact {
 func (c *Cluster) contactOf(b *broker, now int64) Contact {
 	contact := Contact{Worked: b.health.accepted, Silence: b.activity.silence(now), Stalled: b.stalledFor(now)}
 	contact.Connecting = b.activity.connectingFor(now)
-	contact.DNSError = b.dnsTrouble()
+	contact.DNSError = b.dnsError()
 	contact.LastServed = c.clock.timeOf(b.activity.servedAt.Load())
 	contact.LastRefused = c.clock.timeOf(b.refusedAt)
 	if e := b.lastError; e != nil && b.health.failedDials > 0 {
@@ -68,7 +71,8 @@ func (c *Cluster) contactOf(b *broker, now int64) Contact {
 // DialTime returns how long the last successful dial took, including TLS and the login.
 func (c *Cluster) DialTime() time.Duration { return time.Duration(c.dialTook.Load()) }
 
-// lostAfter is how long a dial may get no response before the broker counts as lost, on top of twice the usual dial time.
+// lostAfter is the margin for [Cluster.Lost]: a broker counts as lost once dials have had no response for lostAfter plus
+// twice the usual dial time.
 const lostAfter = 2 * time.Second
 
 // A LostBroker is a broker that the pool has reached before, and cannot reach now.
@@ -79,8 +83,8 @@ type LostBroker struct {
 	Cause string
 }
 
-// Lost returns the brokers that have stopped responding while another broker still responds. A failed login does not
-// count, because the broker may work for other clients. Neither does a broker that has left the cluster. Lost sends no
+// Lost returns the brokers that have stopped responding while another broker still responds. It leaves out brokers that
+// only reject our login, because they may work for other clients, and brokers that have left the cluster. Lost sends no
 // request.
 func (c *Cluster) Lost() (lost []LostBroker) {
 	c.mu.Lock()
@@ -98,8 +102,8 @@ func (c *Cluster) Lost() (lost []LostBroker) {
 	return lost
 }
 
-// whyLost returns why the broker counts as lost, or "" if it does not. Only an unanswered dial is evidence, because old
-// connections also go silent when a firewall drops them.
+// whyLost returns why the broker counts as lost, or "" if it does not. Only an unanswered dial counts, because an old
+// connection also stops responding when a firewall drops it.
 func (c *Cluster) whyLost(b *broker, now int64) string {
 	dialed := b.activity.unansweredDial()
 	if dialed == 0 || !b.health.accepted || !b.health.unhealthy(now) {
@@ -123,7 +127,7 @@ func (c *Cluster) LastAddr(node int32) string {
 		return d.addr
 	}
 	for _, b := range c.brokers {
-		if b.discovered && b.node.Load() == node { // the pool has not yet noticed that it has left
+		if b.discovered && b.node.Load() == node { // the pool has not yet noticed that the broker has left
 			return b.addr
 		}
 		if b.cutOff && b.listed.addrOf(node) != "" {
@@ -133,24 +137,26 @@ func (c *Cluster) LastAddr(node int32) string {
 	return ""
 }
 
-// Visit connects once to the address of a broker that Metadata no longer lists. It returns nil if that broker responds
-// there and still counts itself as a member, which means that it is cut off from the controllers. Without
-// DiscoverBrokers, it visits only bootstrap addresses.
+// Visit connects once to the address of a broker that Metadata no longer lists. It returns nil if the broker responds
+// there and still lists itself as a member, which means that it is cut off from the controllers. If DiscoverBrokers is
+// off, addr must be a bootstrap address.
 func (c *Cluster) Visit(ctx context.Context, node int32, addr string) error {
 	host, port, err := splitAddr(addr)
 	if err != nil {
 		return err
 	}
 	key := endpointKey(host, port)
-	isGiven := func(b *broker) bool { return endpointKey(b.host, b.port) == key }
-	if !c.cfg.DiscoverBrokers && len(c.brokersWith(isGiven)) == 0 {
+	hasAddr := func(b *broker) bool { return endpointKey(b.host, b.port) == key }
+	if !c.cfg.DiscoverBrokers && len(c.brokersWith(hasAddr)) == 0 {
 		return ErrUnknownBroker
 	}
+
 	cn, err := kafkaconn.NewDialer(c.connections, addr, c.separateActivity()).Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer cn.Close()
+
 	resp, err := cn.Brokers(ctx)
 	if err != nil {
 		return err

@@ -33,20 +33,21 @@ var closeReasonNames = [closeReasons]string{
 	closedClosed:   "closed",   // the pool was closed
 }
 
-// counters are the totals of [Cluster.Stats].
+// counters holds the totals that [Cluster.Stats] reports.
 type counters struct {
 	acquired  atomic.Int64
 	waited    atomic.Int64
 	exhausted atomic.Int64
 	throttled atomic.Int64
-	dials     [kafkaconn.Kinds]atomic.Int64 // by ErrorKind; 0 is success
+	dials     [kafkaconn.Kinds]atomic.Int64 // indexed by ErrorKind; index 0 counts successes
 	closed    [closeReasons]atomic.Int64
 	requests  requestCounts
 
-	renewals, failedRenewals atomic.Int64 // of sessions
+	renewals, failedRenewals atomic.Int64 // SASL re-authentications
 }
 
-// dial counts a finished attempt. If Close ended it, the error has no kind.
+// dial counts a finished dial by its result. An error without a kind means that the pool canceled the dial, and counts
+// as Closed.
 func (n *counters) dial(err error) {
 	kind := KindOf(err)
 	if err != nil && kind == 0 {

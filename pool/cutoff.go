@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// A broker that is cut off from the controllers keeps answering from old Metadata, so it names old coordinators.
-// Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the lists that
-// its pings and refreshes return anyway, and uses such a broker only if no other one is healthy.
+// A broker that is cut off from the controllers keeps answering from stale metadata, so it returns outdated
+// coordinators. Nothing in its own responses shows this, but the other brokers stop listing it. So the pool compares the
+// broker lists that its pings and refreshes return anyway, and uses a cut-off broker only if no other broker is healthy.
 //
-// A bootstrap address can also look cut off merely because its list is from before a broker left. So the pool pings
-// such an address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
+// A bootstrap address can also look cut off merely because we fetched its list before some broker left the cluster. So
+// the pool keeps pinging that address until the lists agree again, or until a dial fails (see [Cluster.keepsWarm]).
 
 // A peerList is a list of brokers, and the broker that returned it.
 type peerList struct {
@@ -28,7 +28,8 @@ func (c *Cluster) CutOff() []string {
 	return nil
 }
 
-// noteList records the list that a broker has just returned, and decides again who is cut off. c.mu is held.
+// noteList records the broker list that a broker has just returned, and reevaluates which brokers are cut off. The
+// caller holds c.mu.
 func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	list := shared.list
 	if len(list) == 0 { // the broker has just started
@@ -36,7 +37,7 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	}
 
 	unchanged := from.agreesWith == shared || maps.Equal(list, from.listed)
-	if from.listed != nil && !unchanged { // its list has changed, so it still gets updates and is not cut off
+	if from.listed != nil && !unchanged { // a broker whose list changes still gets updates, so it is not cut off
 		from.peerList = peerList{}
 	}
 	from.listed = list
@@ -46,19 +47,20 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	}
 
 	from.cutOff = from.isOmittedFrom(from.peerList.list)
-	if from.cutOff && unchanged { // its old list must not count against brokers that have joined since
+	if from.cutOff && unchanged { // a stale list must not make newer brokers look cut off
 		c.publishCutOff()
 		return
 	}
+
 	for _, b := range c.brokers {
-		agrees := b.agreesWith == shared // the usual case, which needs no look at the lists
+		agrees := b.agreesWith == shared // the usual case, in which the lists need not be compared
 		isSeparate := !agrees && b.listed != nil && !overlap(b.listed, list)
 		if b == from || isSeparate { // address_mixed.go handles separate clusters
 			continue
 		}
 		omitted := !agrees && b.isOmittedFrom(list)
-		mayVouch := !from.cutOff || b.peerList.broker == nil || b.peerList.broker == from
-		if omitted || mayVouch {
+		mayClear := !from.cutOff || b.peerList.broker == nil || b.peerList.broker == from
+		if omitted || mayClear {
 			b.peerList = peerList{from, list}
 			b.cutOff = omitted
 		}
@@ -66,8 +68,9 @@ func (c *Cluster) noteList(from *broker, shared *sharedList) {
 	c.publishCutOff()
 }
 
-// isOmittedFrom reports whether another broker's list leaves out b. If no broker advertises the address of b, that
-// address may lead to any broker in b's own list. Then b counts as omitted if any of those brokers is missing.
+// isOmittedFrom reports whether another broker's list leaves out b. If no broker advertises b's address, we don't know
+// which of the brokers in b's own list it leads to. In that case b counts as omitted if any of those brokers is missing
+// from the other list.
 func (b *broker) isOmittedFrom(list brokerList) bool {
 	if !overlap(b.listed, list) {
 		return false
@@ -84,7 +87,7 @@ func (b *broker) isOmittedFrom(list brokerList) bool {
 	return false
 }
 
-// publishCutOff updates the result of [Cluster.CutOff]. c.mu is held.
+// publishCutOff updates the result of [Cluster.CutOff]. The caller holds c.mu.
 func (c *Cluster) publishCutOff() {
 	var addrs []string
 	for _, b := range c.brokers {

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// refreshInterval is the interval between Metadata requests, before jitter. It is short for two reasons: the pool
-	// uses a restarted broker only after Metadata lists it again, and a broker that is cut off returns stale
-	// coordinators until the pool drops it.
+	// refreshInterval is the interval between refreshes, before jitter. It is short for two reasons: the pool uses a
+	// restarted broker only after Metadata lists it again, and a broker that is cut off returns stale coordinators until
+	// the pool drops it.
 	refreshInterval = 3 * time.Second
 	// rebootstrapAfter is how long all brokers may be silent before the pool forgets the discovered brokers and returns
 	// to the bootstrap addresses, in case the cluster has moved.
@@ -27,7 +27,8 @@ const (
 	maxBrokers = 2000
 )
 
-// discover begins a refresh if one is due. It reports whether it did, and when the next is due. c.mu is held.
+// discover starts a refresh if one is due. It returns whether it started one, and when the next refresh is due. The
+// caller holds c.mu.
 func (c *Cluster) discover(now int64) (bool, int64) {
 	d := &c.discovery
 	switch {
@@ -42,7 +43,7 @@ func (c *Cluster) discover(now int64) (bool, int64) {
 	return true, now + int64(refreshInterval)
 }
 
-// refresh asks a broker for Metadata and uses the result.
+// refresh asks a broker for Metadata, updates the pool's brokers, and schedules the next refresh.
 func (c *Cluster) refresh() {
 	defer c.work.Done()
 	c.mu.Lock()
@@ -52,6 +53,7 @@ func (c *Cluster) refresh() {
 		avoid = append([]string{d.omittedBy}, d.omitted...)
 	}
 	c.mu.Unlock()
+
 	// A refresh may join the queue even if it is full, because the metadata must not go stale under load.
 	resp, asked, err := c.askForBrokers(c.base, Want{Avoid: avoid}, math.MaxInt)
 
@@ -64,18 +66,20 @@ func (c *Cluster) refresh() {
 	}
 	d.asked = append(d.asked, asked)
 	defer c.wake()
+
 	if err == nil {
-		c.apply(resp, asked)
-		d.failures, d.none = 0, c.discovered == 0
+		c.applyMetadata(resp, asked)
+		d.failures, d.foundNoBrokers = 0, c.discovered == 0
 		d.due = now + int64(jittered(refreshInterval))
-		if d.none || d.omittedBy != "" {
+		if d.foundNoBrokers || d.omittedBy != "" {
 			d.due = now + int64(refreshPause)
 		}
 		return
 	}
+
 	d.failures++
-	d.starved, d.none = asked == "", KindOf(err) == Unsupported
-	if d.none { // some proxies have no Metadata
+	d.lackedConnection, d.foundNoBrokers = asked == "", KindOf(err) == Unsupported
+	if d.foundNoBrokers { // some proxies have no Metadata
 		d.due = now + int64(jittered(refreshInterval))
 		return
 	}
@@ -85,8 +89,8 @@ func (c *Cluster) refresh() {
 	}
 }
 
-// askForBrokers sends Metadata to a broker that the [Want] accepts. The result asked is the address of that broker, or
-// "" if there was no connection.
+// askForBrokers requests Metadata from a broker that want accepts. It also returns the address of that broker, or "" if
+// it got no connection.
 func (c *Cluster) askForBrokers(ctx context.Context, want Want, maxWaiters int) (resp *kafkawire.MetadataResponse, asked string, err error) {
 	lease, err := c.acquire(ctx, want, maxWaiters)
 	if err != nil {
@@ -112,13 +116,13 @@ func (c *Cluster) locate(ctx context.Context, node int32) error {
 	if c.knowsNode(node) {
 		return nil
 	}
-	if p := c.notGiven(resp, node); p != nil {
+	if p := c.discoveryOffProblem(resp, node); p != nil {
 		return &Error{Kind: Unreachable, Op: "acquire", Err: kafkaconn.Advise(fmt.Errorf("%w: %w", ErrUnknownBroker, p), "")}
 	}
 	return c.notListed(&Want{Node: &node})
 }
 
-// learnBrokers asks any broker for Metadata now, and uses the result.
+// learnBrokers asks any broker for Metadata now, and updates the pool's brokers from the response.
 func (c *Cluster) learnBrokers(ctx context.Context) (*kafkawire.MetadataResponse, error) {
 	resp, asked, err := c.askForBrokers(ctx, Want{}, c.cfg.MaxWaiters)
 	if err != nil {
@@ -127,10 +131,10 @@ func (c *Cluster) learnBrokers(ctx context.Context) (*kafkawire.MetadataResponse
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.cfg.DiscoverBrokers {
-		c.apply(resp, asked)
+		c.applyMetadata(resp, asked)
 		c.wake()
 	} else {
-		c.label(resp)
+		c.assignNodeIDs(resp)
 	}
 	return resp, nil
 }
@@ -141,15 +145,16 @@ func (c *Cluster) knows(node int32) bool {
 	return c.knowsNode(node)
 }
 
-// knowsNode reports whether the pool has an address for the node. c.mu is held.
+// knowsNode reports whether the pool has an address for the node. The caller holds c.mu.
 func (c *Cluster) knowsNode(node int32) bool {
 	return c.byNode[node] != nil || slices.ContainsFunc(c.brokers, func(b *broker) bool {
 		return slices.ContainsFunc(b.sharedBy, func(m kafkawire.MetadataBroker) bool { return m.NodeID == node })
 	})
 }
 
-// label notes the node ids of the bootstrap addresses, without adding brokers. c.mu is held.
-func (c *Cluster) label(resp *kafkawire.MetadataResponse) {
+// assignNodeIDs sets the node ids of the bootstrap addresses from a Metadata response. It adds no brokers, and is used
+// when discovery is off. The caller holds c.mu.
+func (c *Cluster) assignNodeIDs(resp *kafkawire.MetadataResponse) {
 	for i := range resp.Brokers {
 		m := &resp.Brokers[i]
 		if b := c.byAddr[endpointKey(m.Host, m.Port)]; b != nil && dialable(m) {
@@ -166,7 +171,7 @@ func (c *Cluster) label(resp *kafkawire.MetadataResponse) {
 	c.noteProblems()
 }
 
-// noteShared finds the addresses that several brokers advertise, and clears their node id. c.mu is held.
+// noteShared finds the addresses that several brokers advertise, and clears their node id. The caller holds c.mu.
 func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	advertisers := make(map[*broker][]kafkawire.MetadataBroker, len(c.brokers))
 	seen := make(map[int32]bool, len(c.brokers))
@@ -186,9 +191,9 @@ func (c *Cluster) noteShared(resp *kafkawire.MetadataResponse) {
 	c.indexNodes()
 }
 
-// apply updates the pool's brokers from a Metadata response. The argument by is the address of its sender. The pool ignores an
-// empty broker list, which comes from a broker that has just started. c.mu is held.
-func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
+// applyMetadata updates the pool's brokers from a Metadata response that came from the address sender. It ignores an
+// empty broker list, which comes from a broker that has just started. The caller holds c.mu.
+func (c *Cluster) applyMetadata(resp *kafkawire.MetadataResponse, sender string) {
 	listed := make(map[*broker]bool, len(resp.Brokers))
 	nodes := make(map[int32]bool, len(resp.Brokers))
 	for i := range resp.Brokers {
@@ -210,9 +215,11 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 		listed[b], nodes[m.NodeID] = true, true
 		delete(c.departed, m.NodeID)
 	}
+
 	if len(listed) == 0 {
 		return
 	}
+
 	for _, b := range c.brokers {
 		if !listed[b] && nodes[b.node.Load()] { // the node has a new address
 			b.node.Store(kafkawire.NoNode)
@@ -221,16 +228,17 @@ func (c *Cluster) apply(resp *kafkawire.MetadataResponse, by string) {
 	if hasSwitched := c.id.learn(resp); hasSwitched {
 		c.forgetCluster()
 	}
-	c.keepOmitted(listed, by)
+
+	c.keepOmitted(listed, sender)
 	c.noteShared(resp)
 	c.keepOnly(listed)
 	c.discovery.appliedAt = c.clock.now()
 	c.noteProblems()
 }
 
-// keepOmitted adds to the set listed the brokers that are missing from the response but still respond. The sender may be
-// cut off from them, so the pool drops them only if a second broker omits them, too.
-func (c *Cluster) keepOmitted(listed map[*broker]bool, by string) {
+// keepOmitted adds brokers to listed that are missing from the response, but that still respond to us. The sender may be
+// the one that is cut off, so the pool drops these brokers only if a second broker omits them too.
+func (c *Cluster) keepOmitted(listed map[*broker]bool, sender string) {
 	d, now := &c.discovery, c.clock.now()
 	before, omitted := d.omittedBy, d.omitted
 	d.omittedBy, d.omitted = "", nil
@@ -238,10 +246,10 @@ func (c *Cluster) keepOmitted(listed map[*broker]bool, by string) {
 		if !b.discovered || listed[b] || b.open() == 0 || !b.health.connected || b.health.unhealthy(now) {
 			continue
 		}
-		if before != "" && before != by && slices.Contains(omitted, b.addr) {
+		if before != "" && before != sender && slices.Contains(omitted, b.addr) {
 			continue // a second broker omits it
 		}
-		d.omittedBy, d.omitted = by, append(d.omitted, b.addr)
+		d.omittedBy, d.omitted = sender, append(d.omitted, b.addr)
 		listed[b] = true
 	}
 }
@@ -254,8 +262,9 @@ func dialable(m *kafkawire.MetadataBroker) bool {
 // maxHost is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHost = 255
 
-// IsHost reports whether a broker's host can be a name or an address. It rejects invalid UTF-8, which JSON and
-// protobuf cannot carry, and blanks, which would confuse shell scripts. It accepts every other text.
+// IsHost reports whether s is acceptable as a broker's host name or IP address. It rejects invalid UTF-8, which JSON and
+// protobuf cannot carry, and whitespace and unprintable characters, which would confuse shell scripts. It accepts any
+// other text of 1 to 255 bytes.
 func IsHost(s string) bool {
 	if s == "" || len(s) > maxHost {
 		return false
@@ -266,13 +275,13 @@ func IsHost(s string) bool {
 			return utf8.ValidString(s) && !strings.ContainsFunc(s, unprintable)
 		}
 	}
-	return true // the fast path for ASCII matters, because each row of a response has a host
+	return true // ASCII needs this fast path, because every coordinator in a response has a host to check
 }
 
-// rebootstrap forgets the discovered brokers, so that the pool resolves and asks the bootstrap addresses again. c.mu
-// is held.
+// rebootstrap forgets the discovered brokers, so that the pool resolves and asks the bootstrap addresses again. The
+// caller holds c.mu.
 func (c *Cluster) rebootstrap(why string) {
-	c.discovery.startOver = ""
+	c.discovery.rebootstrapReason = ""
 	c.recheckBootstrap()
 	if c.discovered == 0 {
 		return
@@ -283,8 +292,8 @@ func (c *Cluster) rebootstrap(why string) {
 	c.discovery.due = 0
 }
 
-// forgetCluster drops what was true only of the previous cluster: its missing brokers, and the requests that its ACLs
-// denied. The caller holds c.mu.
+// forgetCluster clears what the pool has learned about the previous cluster after a switch: which brokers had left, and
+// which requests its ACLs denied. The caller holds c.mu.
 func (c *Cluster) forgetCluster() {
 	clear(c.departed)
 
@@ -293,13 +302,15 @@ func (c *Cluster) forgetCluster() {
 	c.noProbesUntil.Store(0)
 }
 
-// keepOnly removes the brokers that are neither listed nor bootstrap addresses. c.mu is held.
+// keepOnly removes the brokers that are not in listed. Bootstrap addresses stay, but no longer count as discovered. The
+// caller holds c.mu.
 func (c *Cluster) keepOnly(listed map[*broker]bool) {
 	c.discovered = len(listed)
 	c.brokers = slices.DeleteFunc(c.brokers, func(b *broker) bool {
 		if listed[b] {
 			return false
 		}
+
 		if b.discovered && listed != nil {
 			b.log.Info("broker left the cluster")
 			c.forgetRequests(b)
@@ -310,21 +321,24 @@ func (c *Cluster) keepOnly(listed map[*broker]bool) {
 		}
 		b.node.Store(kafkawire.NoNode)
 		b.rack, b.sharedBy = "", nil
+
 		if b.bootstrap {
 			return false
 		}
 		b.removed = true
-		b.leave()
+		b.cancel()
 		delete(c.byAddr, endpointKey(b.host, b.port))
 		c.drain(b)
 		return true
 	})
+
 	c.indexNodes()
 	c.publishCutOff()
 	c.serveQueue()
 }
 
-// add adds a broker, at a random place in the rotation. c.mu is held, or the Cluster is not shared yet.
+// add adds a broker at a random position in c.brokers. The caller holds c.mu, unless no other goroutine can see the
+// Cluster yet.
 func (c *Cluster) add(host string, port int32) *broker {
 	b := c.newBroker(host, port)
 	c.byAddr[endpointKey(host, port)] = b

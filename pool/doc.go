@@ -15,8 +15,25 @@
 // Most programs need only [NewCluster], [Cluster.AcquireFor], [Lease.Do] and [KindOf]. [Want] selects a broker, and
 // [Cluster.Brokers] reports the state of each.
 //
-// The pool protects sick brokers by itself: it knows which requests can block a broker's threads, and keeps them from
-// piling up (see [Lease.Exchange]).
+// The pool protects sick brokers by itself: it knows which requests can block a broker's threads, and keeps those
+// requests from piling up (see [Lease.Exchange]).
+//
+// # Terms
+//
+//   - A lease is a connection that the pool has lent to one caller, who has it alone until [Lease.Release].
+//   - A dial is all the work of making a ready connection, from DNS and TCP to TLS and SASL.
+//   - A ping is a small Metadata or ApiVersions request that tests whether a broker responds on a connection.
+//   - A refresh is the periodic Metadata request with which the pool discovers the brokers.
+//   - A caller yields if it lets lookups (FindCoordinator requests) go first, and uses only a share of the connections
+//     to each broker, see [Yielding].
+//   - A lane admits one request at a time, and every request that can block a broker's thread must pass through a lane.
+//   - A request in a lane is overdue once it has gone unanswered for so long that the pool fails the requests behind it.
+//   - A stall is a period in which a broker accepts connections, but answers no request on them.
+//   - A broker is cut off if it still responds, but has lost contact with the controllers, so that its metadata is stale
+//     and the other brokers no longer list it.
+//   - A bootstrap address is an address in [Config.Bootstrap].
+//   - An alias is a bootstrap address that works but that no broker advertises, such as that of a load balancer.
+//   - A visit is a short-lived connection, never lent to a caller, that checks where an address leads now.
 package pool
 
 // These files lend connections:
@@ -25,35 +42,36 @@ package pool
 //	want.go         which broker a caller accepts
 //	queue.go        who gets which connection, when the pool dials, and who gets an error
 //	resolving.go    tells waiting callers that a dial is waiting for DNS
-//	yield.go        the share of callers that yield to lookups
-//	pacing.go       how their requests and extra connections are spread out
-//	connections.go  makes connections, takes them back and closes them; conn.go and session.go limit their lives
+//	yield.go        the limits on callers that yield to lookups
+//	pacing.go       spreads out the requests and dials of yielding callers
+//	connections.go  makes connections, takes them back and closes them; conn.go and session.go say when they expire
 //
 // These files send requests:
 //
 //	lease.go        the methods for callers; probe.go asks a broker whether it serves keys
 //	send.go         the steps that every request takes
 //	kinds.go        what each kind of request can wait for; a new Kafka API needs a row here
-//	alive.go        pings before requests, and replaces connections that a firewall has forgotten
-//	lanes.go        lets requests that can hold a thread pass one at a time; overdue.go handles those without a response
+//	alive.go        pings before requests, and replaces connections that a firewall has silently dropped
+//	lanes.go        sends requests through their lanes; overdue.go handles requests that get no response
 //	quota.go        waits while a client quota throttles a connection, and names the quota in timeouts
-//	lost_lookup.go  reopens the lane of ZooKeeper if a lookup without a response turns out to be harmless
+//	lost_lookup.go  reopens the ZooKeeper lane if a lookup without a response turns out to be harmless
 //
 // These files discover the brokers and track their health:
 //
 //	discover.go     asks for Metadata, and adds and removes brokers (broker.go)
-//	background.go   Start, pings, warm connections, and when to renew or close idle ones
+//	background.go   Start, and the loop that pings brokers, keeps them connected, and closes expired connections
 //	health.go       when the pool avoids a broker, and for how long; activity.go records its responses
 //	identity.go     notices a broker of another cluster
 //	visits*.go      notice a bootstrap address that has moved, failed or recovered
 //	cutoff.go       notices a broker that the others no longer list
 //	stall.go        notices a broker that accepts connections, but answers no request
 //	contact.go      tells callers whether a broker has stopped responding
-//	certificates.go notices a certificate that has expired behind the open connections
+//	certificates.go notices a certificate that has expired while older connections still work
 //	address_*.go    check whether each address leads to the broker that it stands for
 //
 // state.go has the fields of a Cluster and the lock that guards them, and status.go has what operators see. Package
-// internal/kafkaconn has the connection itself. It knows no pool, so a connection cannot touch the pool's lock.
+// internal/kafkaconn implements a single connection. It doesn't import this package, so a connection cannot touch the
+// pool's lock.
 //
-// A dial belongs to the pool, and a wait belongs to the caller. If a caller is canceled, its dial continues for the
-// next caller. A free connection goes to the first waiter that it suits, whichever dial made it.
+// Dials belong to the pool, and not to the callers that wait for them. If a caller is canceled, the dial that it caused
+// continues. A free connection goes to the first waiting caller that can use it, no matter who caused the dial.

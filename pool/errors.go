@@ -14,82 +14,88 @@ import (
 //	Kind        what went wrong
 //	Addr        the broker as host:port; empty if the error concerns several brokers
 //	Op          the operation that failed: "dial", "ApiVersions v3", "acquire"
-//	Have, Want  for Unsupported: the versions that the broker offers of the API, and those that the
+//	Have, Want  for Unsupported: the API versions that the broker offers, and the versions that the
 //	            caller can use; Have is {-1, -1} if the broker does not offer the API
 //	Err         the cause
 type Error = kafkaconn.Error
 
-// ErrorKind says what went wrong, for callers that must decide what to do. String returns it in the form
-// of a metric's label, such as "not_kafka".
+// ErrorKind classifies an error, for callers that must decide what to do. Its String method returns a name that is fit
+// for a metric label, such as "not_kafka".
 type ErrorKind = kafkaconn.ErrorKind
 
 // The kinds of [Error].
 const (
-	// Unreachable: there is no connection, or the broker closed it. Another broker may respond, or the
-	// same one later.
+	// Unreachable means that there is no connection, or that the broker closed it. Another broker may respond, and so
+	// may the same broker later.
 	Unreachable = kafkaconn.Unreachable
-	// TLSFailed: the TLS handshake failed, because of the configuration of either side.
+	// TLSFailed means that the TLS handshake failed because of our configuration or the broker's.
 	TLSFailed = kafkaconn.TLSFailed
-	// SASLFailed: the broker rejected the credentials or the mechanism.
+	// SASLFailed means that the broker rejected the credentials or the mechanism.
 	SASLFailed = kafkaconn.SASLFailed
-	// NotKafka: the server does not speak Kafka's protocol.
+	// NotKafka means that the server does not speak Kafka's protocol.
 	NotKafka = kafkaconn.NotKafka
-	// Timeout: there was no response within the request timeout or the caller's deadline.
+	// Timeout means that there was no response within the request timeout or the caller's deadline.
 	Timeout = kafkaconn.Timeout
-	// Unsupported: the broker does not offer the API or the version.
+	// Unsupported means that the broker does not offer the API or the version.
 	Unsupported = kafkaconn.Unsupported
-	// Exhausted: all connections are in use and the wait was too long, or too many callers wait.
+	// Exhausted means that no connection became free in time, or that too many callers are waiting. It is also the kind
+	// for a yielding caller that lost its connection to a lookup, or whose [Admit] function refused a response.
 	Exhausted = kafkaconn.Exhausted
-	// Closed: the pool is closed.
+	// Closed means that the pool is closed.
 	Closed = kafkaconn.Closed
-	// InvalidAnswer: a response does not belong to the request or cannot be decoded, from a server that
-	// spoke Kafka before.
+	// InvalidAnswer means that a server that has spoken Kafka before sent a response that does not match the request, or
+	// cannot be decoded.
 	InvalidAnswer = kafkaconn.InvalidAnswer
 )
 
-// ErrListTooLarge says that a broker's list of groups or transactional ids exceeds [Config.MaxListBytes]. The error
-// around it has the kind [InvalidAnswer], but the broker remains healthy.
+// ErrListTooLarge means that a broker's list of groups or transactional ids exceeds [Config.MaxListBytes]. The [Error]
+// that wraps it has the kind [InvalidAnswer], but the broker still counts as healthy.
 var ErrListTooLarge = kafkaconn.ErrListTooLarge
 
-// ErrStillConnecting says that a caller's wait ended during a dial that has shown no sign of failing. The error around it
-// has the kind [Unreachable].
+// ErrStillConnecting means that a caller's wait ended while a dial was still in progress, with no sign that the dial
+// would fail. The [Error] that wraps it has the kind [Unreachable].
 var ErrStillConnecting = errors.New("still connecting")
 
-// ErrNotListening says that the address of a broker refuses connections, and not that of a tunnel or a proxy.
+// ErrNotListening means that a broker's own address refused the connection. It is not used if a tunnel or a proxy
+// refused.
 var ErrNotListening = kafkaconn.ErrNotListening
 
-// ErrDropped says that the pool did not try to reach a broker, because Metadata had stopped listing it. The error around it
-// has the kind [Unreachable].
+// ErrDropped means that the pool did not try to reach a broker, because Metadata had stopped listing that broker. The
+// [Error] that wraps it has the kind [Unreachable].
 var ErrDropped = errors.New("the cluster has not listed it")
 
 // IsOutOfFiles reports whether a dial failed because this process or its machine has too many open files. The kind of such
 // an error is [Unreachable], but it shows nothing about the broker.
 func IsOutOfFiles(err error) bool { return openfiles.Shortage(err) != nil }
 
-// isLocalFailure reports whether a dial failed for a cause that shows nothing about the broker or its address.
+// isLocalFailure reports whether a dial failed on our side, because DNS didn't answer or we ran out of file descriptors.
+// Such a failure says nothing about the broker or its address.
 func isLocalFailure(err error) bool { return IsDNSFailure(err) || IsOutOfFiles(err) }
 
 // KindOf returns the kind of the [Error] in err's chain, or 0.
 func KindOf(err error) ErrorKind { return kafkaconn.KindOf(err) }
 
-// ClosedOn returns the API of a request that failed because the peer closed the connection. Either the broker has
-// stopped, or a proxy blocks this API.
+// ClosedOn reports whether a request failed because the peer closed the connection, and returns the request's API. In
+// that case either the broker has stopped, or a proxy blocks this API.
 func ClosedOn(err error) (api kafkawire.APIKey, closed bool) { return kafkaconn.ClosedOn(err) }
 
-// mayBeBlocked reports whether a request may have failed only because a proxy blocks its API, while lookups work.
+// mayBeBlocked reports whether a request may have failed only because a proxy blocks its API. Lookups would still work
+// in that case.
 func mayBeBlocked(err error) bool {
 	api, closed := ClosedOn(err)
 	return closed && !kafkaconn.IsEssential(api)
 }
 
-// Advised reports whether the text of err names a specific cause and says what to do. General advice would only
-// distract from it.
+// Advised reports whether the text of err already names a specific cause and says what to do. If so, callers should not
+// add general advice, which would only distract.
 func Advised(err error) bool { return kafkaconn.Advised(err) }
 
-// WithSettingNames applies [Config.SettingNames] of the cluster that err comes from to a text, such as general advice.
+// WithSettingNames rewrites the setting names in a text, such as general advice to go with err. It uses
+// [Config.SettingNames] of the cluster that err came from.
 func WithSettingNames(err error, text string) string { return kafkaconn.NamedLike(err, text) }
 
-// Excerpt returns the first 300 bytes of a broker's text as valid UTF-8, with three dots if there is more.
+// Excerpt shortens text from a broker for use in a message. It returns the first 300 bytes as valid UTF-8, followed by
+// "..." if there is more.
 func Excerpt(message string) string { return kafkaconn.Excerpt(message) }
 
 // WithSettingNames applies [Config.SettingNames] to a text.

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// This file decides when the pool avoids a broker, and for how long. An avoided broker is used only if no other broker
-// has an open connection. "No dial" only stops new connections: the open connections stay in use.
+// This file decides when the pool avoids a broker, and for how long. The pool uses an avoided broker only if no other
+// broker has an open connection. In the table, "it" is the broker, and "no dial" means that the pool opens no new
+// connection to it, but keeps using the open connections. An indented row is a special case of the row above.
 //
 //	what happened                             what follows                 until
 //	----------------------------------------  ---------------------------  ------------------------------------
@@ -17,7 +18,7 @@ import (
 //	    is a [LoginOutageError]
 //	  and no other connection is open         avoided                      a dial succeeds
 //	it closed a connection instead of         not avoided: the pool        the next dial decides
-//	  responding                                closes its idle ones, too
+//	  responding                                closes idle connections too
 //	  and has never responded to more         avoided                      it responds to such a request
 //	  than ApiVersions
 //	a request timed out, or its response      avoided                      it responds to any request (the
@@ -32,12 +33,13 @@ import (
 //	another broker resolved keys that it      avoided, but still reported  after 5 s
 //	  could not resolve ([Cluster.Shun])        as reachable
 //
-// A connection that closes on an API that lookups don't need is not a failed lookup, because a proxy may block that API.
+// Any failed exchange on a caller's lease can count as a failed lookup. But it doesn't count if the connection closes on
+// an API that lookups don't need, because a proxy may be blocking that API.
 //
-// A series of times is the backoff for consecutive failures, with up to 20% jitter. If the request timeout is below 1
-// s, half of that timeout replaces the 0.5 s in the table.
+// A series of times in the table is the backoff after the first, second and further consecutive failures, with up to 20%
+// jitter. If the request timeout is below one second, half of that timeout replaces the 0.5 s.
 
-// The backoffs in the table above.
+// These are the backoffs from the table above.
 var (
 	dialBackoff   = backoff{100 * time.Millisecond, time.Second}
 	tlsBackoff    = backoff{time.Second, 5 * time.Second}  // TLS errors last until someone fixes the configuration
@@ -46,15 +48,17 @@ var (
 )
 
 const (
+	// lateAfter is how long a broker may keep requests waiting, without any response, before the pool avoids it.
 	lateAfter = 500 * time.Millisecond
-	shunFor   = 5 * time.Second
+	// shunFor is how long [Cluster.Shun] makes the pool avoid a broker.
+	shunFor = 5 * time.Second
 	// shunUnlessResolved is how long a broker is exempt from Shun after it has returned a coordinator. Such a broker
 	// works, so the keys that it could not resolve probably just needed more time.
 	shunUnlessResolved = time.Second
 )
 
-// health decides whether the pool avoids a broker. Times are those of the cluster's clock; 0 is never.
-// The owner of a health guards it with a lock, except for its atomic fields.
+// health decides whether the pool avoids a broker. Times are on the cluster's clock, and 0 means never. [Cluster.mu]
+// guards the fields that are not atomic.
 type health struct {
 	activity  *activity
 	lateAfter time.Duration
@@ -76,12 +80,12 @@ func newHealth(a *activity, requestTimeout time.Duration) health {
 	return health{activity: a, lateAfter: min(lateAfter, requestTimeout/2)}
 }
 
-// avoid reports whether the pool prefers other brokers.
+// avoid reports whether the pool should use this broker only as a last resort.
 func (h *health) avoid(now int64) bool {
 	return h.unhealthy(now) || now < h.shunnedUntil || now < h.activity.throttledUntil.Load()
 }
 
-// unhealthy reports whether the broker has failed, or is silent, and has not recovered.
+// unhealthy reports whether the broker has failed or stopped responding, and has not recovered since.
 func (h *health) unhealthy(now int64) bool {
 	cannotConnect := !h.connected && h.failedDials > 0
 	lastRequestFailed := h.failedAt != 0 && h.activity.respondedAt.Load() <= h.failedAt
@@ -94,8 +98,9 @@ func (h *health) unhealthy(now int64) bool {
 // mayDial reports whether a dial may begin.
 func (h *health) mayDial(now int64) bool { return now >= h.noDialUntil }
 
-// dialSucceeded notes a new connection. The argument accepted says whether the broker has responded on it to more than
-// ApiVersions. ApiVersions alone proves little: a listener that requires SASL answers it, and then closes the connection.
+// dialSucceeded records a new connection. The argument accepted says whether the broker has authenticated us on it, or
+// responded to more than ApiVersions. ApiVersions alone proves little: a listener that requires SASL answers it, and
+// closes the connection at the next request.
 func (h *health) dialSucceeded(accepted bool) {
 	h.accepted = h.accepted || accepted
 	if h.accepted || h.failedDials == 0 {
@@ -113,8 +118,8 @@ func (h *health) accept() {
 
 func (h *health) recover() { h.connected, h.failedDials, h.noDialUntil = true, 0, 0 }
 
-// dialFailed notes a failed dial. The argument open says whether the broker has open connections: then it still
-// works, and only refuses more connections.
+// dialFailed records a failed dial, and starts the backoff. The argument open says whether the broker still has open
+// connections. If so, the broker still works, and is only refusing additional connections.
 func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 	h.failedDials++
 	pause := dialBackoff
@@ -123,7 +128,7 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 		pause = tlsBackoff
 	case SASLFailed:
 		pause = saslBackoff
-	default: // the broker may respond at any moment
+	default: // keep the short backoff, because the broker may be back at any moment
 	}
 	h.noDialUntil = now + int64(pause.after(h.failedDials))
 	h.connected = h.connected && open
@@ -132,9 +137,9 @@ func (h *health) dialFailed(kind ErrorKind, open bool, now int64) {
 // connectionLost notes that the broker's connections were closed. The next dial decides whether the broker is healthy.
 func (h *health) connectionLost() { h.connected = false }
 
-// rejected notes that the broker closed a connection instead of responding. If it has never responded to
-// more than ApiVersions, that counts as a failed dial, and the result is true.
-func (h *health) rejected() bool {
+// closedWithoutResponse records that the broker closed a connection instead of responding. If the broker has never
+// responded to more than ApiVersions, this counts as a failed dial, and the result is true.
+func (h *health) closedWithoutResponse() bool {
 	if !h.accepted {
 		h.failedDials++
 	}
@@ -144,27 +149,27 @@ func (h *health) rejected() bool {
 // requestFailed notes a request that timed out, or whose response was invalid.
 func (h *health) requestFailed(now int64) { h.failedAt = now }
 
-// lookupFailed notes that a caller's exchange failed. The argument began is when its wait started, and the argument
-// closed says whether the broker closed the connection. Exchanges that were in flight together fail together, so they
-// count as one failure.
+// lookupFailed records that a caller's exchange failed. The argument began is when the caller started to wait for the
+// response, and closed says whether the broker closed the connection. Exchanges that were in flight at the same time
+// tend to fail together, so they count as one failure.
 func (h *health) lookupFailed(began int64, closed bool, now int64) {
 	if h.lookupFailedAt != 0 && began <= h.lookupFailedAt {
 		return
 	}
 	h.lookupFailedAt = now
-	again := int(h.failedLookups.Add(1)) - 1
-	if again == 0 {
+	repeats := int(h.failedLookups.Add(1)) - 1
+	if repeats == 0 {
 		return
 	}
-	h.unhealthyUntil = now + int64(lookupBackoff.after(again))
+	h.unhealthyUntil = now + int64(lookupBackoff.after(repeats))
 	if closed && h.resolvedAt.Load() == 0 && h.mayDial(now) {
-		h.noDialUntil = now + int64(dialBackoff.after(again)) // otherwise each lookup would cost a dial
+		h.noDialUntil = now + int64(dialBackoff.after(repeats)) // otherwise each lookup would cost a dial
 	}
 }
 
 // lookupSucceeded resets the count of consecutive failed lookups. It needs no lock.
 func (h *health) lookupSucceeded() {
-	if h.failedLookups.Load() != 0 { // most often it is 0, and a store would be slower
+	if h.failedLookups.Load() != 0 { // the count is usually 0, and a load is cheaper than a store
 		h.failedLookups.Store(0)
 	}
 }
@@ -172,7 +177,7 @@ func (h *health) lookupSucceeded() {
 // resolved notes that the broker returned a coordinator. It needs no lock.
 func (h *health) resolved(now int64) { h.resolvedAt.Store(now) }
 
-// shun notes that another broker resolved keys that this one could not resolve.
+// shun avoids the broker for shunFor, unless it has just returned a coordinator. See [Cluster.Shun].
 func (h *health) shun(now int64) {
 	if at := h.resolvedAt.Load(); at == 0 || now-at > int64(shunUnlessResolved) {
 		h.shunnedUntil = now + int64(shunFor)
@@ -191,7 +196,7 @@ func (b backoff) after(failures int) time.Duration {
 	return jittered(min(pause, b.max))
 }
 
-// jittered changes d by up to a fifth, so that instances do not act together.
+// jittered changes d by a random amount of up to 20%, so that coordsvc instances don't all act at the same moment.
 func jittered(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.8 + 0.4*rand.Float64()))
 }

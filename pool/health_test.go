@@ -16,7 +16,7 @@ type healthRig struct {
 
 func newHealthRig() *healthRig {
 	r := &healthRig{now: int64(time.Hour)}
-	r.health = newHealth(&activity{clock: clock{time.Now()}, cluster: new(atomic.Int64)}, 10*time.Second)
+	r.health = newHealth(&activity{clock: clock{time.Now()}, clusterServedAt: new(atomic.Int64)}, 10*time.Second)
 	r.dialSucceeded(true)
 	return r
 }
@@ -62,13 +62,13 @@ func TestHealth(t *testing.T) {
 		{name: "failed TLS handshakes", happens: failDials(TLSFailed, true, 9), noDial: 5 * time.Second},
 		{name: "a refused password", happens: failDials(SASLFailed, true, 1), noDial: time.Second},
 		{name: "refused passwords", happens: failDials(SASLFailed, true, 9), noDial: 30 * time.Second},
-		{name: "a closed connection", happens: func(r *healthRig) { r.connectionLost(); require.False(t, r.rejected()) }},
+		{name: "a closed connection", happens: func(r *healthRig) { r.connectionLost(); require.False(t, r.closedWithoutResponse()) }},
 		{name: "a broker that never served us closes a connection",
 			happens: func(r *healthRig) {
 				r.health = newHealth(r.activity, 10*time.Second)
 				r.dialSucceeded(false)
 				r.connectionLost()
-				require.True(t, r.rejected())
+				require.True(t, r.closedWithoutResponse())
 				r.dialSucceeded(false) // changes nothing
 			},
 			avoided: forever, recovers: func(r *healthRig) { r.accept() }, unhealthy: true},

@@ -13,22 +13,24 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// identity is the id of the cluster. An address can move to a broker of another cluster, for example when
-// an IP address is reused. The responses of that broker look right but are wrong.
+// identity holds the id of our cluster, so that the pool can reject brokers of other clusters. An address can move to
+// such a broker, for example when an IP address is reused, and its responses would look right but be wrong.
 type identity struct {
-	id  atomic.Pointer[string]
-	saw func(addr string, resp *kafkawire.MetadataResponse) // is called with each response that [identity.verify] checks
+	id         atomic.Pointer[string]
+	onMetadata func(addr string, resp *kafkawire.MetadataResponse) // called with each response that [identity.verify] checks
 
-	previous   atomic.Pointer[string] // the id before the pool started over; nil once it has found a cluster again
-	generation atomic.Int64           // see [Cluster.Generation]
+	previous   atomic.Pointer[string] // the id before a rebootstrap; nil once the pool has found a cluster again
+	generation atomic.Int64           // the result of [Cluster.Generation]
 }
 
-// Generation counts how often the pool has started over from the bootstrap addresses, and found a cluster with another id.
-// What a caller has learned about the cluster holds only for one generation. It takes no lock.
+// Generation counts how often the pool has switched clusters, which happens when it starts over from the bootstrap
+// addresses and finds a different cluster id. When the result changes, callers must discard what they have learned about
+// the cluster. It takes no lock.
 func (c *Cluster) Generation() int64 { return c.id.generation.Load() }
 
-// MaySwitch reports whether the pool is starting over, or will within seconds unless a broker responds. A request that is
-// retried for that long may reach another cluster. It takes no lock.
+// MaySwitch reports whether the pool may be about to switch to another cluster. That is so if it is starting over from
+// the bootstrap addresses, or will do so within seconds unless a broker responds. A request that is retried for that
+// long may reach the other cluster. It takes no lock.
 func (c *Cluster) MaySwitch() bool {
 	silence := time.Duration(c.clock.now() - c.respondedAt.Load())
 	startsOverSoon := c.id.id.Load() != nil && silence > rebootstrapAfter/2
@@ -39,8 +41,8 @@ func (c *Cluster) MaySwitch() bool {
 // withClusterID is the first Metadata version that has the cluster id.
 const withClusterID kafkawire.Version = 2
 
-// learn keeps the id of the first response that has one (Kafka 0.10.1 and later). It reports whether the pool has
-// switched clusters.
+// learn stores the cluster id from a response, unless an id is already known. Kafka reports the id since 0.10.1. learn
+// reports whether the pool has switched to another cluster after a rebootstrap.
 func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	if resp.ClusterID != "" && i.id.Load() == nil {
 		id := strings.Clone(resp.ClusterID) // a copy, so that the id does not keep the whole response in memory
@@ -57,7 +59,7 @@ func (i *identity) learn(resp *kafkawire.MetadataResponse) (hasSwitched bool) {
 	return hasSwitched
 }
 
-// forget drops the id when the pool starts over, because the cluster may have been recreated with a new one.
+// forget drops the cluster id at a rebootstrap, because the cluster may have been recreated with a new id.
 func (i *identity) forget() {
 	i.previous.Store(cmp.Or(i.id.Load(), new(string)))
 	i.id.Store(nil)
@@ -65,13 +67,13 @@ func (i *identity) forget() {
 
 var errOtherCluster = errors.New("the broker belongs to another cluster")
 
-// verify passes a Metadata response to the function saw, and then to [identity.require].
+// verify passes a Metadata response to i.onMetadata, and then checks its cluster id with [identity.require].
 func (i *identity) verify(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
-	i.saw(c.Addr(), resp)
+	i.onMetadata(c.Addr(), resp)
 	return i.require(c, resp)
 }
 
-// require breaks the connection if its Metadata response comes from another cluster.
+// require returns an error and marks the connection as broken if the Metadata response comes from another cluster.
 func (i *identity) require(c *kafkaconn.Conn, resp *kafkawire.MetadataResponse) error {
 	known := i.id.Load()
 	if known == nil || resp.ClusterID == "" || resp.ClusterID == *known {

@@ -7,8 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// MadeUpKey is the prefix of the groups and transactional ids that coordsvc invents to probe a partition. They don't
-// exist, so a request for them never waits for a commit.
+// MadeUpKey is the prefix of the group ids and transactional ids that coordsvc invents to probe a coordinator partition.
+// These keys don't exist, so a request for them never has to wait for a commit.
 const MadeUpKey = "coordsvc-probe"
 
 // A wait says what a request can wait for inside a broker. Higher values do more harm to the broker.
@@ -18,40 +18,41 @@ const (
 	never        wait = iota // the broker responds from memory
 	inQueue                  // the request waits for the controller or a commit, without holding a thread
 	onThread                 // the request waits for a disk or a lock, and holds one of the broker's few threads
-	forZooKeeper             // the request holds a thread until ZooKeeper returns
+	forZooKeeper             // the request holds a thread for as long as ZooKeeper is down
 )
 
-// A requestKind says how the pool treats some requests of an API.
+// A requestKind is a row of the table requestKinds. It says how the pool treats an API's requests, or some of them.
 type requestKind struct {
 	api kafkawire.APIKey
-	// [requestKind.only] restricts the row to some requests of the API. Nil matches all of them.
+	// only restricts the row to the requests for which it returns true. Nil matches all requests of the API.
 	only  func(*Lease, kafkawire.Request) bool
 	waits wait
-	// The flag slow allows a large response, and keeps a late one from counting against the broker's health.
+	// slow marks a request that may take long even on a healthy broker. Its response may be large, and a late response
+	// doesn't count against the broker's health.
 	slow bool
 	// likePing marks a request that costs the broker no more than a ping, so it needs no ping before it.
 	likePing bool
 }
 
-// requestKinds has at least one row for each API that a lease can send. The first row that matches counts. Choose a
-// wait only after reading Kafka's source, both for ZooKeeper and for KRaft. These rows follow Kafka 0.10.2 to 4.2.
-// docs/operations.md must list each API.
+// requestKinds has at least one row for each API that a lease can send, and the first matching row applies. Before you
+// set the field waits, read how Kafka's source handles the request, both with ZooKeeper and with KRaft. These rows are
+// based on Kafka 0.10.2 to 4.2. docs/operations.md must list each API.
 var requestKinds = []requestKind{
-	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its topic, see [Lease.ExpectZooKeeper]
+	{api: kafkawire.APIKeyFindCoordinator}, // waits only if it creates its internal topic, see [Lease.ExpectZooKeeper]
 	{api: kafkawire.APIKeyAPIVersions, likePing: true},
 	{api: kafkawire.APIKeyMetadata, only: isAsSmallAsAPing, likePing: true},
-	{api: kafkawire.APIKeyMetadata, only: countsMemory, slow: true},
+	{api: kafkawire.APIKeyMetadata, only: isFromYieldingCaller, slow: true},
 	{api: kafkawire.APIKeyMetadata},
 	{api: kafkawire.APIKeyDescribeACLs},
 	{api: kafkawire.APIKeyDescribeCluster},
 	{api: kafkawire.APIKeyDescribeConfigs, only: isForBrokerConfigs, likePing: true},
 	{api: kafkawire.APIKeyDescribeConfigs, only: usesZooKeeper, waits: forZooKeeper, slow: true},
-	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},  // behind other requests for configs
-	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true}, // for a disk, since Kafka 3.3
+	{api: kafkawire.APIKeyDescribeConfigs, waits: inQueue, slow: true},  // waits behind other DescribeConfigs requests
+	{api: kafkawire.APIKeyDescribeLogDirs, waits: onThread, slow: true}, // waits for a disk, since Kafka 3.3
 	{api: kafkawire.APIKeyDescribeQuorum, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyListPartitionReassignments, waits: inQueue, slow: true},
-	{api: kafkawire.APIKeyListGroups, waits: inQueue},        // for the coordinator
-	{api: kafkawire.APIKeyListTransactions, waits: onThread}, // for a commit, like the requests for real keys below
+	{api: kafkawire.APIKeyListGroups, waits: inQueue},        // waits for the coordinator
+	{api: kafkawire.APIKeyListTransactions, waits: onThread}, // waits for a commit, as requests for real keys do
 	{api: kafkawire.APIKeyOffsetFetch, only: isForMadeUpKey, waits: inQueue},
 	{api: kafkawire.APIKeyOffsetFetch, only: queuesGroups, waits: inQueue, slow: true},
 	{api: kafkawire.APIKeyOffsetFetch, waits: onThread, slow: true},
@@ -65,7 +66,8 @@ var requestKinds = []requestKind{
 	{api: kafkawire.APIKeyReadShareGroupStateSummary, waits: inQueue, slow: true},
 }
 
-// kindOf returns the kind of the request that can do the most harm. For an API without a row, it assumes the worst.
+// kindOf classifies the requests, and returns the kind that can do the most harm to the broker. It assumes that an API
+// without a row in requestKinds can block a thread.
 func (l *Lease) kindOf(reqs []kafkawire.Request) (worst requestKind) {
 	for n, req := range reqs {
 		api := req.APIKey()
@@ -93,8 +95,9 @@ func isAsSmallAsAPing(l *Lease, req kafkawire.Request) bool {
 	return ok && !r.AllTopics && len(r.Topics) <= fewTopics || l.conn.Versions().Common(kafkawire.APIKeyMetadata) == 0
 }
 
-// countsMemory reports whether the caller is yielding. Unlike lookups, such callers limit the memory of their responses.
-func countsMemory(l *Lease, _ kafkawire.Request) bool { return l.yields }
+// isFromYieldingCaller reports whether the lease's caller is yielding. Such callers may receive large responses, because
+// unlike lookups they limit the memory that their responses use.
+func isFromYieldingCaller(l *Lease, _ kafkawire.Request) bool { return l.yields }
 
 func isForBrokerConfigs(_ *Lease, req kafkawire.Request) bool {
 	r, ok := req.(*kafkawire.DescribeConfigsRequest)
@@ -113,7 +116,7 @@ func isForMadeUpKey(_ *Lease, req kafkawire.Request) bool {
 }
 
 // queuesGroups reports whether the broker has the group coordinator of Kafka 4.0, which queues requests instead of
-// holding a thread. Such a broker is recognized by DescribeCluster v2, which came with the same Kafka version.
+// blocking a thread. We recognize such a broker by DescribeCluster v2, which also came with Kafka 4.0.
 func queuesGroups(l *Lease, _ kafkawire.Request) bool {
 	return l.conn.Versions().Common(kafkawire.APIKeyDescribeCluster) >= 2
 }
@@ -123,7 +126,7 @@ func usesZooKeeper(l *Lease, _ kafkawire.Request) bool { return l.UsesZooKeeper(
 // UsesZooKeeper reports whether the broker keeps the state of the cluster in ZooKeeper.
 func (l *Lease) UsesZooKeeper() bool {
 	const (
-		leaderAndIsr kafkawire.APIKey  = 4  // KRaft does not offer it
+		leaderAndIsr kafkawire.APIKey  = 4  // KRaft brokers don't offer this API
 		firstOfKRaft kafkawire.Version = 10 // every KRaft broker offers this version of Metadata
 	)
 	return l.Offers(leaderAndIsr) || l.conn.Versions().Common(kafkawire.APIKeyMetadata) < firstOfKRaft
@@ -137,7 +140,8 @@ func (l *Lease) ExpectZooKeeper() {
 	l.expectsSlow = true
 }
 
-// ExpectSlow allows responses of 32 MiB until Release, and keeps a late one from making the pool avoid the broker.
+// ExpectSlow allows responses of up to 32 MiB until Release, and keeps the pool from avoiding the broker because of a
+// late response.
 //
 // Deprecated: the pool knows which requests can be slow. For Metadata of all topics, use a context from [Yielding].
 func (l *Lease) ExpectSlow() {

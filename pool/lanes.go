@@ -12,8 +12,8 @@ import (
 
 // This file sends requests through their lanes. overdue.go explains why lanes exist.
 
-// laneOf returns the lane for a kind of request. All brokers share the lane of ZooKeeper. For each other API, each
-// broker has a lane of its own.
+// laneOf returns the lane for a kind of request. Requests that wait for ZooKeeper share one lane across all brokers.
+// Other requests have one lane per broker and API.
 func (l *Lease) laneOf(kind requestKind) *lane {
 	if kind.waits == forZooKeeper {
 		return l.cluster.zooKeeper
@@ -26,24 +26,24 @@ func (l *Lease) laneOf(kind requestKind) *lane {
 	return l.broker.lanes[kind.api]
 }
 
-// newBrokerLane returns the lane for one API of one broker. A command, which sets [Config.OneHandler], has no instance
-// that could be restarted.
+// newBrokerLane returns the lane for one API of one broker. isCommand is true in a one-off command, which sets
+// [Config.OneHandler]. Its errors then advise running the command again, because there is no server to restart.
 func newBrokerLane(api kafkawire.APIKey, isCommand bool) *lane {
 	ln := newLane(fmt.Sprintf("coordsvc is holding the request back, because the broker has not responded to an earlier request (%s)", api))
-	ln.wayOut = "; if that response was lost, a restart of this coordsvc instance ends the wait"
+	ln.advice = "; if that response was lost, a restart of this coordsvc instance ends the wait"
 	if isCommand {
-		ln.wayOut = "; if that response was lost, run the command again"
+		ln.advice = "; if that response was lost, run the command again"
 	}
 	return ln
 }
 
-// newZooKeeperLane returns the lane that all brokers share. It doesn't suggest running a command again, because each
-// run blocks another thread while ZooKeeper is down.
+// newZooKeeperLane returns the lane for requests that need ZooKeeper, which all brokers share. Its errors never advise
+// running a command again, because each run would block another thread while ZooKeeper is down.
 func newZooKeeperLane(isCommand bool) *lane {
 	ln := newLane("ZooKeeper is probably down: a broker has not responded to a request that needs it")
 	ln.zooKeeper = true
 	if !isCommand {
-		ln.wayOut = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
+		ln.advice = "; if ZooKeeper is up, the response may have been lost, and a restart of this coordsvc instance ends the wait"
 	}
 	return ln
 }
@@ -55,8 +55,8 @@ func hasConfigs(resp kafkawire.Response) bool {
 	return ok && slices.ContainsFunc(r.Resources, func(d kafkawire.DescribedConfigs) bool { return d.ErrorCode == kafkawire.ErrNone })
 }
 
-// expectedWork returns how long a healthy broker may need for a request because of its size. With ZooKeeper, a broker
-// reads the configs of one topic after the other, and that must not look like an outage.
+// expectedWork returns the extra time that a healthy broker may need for a large request. With ZooKeeper, a broker reads
+// topic configs one topic at a time, and that delay must not look like an outage.
 func expectedWork(req kafkawire.Request) time.Duration {
 	const perTopic = 2 * time.Millisecond
 	if r, ok := req.(*kafkawire.DescribeConfigsRequest); ok {
@@ -67,13 +67,15 @@ func expectedWork(req kafkawire.Request) time.Duration {
 
 type oneHandlerKey struct{}
 
-// OneHandler returns a context for background work. Its requests behave as if [Config.OneHandler] were set: once a request
-// that waits for ZooKeeper has lost its connection, they are refused until ZooKeeper has responded to another caller.
+// OneHandler returns a context for background work, whose requests behave as if [Config.OneHandler] were set. Once a
+// request that was waiting for ZooKeeper has lost its connection, the pool refuses further such requests with this
+// context, until another caller's request shows that ZooKeeper works.
 func OneHandler(ctx context.Context) context.Context {
 	return context.WithValue(ctx, oneHandlerKey{}, true)
 }
 
-// WaitsForZooKeeper reports whether a request of this pool probably holds a thread of a broker until ZooKeeper returns.
+// WaitsForZooKeeper reports whether a request from this pool is probably blocking a broker's thread while it waits for
+// ZooKeeper.
 func (c *Cluster) WaitsForZooKeeper() bool {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -100,7 +102,7 @@ func (l *Lease) exchangeIn(ctx context.Context, ln *lane, x exchange) (int, erro
 	return done, err
 }
 
-// forgetRequests opens the lanes that are blocked by a broker that has left the cluster. The caller holds c.mu.
+// forgetRequests reopens the lanes that are blocked by requests to b, which has left the cluster. The caller holds c.mu.
 func (c *Cluster) forgetRequests(b *broker) {
 	c.zooKeeper.forget(b)
 	for _, ln := range b.lanes {

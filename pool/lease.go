@@ -22,7 +22,7 @@ type Lease struct {
 	conn    *conn
 	node    int32
 
-	required                      *int32 // the node that the connection must lead to, or nil
+	requiredNode                  *int32 // the node id that the connection must lead to, or nil
 	responded                     bool   // the broker has responded on this lease
 	yields                        bool   // the last Exchange had a context from [Yielding]
 	expectsZooKeeper, expectsSlow bool
@@ -37,8 +37,8 @@ func (l *Lease) Node() int32 { return l.node }
 // FindCoordinatorVersion returns the highest FindCoordinator version that both sides support.
 func (l *Lease) FindCoordinatorVersion() kafkawire.Version { return l.conn.Versions().FindCoordinator }
 
-// Version returns the highest version of an API that both sides support. The error has kind
-// [Unsupported] and the versions of both sides.
+// Version returns the highest version of an API that both sides support. If there is none, the error has kind
+// [Unsupported] and includes the version ranges of both sides.
 func (l *Lease) Version(key kafkawire.APIKey) (kafkawire.Version, error) {
 	return l.conn.Version(key)
 }
@@ -66,8 +66,8 @@ func (l *Lease) Offers(key kafkawire.APIKey) bool {
 	return l.conn.Versions().Offered(key) != kafkaconn.NoVersions
 }
 
-// HasAuthorizer reports whether the broker may refuse single keys, because it has ACLs or another authorizer. It
-// asks the broker once per connection, since an authorizer changes only with a restart. If the broker cannot tell,
+// HasAuthorizer reports whether the broker has ACLs or another authorizer, and so may deny access to individual keys. It
+// asks the broker once per connection, since an authorizer changes only with a restart. If the broker can't be asked,
 // HasAuthorizer returns true.
 func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 	if l.conn.authorizer == unknown {
@@ -91,13 +91,14 @@ func (l *Lease) HasAuthorizer(ctx context.Context) (bool, error) {
 // requests are in flight, or fewer if they are large. The responses in resps[:done] are valid, even if there is an
 // error.
 //
-// Exchange waits for each response until RequestTimeout or the end of ctx. After an error, the lease can only be
-// released, with one exception: if a request cannot be encoded, Exchange returns that error after the responses
-// to the requests before it. It has sent nothing of that request and those after it.
+// Exchange waits for each response until RequestTimeout or the end of ctx. After an error, the caller can only release
+// the lease. The exception is a request that cannot be encoded: Exchange then reads the responses to the earlier
+// requests, and returns the error without having sent that request or any later one.
 //
-// Some requests can hold a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends one of each
-// kind at a time, after a ping. While the response to an earlier one is overdue, the error wraps an [OverdueError]. If the broker
-// throttles coordsvc, a timeout wraps a [QuotaError].
+// Some requests can block a broker's thread while they wait for ZooKeeper, a disk or a lock. The pool sends only one
+// such request of each kind at a time, and pings the broker first. While an earlier request of that kind is overdue,
+// Exchange returns an error that wraps an [OverdueError]. If the broker is throttling coordsvc, a timeout wraps a
+// [QuotaError].
 //
 // If the first exchange finds that a firewall has silently dropped the connection, the lease switches to a new
 // connection. Lookups skip this check, unless their caller is yielding.
@@ -130,14 +131,15 @@ func (l *Lease) Await(_, _ context.Context) (done int, err error) {
 	return 0, errors.New("pool: no exchange was left")
 }
 
-// SilentFor returns how long the broker has kept requests waiting without responding on any connection, or 0.
+// SilentFor returns how long the broker has kept requests waiting without responding on any connection. It returns 0 if
+// no request is waiting.
 func (l *Lease) SilentFor() time.Duration { return l.broker.activity.silentFor(l.cluster.clock.now()) }
 
 // Latency returns the broker's average response time, or 0 if the pool has not measured it yet.
 func (l *Lease) Latency() time.Duration { return time.Duration(l.broker.activity.latency.Load()) }
 
-// IsSlower reports whether the broker's latency is more than a fifth above that of another connected broker. It ignores
-// brokers that the pool would not use instead of this one, such as a frozen broker, whose latency is out of date.
+// IsSlower reports whether the broker's latency is more than 20% above that of another connected broker. It ignores
+// brokers that the pool ranks worse than the lease's broker, such as a hung broker, whose latency is out of date.
 func (l *Lease) IsSlower() bool {
 	const tolerance = 1.2
 
@@ -155,9 +157,9 @@ func (l *Lease) IsSlower() bool {
 	})
 }
 
-// Reject reports an error code which means that the connection is unusable: ILLEGAL_SASL_STATE, if the broker has
-// forgotten the authentication. Release then closes it. The pool closes the idle connections to this broker
-// immediately, so that its next lease has authenticated again.
+// Reject tells the pool that the broker has returned an error code that makes the connection unusable, such as
+// ILLEGAL_SASL_STATE when the broker has lost the SASL session. Release then closes the connection. The pool also closes
+// its idle connections to this broker immediately, so that the next lease gets a newly authenticated connection.
 func (l *Lease) Reject(code kafkawire.ErrorCode) {
 	l.mustBeHeld("Reject")
 	_ = l.conn.Break(SASLFailed, "FindCoordinator", &kafkaconn.CodeError{Code: code})
@@ -198,15 +200,16 @@ func (l *Lease) mustBeHeld(method string) {
 	}
 }
 
-// acquire waits for a connection as [Cluster.AcquireFor] does, but with maxWaiters as the limit of the queue.
+// acquire waits for a connection as [Cluster.AcquireFor] does, but fails if maxWaiters callers are already waiting.
 func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Lease, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, c.NameQuota(canceledWait(err), want)
 	}
+
 	want.yields = isYielding(ctx)
 	var until time.Time // one deadline for all iterations of the loop
-	for again := false; ; again = true {
-		g, w := c.take(want, maxWaiters, again)
+	for isRetry := false; ; isRetry = true {
+		g, w := c.take(want, maxWaiters, isRetry)
 		if w != nil {
 			if until.IsZero() {
 				until = time.Now().Add(c.acquireTimeout(&want))
@@ -218,6 +221,7 @@ func (c *Cluster) acquire(ctx context.Context, want Want, maxWaiters int) (*Leas
 		if g.err != nil {
 			return nil, c.NameQuota(g.err, want)
 		}
+
 		if lease, err := c.lend(g, want.FindCoordinator); lease != nil || err != nil {
 			return lease, err
 		}
@@ -244,8 +248,8 @@ func (c *Cluster) lend(g grant, least kafkawire.Version) (*Lease, error) {
 	return &Lease{cluster: c, broker: g.b, res: g.res, conn: cn, node: g.b.node.Load()}, nil
 }
 
-// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry elsewhere, but a yielding
-// caller needs one particular broker, so on a slow link its timeout must be long enough for several dials.
+// acquireTimeout returns how long a caller may wait for a connection. A lookup can retry at another broker, but a
+// yielding caller often needs one specific broker, so on a slow link it gets enough time for several dials.
 func (c *Cluster) acquireTimeout(want *Want) time.Duration {
 	const dials = 3
 	if want.yields {

@@ -2,14 +2,14 @@ package pool
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// A SentLookup is a FindCoordinator request that was sent after [Lease.ExpectZooKeeper].
+// A SentLookup describes a FindCoordinator request that may be waiting for ZooKeeper, see [Lease.ExpectZooKeeper].
 type SentLookup struct {
 	// Addr is the address of the broker that received the request.
 	Addr    string
 	KeyType kafkawire.KeyType
 }
 
-// lookupOf returns nil for a request that is not a lookup.
+// lookupOf describes a FindCoordinator request on the lease. It returns nil for any other request.
 func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	find, ok := req.(*kafkawire.FindCoordinatorRequest)
 	if !ok {
@@ -19,7 +19,8 @@ func lookupOf(l *Lease, req kafkawire.Request) *SentLookup {
 	return &SentLookup{Addr: l.Addr(), KeyType: find.KeyType}
 }
 
-// UnansweredLookup returns the lookup for which the pool is holding back the requests that need ZooKeeper, or nil.
+// UnansweredLookup returns the lookup that got no response, and so makes the pool hold back all requests that need
+// ZooKeeper. It returns nil if there is no such lookup.
 func (c *Cluster) UnansweredLookup() *SentLookup {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -32,8 +33,9 @@ func (c *Cluster) UnansweredLookup() *SentLookup {
 	return ln.lookup
 }
 
-// ForgetLookup stops holding back requests for a result of [Cluster.UnansweredLookup]. Call it only if the broker that
-// received the lookup shows its internal topic, which proves that the lookup is not blocking a thread.
+// ForgetLookup makes the pool stop holding back requests because of a lookup that [Cluster.UnansweredLookup] returned.
+// Call it only if the broker that received the lookup reports that the internal topic exists. That proves that the
+// lookup is not blocking a thread while it waits to create the topic.
 func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	ln := c.zooKeeper
 	ln.mu.Lock()
@@ -49,8 +51,8 @@ func (c *Cluster) ForgetLookup(lookup *SentLookup) {
 	}
 }
 
-// pausesForLookup reports whether a lookup has lost its connection, and no earlier loss has added to the pause. The
-// caller holds ln.mu.
+// pausesForLookup reports whether the lane is paused only because a lookup lost its connection. It is false once
+// repeated losses have made the pause longer than firstPause. The caller holds ln.mu.
 func (ln *lane) pausesForLookup() bool {
 	return !ln.lostAt.IsZero() && ln.lostAPI == kafkawire.APIKeyFindCoordinator && ln.pause <= firstPause
 }

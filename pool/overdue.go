@@ -9,14 +9,16 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps requests from piling up at a sick broker. A broker has only a few threads for all of its clients. If a
-// request waits for ZooKeeper, a disk or a lock, it holds its thread even after its connection has closed.
+// This file keeps requests from piling up at a sick broker. A broker has only a few request handler threads for all of
+// its clients. A request that waits for ZooKeeper, a disk or a lock blocks its thread even after its connection has
+// closed.
 //
-//  1. Each such request passes a lane, which admits one request at a time. kinds.go says which requests these are.
-//  2. If the caller leaves before the response, the request keeps its lane. Its connection leaves the pool and
-//     waits for the response, without a time limit. The next callers get an [OverdueError]. A lost response
-//     looks the same as a blocked thread, so the error says how the user can end the wait.
-//  3. If that connection is lost, the request may still hold its thread. So the lane pauses, longer after each loss.
+//  1. Each such request passes through a lane, which admits one request at a time. kinds.go lists these requests.
+//  2. If the caller gives up before the response arrives, the request stays in the lane. Its connection leaves the pool
+//     and waits for the response without a time limit, and later callers get an [OverdueError]. The pool can't tell a
+//     lost response from a blocked thread, so the error tells the user how to end the wait.
+//  3. If that connection is lost, the request may still be blocking its thread. So the lane pauses, which means that it
+//     refuses requests for a while, and each further loss makes the pause longer.
 //
 // All other requests simply end with their caller's deadline or RequestTimeout, and can be repeated at once.
 
@@ -24,18 +26,21 @@ const (
 	// slowAfter is how long a request may go unanswered before we assume that it is blocked inside the broker.
 	slowAfter = 300 * time.Millisecond
 	// overdueAfter is how long a request that needs ZooKeeper may go unanswered before the callers behind it get an
-	// error. Other requests may simply be large, so they become overdue only after their own caller has given up, too.
+	// error. A request in another lane may simply be large, so it becomes overdue only once this time has passed and its
+	// own caller has given up.
 	overdueAfter = time.Second
-	// After a lost connection, a lane pauses for firstPause. Each further loss multiplies the pause by pauseFactor, until a
-	// request succeeds. So even a day-long outage blocks fewer than eight threads, which is what one broker has.
+	// firstPause is how long a lane refuses requests after a slow request has lost its connection. Each further loss
+	// multiplies the pause by pauseFactor, until a request succeeds. So even a day-long outage blocks fewer than the
+	// eight request handler threads that a broker has by default.
 	firstPause  = 30 * time.Second
 	pauseFactor = 4
 )
 
-// An OverdueError says that a broker has not responded to an earlier request, so the pool holds back other requests of
+// An OverdueError means that a broker has not responded to an earlier request, so the pool holds back other requests of
 // the same kind. The [Error] that wraps it has the kind [Timeout].
 type OverdueError struct {
-	// ZooKeeper reports that the request needs ZooKeeper and had enough time, so ZooKeeper is probably down.
+	// ZooKeeper reports that ZooKeeper is probably down, because the unanswered request needs it and has had enough
+	// time.
 	ZooKeeper bool
 	// Final reports that waiting will not help this caller, because [Config.OneHandler] rules out a retry after a pause.
 	Final bool
@@ -45,63 +50,67 @@ type OverdueError struct {
 
 func (e *OverdueError) Error() string { return e.text }
 
-// A lane lets one request pass at a time. That request is called the open request until its response arrives.
+// A lane admits one request at a time. The request stays in the lane until its response arrives or its connection is
+// lost.
 type lane struct {
-	zooKeeper bool
-	stuck     string        // the error text for an overdue request
-	wayOut    string        // follows stuck while the request's connection is open, and says how to end the wait
-	turn      chan struct{} // has an element while a request is open
+	zooKeeper   bool
+	overdueText string        // the error text for an overdue request
+	advice      string        // appended to overdueText while the request's connection is open; says how to end the wait
+	slot        chan struct{} // a semaphore that is full while a request is in the lane
 
 	mu        sync.Mutex
 	broker    *broker         // the broker that got the last request; nil if it has left the cluster since
 	lookup    *SentLookup     // the last request, if it was a lookup
-	conn      *kafkaconn.Conn // carries the open request
-	sent      time.Time       // when the open request was sent; zero if there is none
-	allowance time.Duration   // extra time for the network round trip, which matters on a slow link
-	work      time.Duration   // extra time for a large request, see expectedWork
-	overdue   chan struct{}   // closed while the open request is overdue
-	isOverdue bool            // the channel overdue is closed
-	timer     *time.Timer     // closes the channel overdue
-	abandon   func()          // closes the connection of the open request if its caller has left; else nil
+	conn      *kafkaconn.Conn // the connection of the request in the lane
+	sent      time.Time       // when the request in the lane was sent; zero if the lane is empty
+	allowance time.Duration   // extra time before the request is late or overdue, for the network round trip
+	work      time.Duration   // extra time before a large request counts as slow, see expectedWork
+	overdue   chan struct{}   // closed while the request in the lane is overdue
+	isOverdue bool            // whether ln.overdue is closed
+	timer     *time.Timer     // closes ln.overdue when the time is up
+	abandon   func()          // stops waiting for the response; nil unless the request's caller has given up
 
-	// Since the last success:
+	// These fields describe the connections that were lost during a request. A successful request clears them.
 	lostAt  time.Time        // when a connection was last lost before its response
-	lostAPI kafkawire.APIKey // the request on that connection
+	lostAPI kafkawire.APIKey // the API of the request on that connection
 	pause   time.Duration    // the current backoff, set when a slow request loses its connection
-	retryAt time.Time
-	wasLate bool // a lost request was late even with its allowance
+	retryAt time.Time        // when the pause ends
+	wasLate bool             // isLate was true for a request when its connection was lost
 }
 
-func newLane(stuck string) *lane {
-	return &lane{stuck: stuck, turn: make(chan struct{}, 1), overdue: make(chan struct{})}
+func newLane(overdueText string) *lane {
+	return &lane{overdueText: overdueText, slot: make(chan struct{}, 1), overdue: make(chan struct{})}
 }
 
-// enter waits until the lane is free, and takes it for the lease. If the argument once is true, the lease obeys
-// [Config.OneHandler]. After a success, the caller must call [lane.leave] or [Cluster.awaitResponse].
-func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, once bool) error {
+// enter waits until the lane is free, and takes it for the lease. If oneHandler is true, the rule of [Config.OneHandler]
+// applies to this request. If enter returns nil, the caller must call [lane.leave] or [Cluster.awaitResponse].
+func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, oneHandler bool) error {
 	if err := l.awaitThrottle(ctx); err != nil { // wait here, or throttling would make the request look overdue
 		return err
 	}
+
 	ln.mu.Lock()
 	overdue := ln.overdue
 	ln.mu.Unlock()
 	select {
-	case ln.turn <- struct{}{}:
+	case ln.slot <- struct{}{}:
 	case <-overdue:
 		ln.mu.Lock()
 		defer ln.mu.Unlock()
 		return ln.stuckError()
 	case <-l.conn.Aborted():
-		return l.conn.Break(Exhausted, "exchange", errRecalled)
+		return l.conn.Break(Exhausted, "exchange", errPreempted)
 	case <-ctx.Done():
 		return ln.explain(canceledWait(ctx.Err()))
 	}
+
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
-	if err := ln.refusal(once); err != nil {
-		<-ln.turn
+	if err := ln.refusal(oneHandler); err != nil {
+		<-ln.slot
 		return err
 	}
+
 	ln.broker = l.broker
 	ln.conn = l.conn.Conn
 	ln.sent = time.Now()
@@ -114,7 +123,7 @@ func (ln *lane) enter(ctx context.Context, l *Lease, req kafkawire.Request, once
 	return nil
 }
 
-// startTimer makes the open request overdue when it is old enough. The caller holds ln.mu.
+// startTimer arranges for the request in the lane to become overdue when its time is up. The caller holds ln.mu.
 func (ln *lane) startTimer(b *broker) {
 	sent := ln.sent
 	left := time.Until(sent.Add(overdueAfter + ln.work + ln.allowance))
@@ -133,25 +142,26 @@ func (ln *lane) startTimer(b *broker) {
 	})
 }
 
-// markOverdue turns away the callers behind the open request. The caller holds ln.mu.
+// markOverdue marks the request in the lane as overdue, which fails the callers waiting behind it. The caller holds
+// ln.mu.
 func (ln *lane) markOverdue(b *broker) {
-	b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.stuck+ln.wayOut)
+	b.log.Warn("a request is overdue, so coordsvc holds back further requests of this type", "cause", ln.overdueText+ln.advice)
 	ln.isOverdue = true
 	close(ln.overdue)
 }
 
-// refusal returns an error if a lost request keeps the lane closed. The caller holds ln.mu.
-func (ln *lane) refusal(once bool) error {
-	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.stuck + ", and its connection was lost"}
+// refusal returns an error if the lane is paused because an earlier request lost its connection. The caller holds ln.mu.
+func (ln *lane) refusal(oneHandler bool) error {
+	e := &OverdueError{ZooKeeper: ln.zooKeeper && ln.wasLate, text: ln.overdueText + ", and its connection was lost"}
 	if ln.zooKeeper && !ln.wasLate {
 		e.text = "coordsvc is holding the request back, because a connection was lost during a request that needs ZooKeeper (" + ln.lostAPI.String() + ")"
 	}
 	until := ln.retryAt
-	if once { // wait after any loss: the broker has probably stopped, and [lane.forget] then reopens the lane
+	if oneHandler { // pause after any loss; if the broker has just stopped, [lane.forget] ends the pause early
 		until = ln.lostAt.Add(firstPause)
 	}
 	switch {
-	case once && ln.pause > 0:
+	case oneHandler && ln.pause > 0:
 		e.Final = true
 	case time.Now().Before(until):
 		e.text += "; coordsvc tries again after " + until.UTC().Format(time.DateTime) + " UTC"
@@ -161,20 +171,21 @@ func (ln *lane) refusal(once bool) error {
 	return &Error{Kind: Timeout, Err: e}
 }
 
-// stuckError returns an error that says why the open request has no response. If the broker responds to nothing at all, the
-// error names both possible causes: the broker hangs, or all of its threads wait for ZooKeeper. The caller holds ln.mu.
+// stuckError returns an error that says why the request in the lane has no response. If the broker responds to nothing
+// at all, the error names both possible causes: the broker is hung, or all of its threads are waiting for ZooKeeper. The
+// caller holds ln.mu.
 func (ln *lane) stuckError() error {
 	if b := ln.broker; ln.zooKeeper && b != nil && b.activity.silentFor(b.activity.clock.now()) > lateAfter {
 		return ln.overdueError("the broker at " + b.addr + " does not respond at all, so either it is hung, or ZooKeeper is probably down")
 	}
-	return ln.overdueError(ln.stuck + ln.wayOut)
+	return ln.overdueError(ln.overdueText + ln.advice)
 }
 
 func (ln *lane) overdueError(text string) error {
 	return &Error{Kind: Timeout, Err: &OverdueError{ZooKeeper: ln.zooKeeper, text: text}}
 }
 
-// explain replaces a timeout if ZooKeeper is its likely cause. It returns other errors unchanged.
+// explain turns a timeout into an [OverdueError] if ZooKeeper is the likely cause. It returns other errors unchanged.
 func (ln *lane) explain(err error) error {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -184,17 +195,18 @@ func (ln *lane) explain(err error) error {
 	return err
 }
 
-// isSlow reports whether the open request has waited at least slowAfter beyond its expected work. The caller holds ln.mu.
+// isSlow reports whether the request in the lane has gone unanswered for slowAfter, plus the extra time for its size.
+// The caller holds ln.mu.
 func (ln *lane) isSlow() bool { return !ln.sent.IsZero() && time.Since(ln.sent) >= slowAfter+ln.work }
 
-// isLate reports whether the open request is still slow after allowing for network latency. A slow request may hold a
-// thread, but only a late request is evidence of an outage. The caller holds ln.mu.
+// isLate is like isSlow, but also allows for network latency. A slow request may be blocking a thread, but only a late
+// request is a sign of an outage. The caller holds ln.mu.
 func (ln *lane) isLate() bool {
 	return ln.isSlow() && time.Since(ln.sent) >= slowAfter+ln.work+ln.allowance
 }
 
-// leave ends the open request and admits the next one. If the argument recovered is true, it also ends the pause after
-// lost connections.
+// leave removes the current request from the lane, and admits the next request. If recovered is true, it also ends the
+// pause after lost connections.
 func (ln *lane) leave(recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -207,10 +219,10 @@ func (ln *lane) leave(recovered bool) {
 	ln.stopClock()
 	ln.conn = nil
 	ln.abandon = nil
-	<-ln.turn
+	<-ln.slot
 }
 
-// stopClock keeps the open request from counting as slow or overdue. The caller holds ln.mu.
+// stopClock keeps the request in the lane from counting as slow or overdue. The caller holds ln.mu.
 func (ln *lane) stopClock() {
 	if ln.isOverdue {
 		ln.isOverdue = false
@@ -231,9 +243,10 @@ func (ln *lane) clearLosses() {
 	ln.wasLate = false
 }
 
-// noteEnd records the outcome of a request that its caller had given up on, and reports whether the broker has
-// recovered. If the connection was lost, the lane pauses. It doesn't pause for a request that had only just been sent,
-// because every restart of a broker cuts off some of those.
+// noteEnd records the outcome of a request whose caller had given up, and reports whether the broker has recovered,
+// which means that it has answered a slow request. If a slow request has lost its connection instead, the lane pauses.
+// The lane doesn't pause for a request that had only just been sent, because every broker restart interrupts some
+// requests.
 func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered bool) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -246,13 +259,14 @@ func (ln *lane) noteEnd(b *broker, api kafkawire.APIKey, err error) (recovered b
 	if ln.isSlow() {
 		ln.pause = max(firstPause, pauseFactor*ln.pause)
 		ln.retryAt = ln.lostAt.Add(ln.pause)
-		b.log.Warn("an overdue request lost its connection, and may still be blocking a request handler thread on the broker", "cause", ln.stuck, "pause", ln.pause.String())
+		b.log.Warn("an overdue request lost its connection, and may still be blocking a request handler thread on the broker", "cause", ln.overdueText, "pause", ln.pause.String())
 	}
 	return false
 }
 
-// forget reopens the lane if it is blocked by a request to b, which has left the cluster. A thread of that broker no
-// longer matters to anyone. And Kafka can only drop a broker while ZooKeeper is up, so it is safe to ask again.
+// forget reopens the lane if it is blocked by a request to b, which has left the cluster. It no longer matters whether a
+// thread of that broker is blocked. And since Kafka can only drop a broker while ZooKeeper is up, it is safe to send
+// requests that need ZooKeeper again.
 func (ln *lane) forget(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
@@ -266,9 +280,9 @@ func (ln *lane) forget(b *broker) {
 	}
 }
 
-// lose closes the connection of a slow request to b. Call it after a firewall has dropped the connections to b, because
-// the response can then never arrive.
-func (ln *lane) lose(b *broker) {
+// closeIfSlow closes the connection of the request in the lane, if that request went to b and is slow. Call it after a
+// firewall has dropped the connections to b, because the response can then never arrive.
+func (ln *lane) closeIfSlow(b *broker) {
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	if ln.broker == b && ln.isSlow() {
@@ -276,11 +290,12 @@ func (ln *lane) lose(b *broker) {
 	}
 }
 
-// awaitResponse keeps the lane and the connection of a request whose caller has left, until the broker responds.
+// awaitResponse takes over a request whose caller has given up. It keeps the lane occupied and the connection open in
+// the background, until the broker responds or the connection ends.
 func (c *Cluster) awaitResponse(ln *lane, b *broker, cn *conn, api kafkawire.APIKey) {
 	ctx, abandon := context.WithCancel(c.base)
 	context.AfterFunc(ctx, cn.Close)
-	cn.awaited = true
+	cn.awaitsResponse = true
 	ln.mu.Lock()
 	defer ln.mu.Unlock()
 	ln.abandon = abandon

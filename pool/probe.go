@@ -10,13 +10,15 @@ import (
 // probeWindow is the maximum number of probes in flight on one connection.
 const probeWindow = 32
 
-// Probe asks the broker whether it serves groups or transactional ids, which need not exist. It returns one code for
-// each key: NONE if the broker serves the key, COORDINATOR_LOAD_IN_PROGRESS while it loads the key's partition, and
-// NOT_COORDINATOR if it does not lead the partition. After an error, Probe returns the codes of the first keys.
+// Probe asks the broker whether it is serving as the coordinator of the given groups or transactional ids, which need
+// not exist. It returns one code for each key: NONE if the broker serves the key, COORDINATOR_LOAD_IN_PROGRESS while it
+// loads the key's partition, and NOT_COORDINATOR if it does not lead the partition. Along with an error, Probe returns
+// the codes that it had received by then.
 func (l *Lease) Probe(ctx context.Context, t kafkawire.KeyType, keys []string) ([]kafkawire.ErrorCode, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
+
 	reqs, resps := make([]kafkawire.Request, len(keys)), make([]kafkawire.Response, len(keys))
 	for n, key := range keys {
 		if t == kafkawire.KeyTypeTransaction {
@@ -25,11 +27,13 @@ func (l *Lease) Probe(ctx context.Context, t kafkawire.KeyType, keys []string) (
 			reqs[n], resps[n] = &kafkawire.OffsetFetchRequest{GroupID: key}, new(kafkawire.OffsetFetchResponse)
 		}
 	}
+
 	v, err := l.Version(reqs[0].APIKey())
 	if err != nil {
 		return nil, err
 	}
 	done, err := l.Exchange(ctx, reqs, resps, v, probeWindow)
+
 	codes := make([]kafkawire.ErrorCode, done)
 	for n := range codes {
 		switch resp := resps[n].(type) {

@@ -18,68 +18,74 @@ import (
 // This file has the queue of callers that wait for a connection: who gets which connection, when the pool
 // dials, and who gets an error.
 
-// waiter is a caller in the queue. [waiter.granted] is buffered, so sending the result never blocks.
+// A waiter is a caller that is waiting in the queue for a connection. Its channel granted is buffered, so sending the
+// result never blocks.
 type waiter struct {
 	want    Want
-	node    int32 // the only broker that it accepts, or NoNode
+	node    int32 // the only broker that the caller accepts, or NoNode
 	granted chan grant
 	place   *list.Element
-	served  bool // it has got a connection; under Cluster.mu
-	paced   bool // see [Cluster.defersDial]; under Cluster.mu
+	served  bool // the caller has received a connection; guarded by Cluster.mu
+	paced   bool // the pool may put off dialing for this caller, see [Cluster.defersDial]; guarded by Cluster.mu
 }
 
-// waitsForOther reports whether the waiter accepts only a broker other than node. It is false for NoNode.
+// waitsForOther reports whether the waiter needs one specific broker, and that broker is not node. It returns false if
+// node is NoNode.
 func (w *waiter) waitsForOther(node int32) bool {
 	return node != kafkawire.NoNode && w.node != kafkawire.NoNode && w.node != node
 }
 
-// grant is a connection for one caller, or an error.
+// A grant is the result of asking for a connection: either the connection or an error.
 type grant struct {
 	b    *broker
 	res  *puddle.Resource[*conn]
-	when int64 // by the clock of the cluster
+	when int64 // when the connection was granted, on the cluster's clock
 	err  error
 }
 
-// take returns an idle connection, or adds the caller to the queue, where yielding callers wait behind all others. If the
-// argument again is true, the caller's previous connection was unusable, so it goes to the front of its part of the
-// queue.
-func (c *Cluster) take(want Want, maxWaiters int, again bool) (grant, *waiter) {
+// take returns an idle connection, or else adds the caller to the queue and returns its waiter. Yielding callers wait
+// behind all others. isRetry means that the caller's previous connection turned out to be unusable. The caller then goes
+// ahead of the other waiters of its class, yielding or not.
+func (c *Cluster) take(want Want, maxWaiters int, isRetry bool) (grant, *waiter) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return grant{err: errClosed()}, nil
 	}
-	// Taking an idle connection is fair to the waiters: if it suited one of them, it would not be idle.
+
+	// This doesn't jump the queue: if a waiter could use an idle connection, it would have received it already.
 	if c.idle > 0 {
 		now := c.clock.now()
 		if b := c.nextIdle(&want, now); b != nil {
 			return c.takeFrom(b, &want, now), nil
 		}
 	}
-	firstYielding, alike := c.yieldingWaiters()
+
+	firstYielding, waiting := c.yieldingWaiters()
 	if want.yields { // ok-to-stop sends several requests per broker, so yielding callers get more places in the queue
 		const brokersPerQueue = 100
-		alike /= 1 + len(c.brokers)/brokersPerQueue
+		waiting /= 1 + len(c.brokers)/brokersPerQueue
 	} else {
-		alike = c.waiters.Len() - alike
+		waiting = c.waiters.Len() - waiting
 	}
-	if !again && alike >= maxWaiters {
+	if !isRetry && waiting >= maxWaiters {
 		c.count.exhausted.Add(1)
 		return grant{err: c.exhausted(ErrTooManyWait)}, nil
 	}
+
 	w := &waiter{want: want, node: kafkawire.NoNode, granted: make(chan grant, 1), paced: c.mayPace(&want)}
 	if want.Node != nil {
 		w.node = *want.Node
 	}
 	switch {
-	case again && !want.yields:
+	case isRetry && !want.yields:
 		w.place = c.waiters.PushFront(w)
-	case firstYielding != nil && (again || !want.yields):
+	case firstYielding != nil && (isRetry || !want.yields):
 		w.place = c.waiters.InsertBefore(w, firstYielding)
 	default:
 		w.place = c.waiters.PushBack(w)
 	}
+
 	c.count.waited.Add(1)
 	c.serveQueueAt(w.node)
 	return grant{}, w
@@ -101,20 +107,23 @@ func (c *Cluster) tryTake(want Want) (grant, bool) {
 	return g, g.err == nil
 }
 
-// wait blocks until the waiter gets a connection or an error. It still accepts a grant that arrives just as it gives up.
+// wait blocks until the waiter gets a connection or an error. A connection that arrives just as the wait times out is
+// still accepted.
 func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	timeout := time.NewTimer(time.Until(until))
 	defer timeout.Stop()
-	// After lateAfter, check again: the preferred brokers may have gone silent, so that others can now serve the
-	// caller, or a yielding caller may have to give up its connection.
+
+	// Check the queue again after lateAfter. By then the preferred brokers may count as unresponsive, so that other
+	// brokers can serve the caller, or it may be time to take a connection away from a yielding caller.
 	reconsider := time.AfterFunc(lateAfter+time.Millisecond, func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		w.paced = false
 		c.serveQueueAt(w.node)
-		c.recallFor(w)
+		c.preemptFor(w)
 	})
 	defer reconsider.Stop()
+
 	for {
 		select {
 		case g := <-w.granted:
@@ -129,8 +138,9 @@ func (c *Cluster) wait(ctx context.Context, w *waiter, until time.Time) grant {
 	}
 }
 
-// giveUp ends a wait after a timeout, or after ctx has ended. The exception is a yielding caller that waits because the
-// yielding share is used up: it keeps waiting until ctx ends.
+// giveUp removes a waiter from the queue after its timeout, or after ctx has ended, and returns its result. There is one
+// exception, for which ends is false: if yielding callers have used up their share of the connections, a yielding caller
+// keeps waiting until ctx ends.
 func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -143,19 +153,19 @@ func (c *Cluster) giveUp(ctx context.Context, w *waiter) (g grant, ends bool) {
 	if err == nil && forShare {
 		return grant{}, false
 	}
-	if err == nil { // the timer in [Cluster.wait] has not recalled a connection yet if AcquireTimeout is below lateAfter
-		c.recallFor(w)
+	if err == nil { // if AcquireTimeout is below lateAfter, the timer in [Cluster.wait] has not done this yet
+		c.preemptFor(w)
 	}
 	c.waiters.Remove(w.place)
-	isOverloaded := forShare && c.dialing == 0 // while connections are being made, the link is slow, not the pool full
+	isOverloaded := forShare && c.dialing == 0 // if dials are still running, blame a slow link, not overload
 	if err == nil || isOverloaded && errors.Is(err, context.DeadlineExceeded) {
 		return grant{err: c.waitTimedOut(&w.want)}, true
 	}
-	return grant{err: canceledWait(c.blameDNS(err, &w.want))}, true
+	return grant{err: canceledWait(c.addDNSCause(err, &w.want))}, true
 }
 
-// waitTimedOut returns the error for a wait that timed out. It distinguishes three causes: all connections are busy,
-// all of them wait for silent brokers, or no connection is open.
+// waitTimedOut returns the error for a wait that timed out. It distinguishes three causes: all connections are busy, the
+// connected brokers have all stopped responding, or no connection is open.
 func (c *Cluster) waitTimedOut(want *Want) error {
 	now := c.clock.now()
 	var silent kafkaconn.Causes
@@ -163,17 +173,17 @@ func (c *Cluster) waitTimedOut(want *Want) error {
 		if b.open() == 0 || !want.accepts(b) {
 			continue
 		}
-		owing := b.activity.silentFor(now)
-		if owing <= b.health.lateAfter {
+		silence := b.activity.silentFor(now)
+		if silence <= b.health.lateAfter {
 			c.count.exhausted.Add(1)
 			return c.exhausted(fmt.Errorf("no connection became free within %s", c.acquireTimeout(want).Round(time.Millisecond)))
 		}
-		silent = append(silent, fmt.Errorf("%s has not answered for %s", b.addr, owing.Round(100*time.Millisecond)))
+		silent = append(silent, fmt.Errorf("%s has not answered for %s", b.addr, silence.Round(100*time.Millisecond)))
 	}
 	if len(silent) > 0 {
 		return &Error{Kind: Timeout, Op: "acquire", Err: silent}
 	}
-	return c.noneServes(want)
+	return c.noBrokerError(want)
 }
 
 // canceledWait returns the error for a caller whose own context ended.
@@ -188,31 +198,33 @@ func errClosed() error {
 	return &Error{Kind: Closed, Op: "acquire", Err: errors.New("the pool is closed")}
 }
 
-// ErrTooManyWait says that MaxWaiters callers wait for a connection already.
+// ErrTooManyWait means that MaxWaiters callers are already waiting for a connection.
 var ErrTooManyWait = errors.New("too many requests are waiting for a connection")
 
-// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. c.mu is held.
+// exhausted returns an error of kind Exhausted that wraps its argument and adds the pool's connection counts. The caller
+// holds c.mu.
 func (c *Cluster) exhausted(what error) error {
 	inUse := 0
 	for _, b := range c.brokers {
 		inUse += b.inUse
 	}
 	err := fmt.Errorf("%w: %d connections in use, %d idle, %d being opened, %d callers waiting", what, inUse, c.idle, c.dialing, c.waiters.Len())
-	if c.resting > 0 {
+	if c.throttled > 0 {
 		err = kafkaconn.Advise(fmt.Errorf("the brokers are throttling coordsvc because of a client quota (%w)", what),
 			fmt.Sprintf("raise the quota for its user or for client id %q only if the brokers have spare capacity, or send fewer calls", c.cfg.ClientID))
 	}
 	return &Error{Kind: Exhausted, Op: "acquire", Err: err}
 }
 
-// The ranks of brokers. The pool does not use a broker while one of a lower rank has an open connection.
+// The ranks order the brokers from best to worst. The pool doesn't use a broker while a better-ranked broker has an open
+// connection.
 const (
-	rankServing   = iota // Metadata lists the broker, or no broker has been discovered
-	rankUnwelcome        // the caller has asked to avoid the broker, in [Want.Avoid]
-	rankFallback         // a bootstrap address that Metadata does not list
-	rankCutOff           // other brokers no longer list the broker
-	rankAvoided          // the pool itself avoids the broker, see [health.avoid]
-	rankNone             // worse than any broker; a search starts with this rank
+	rankServing      = iota // Metadata lists the broker, or no broker has been discovered
+	rankCallerAvoids        // the caller has asked to avoid the broker, in [Want.Avoid]
+	rankFallback            // a bootstrap address that Metadata does not list
+	rankCutOff              // other brokers no longer list the broker
+	rankAvoided             // the pool itself avoids the broker, see [health.avoid]
+	rankNone                // worse than any broker; a search starts with this rank
 )
 
 func (c *Cluster) rank(b *broker, want *Want, now int64) int {
@@ -222,7 +234,7 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	case b.cutOff:
 		return rankCutOff
 	case slices.Contains(want.Avoid, b.addr):
-		return rankUnwelcome
+		return rankCallerAvoids
 	case c.discovered > 0 && !b.discovered:
 		return rankFallback
 	default:
@@ -230,7 +242,7 @@ func (c *Cluster) rank(b *broker, want *Want, now int64) int {
 	}
 }
 
-// nextIdle returns the broker whose idle connection suits the caller best, or nil. c.mu is held.
+// nextIdle returns the broker whose idle connection suits the caller best, or nil. The caller holds c.mu.
 func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 	c.rotation++
 	var next *broker
@@ -246,7 +258,7 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 			best, next = rank, nil
 		}
 
-		isCandidate := rank == best && b.idle > 0 && !c.lacksShare(want, b)
+		isCandidate := rank == best && b.idle > 0 && !c.isShareUsedUp(want, b)
 		if isCandidate && (next == nil || want.prefers(b, next, b.cost() < next.cost())) {
 			next = b
 		}
@@ -254,11 +266,11 @@ func (c *Cluster) nextIdle(want *Want, now int64) *broker {
 	return next
 }
 
-// takeFrom takes an idle connection of b, which must have one. c.mu is held.
+// takeFrom takes one of b's idle connections. There must be at least one. The caller holds c.mu.
 func (c *Cluster) takeFrom(b *broker, want *Want, now int64) grant {
 	res, err := b.pool.Acquire(context.Background())
 	if err != nil {
-		return grant{err: errClosed()} // puddle has no other reason
+		return grant{err: errClosed()} // puddle fails here only if it is closed
 	}
 	b.idle--
 	c.idle--
@@ -269,7 +281,7 @@ func (c *Cluster) takeFrom(b *broker, want *Want, now int64) grant {
 	return grant{b: b, res: res, when: now}
 }
 
-// takeAll takes all idle connections of b. c.mu is held.
+// takeAll takes all idle connections of b. The caller holds c.mu.
 func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 	all := b.pool.AcquireAllIdle()
 	c.idle -= b.idle
@@ -279,21 +291,21 @@ func (c *Cluster) takeAll(b *broker) []*puddle.Resource[*conn] {
 }
 
 // serveQueue hands out idle connections, begins the dials that waiters need, and fails the waiters that no broker can
-// serve. Call it after each change to brokers or connections. c.mu is held.
+// serve. Call it after each change to brokers or connections. The caller holds c.mu.
 func (c *Cluster) serveQueue() { c.serveQueueAt(kafkawire.NoNode) }
 
-// serveQueueAt is serveQueue for a change that concerns only one broker. It skips callers that wait for other brokers,
-// because ok-to-stop queues thousands of them in a large cluster. With NoNode, it skips nobody.
+// serveQueueAt is like serveQueue, for a change that concerns only one broker. It skips the callers that are waiting for
+// other brokers, because ok-to-stop queues thousands of them in a large cluster. If node is NoNode, it skips nobody.
 func (c *Cluster) serveQueueAt(node int32) {
 	if c.closed || c.waiters.Len() == 0 {
 		return
 	}
 	c.handOut(node)
-	c.grow(node)
-	c.turnAway(node)
+	c.dialForWaiters(node)
+	c.failUnservable(node)
 }
 
-// handOut gives each idle connection to the first waiter that it suits.
+// handOut gives each idle connection to the first waiter that can use it.
 func (c *Cluster) handOut(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil && c.idle > 0; {
@@ -310,11 +322,11 @@ func (c *Cluster) handOut(node int32) {
 	}
 }
 
-// grow begins dials until there is one in progress for each waiter. Slow dials do not count, because another broker may
-// be quicker. A connection that is re-authenticating will soon be free, so it counts as a dial.
-func (c *Cluster) grow(node int32) {
+// dialForWaiters starts dials until there are as many in progress as there are waiters. Slow dials do not count, because
+// another broker may be quicker. A connection that is re-authenticating will soon be free, so it counts as a dial.
+func (c *Cluster) dialForWaiters(node int32) {
 	now := c.clock.now()
-	missing := c.growForOneBroker(node, now) - (c.dialing - c.slow) - c.renewing
+	missing := c.dialForSpecificBrokers(node, now) - (c.dialing - c.slowDials) - c.renewing
 	noneFrom := kafkawire.Version(math.MaxInt16) // no broker can be dialed for this version or a higher one
 	for e := c.waiters.Front(); e != nil && missing > 0; e = e.Next() {
 		want := &e.Value.(*waiter).want
@@ -331,9 +343,9 @@ func (c *Cluster) grow(node int32) {
 	}
 }
 
-// growForOneBroker begins the dials for waiters that accept only one broker: dials to other brokers
-// do not help them. It returns the number of all other waiters.
-func (c *Cluster) growForOneBroker(node int32, now int64) (others int) {
+// dialForSpecificBrokers starts the dials for waiters that need one specific broker, because dials to other brokers
+// don't help them. It returns the number of waiters that don't need a specific broker.
+func (c *Cluster) dialForSpecificBrokers(node int32, now int64) (others int) {
 	for e := c.waiters.Front(); e != nil; e = e.Next() {
 		w := e.Value.(*waiter)
 		if w.waitsForOther(node) {
@@ -346,7 +358,7 @@ func (c *Cluster) growForOneBroker(node int32, now int64) (others int) {
 		}
 
 		b := c.nextDial(want, now)
-		needsDial := b != nil && b.dialing == b.slow && !c.lacksShare(want, b)
+		needsDial := b != nil && b.dialing == b.slowDials && !c.isShareUsedUp(want, b)
 		if needsDial && !c.defersDial(w, b) {
 			c.dial(b)
 		}
@@ -354,15 +366,16 @@ func (c *Cluster) growForOneBroker(node int32, now int64) (others int) {
 	return others
 }
 
-// nextDial returns the broker to dial for a waiter, or nil. c.mu is held.
+// nextDial returns the broker to dial for a waiter, or nil. The caller holds c.mu.
 func (c *Cluster) nextDial(want *Want, now int64) *broker {
-	live := rankNone // the best rank that has a connection already
+	connectedRank := rankNone // the best rank among the brokers that have an open connection
 	brokers := c.candidates(want)
 	for _, b := range brokers {
 		if b.open() > 0 && want.accepts(b) {
-			live = min(live, c.rank(b, want, now))
+			connectedRank = min(connectedRank, c.rank(b, want, now))
 		}
 	}
+
 	var next *broker
 	best := rankNone
 	c.rotation++
@@ -372,7 +385,7 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 			continue
 		}
 		rank := c.rank(b, want, now)
-		if rank > live {
+		if rank > connectedRank {
 			continue
 		}
 		if rank < best || rank == best && want.prefers(b, next, b.open()+b.dialing < next.open()+next.dialing) {
@@ -382,21 +395,21 @@ func (c *Cluster) nextDial(want *Want, now int64) *broker {
 	return next
 }
 
-// turnAway fails each waiter that cannot get a connection: none of the brokers that it accepts is connected, is being
-// dialed, or may be dialed now.
-func (c *Cluster) turnAway(node int32) {
+// failUnservable fails each waiter that cannot get a connection, because none of the brokers that it accepts is
+// connected, is being dialed, or may be dialed now.
+func (c *Cluster) failUnservable(node int32) {
 	now := c.clock.now()
 	for e := c.waiters.Front(); e != nil; {
 		w, next := e.Value.(*waiter), e.Next()
-		if !w.waitsForOther(node) && !c.hopeFor(&w.want, now) {
+		if !w.waitsForOther(node) && !c.canBeServed(&w.want, now) {
 			c.waiters.Remove(e)
-			w.granted <- grant{err: c.noneServes(&w.want)}
+			w.granted <- grant{err: c.noBrokerError(&w.want)}
 		}
 		e = next
 	}
 }
 
-func (c *Cluster) hopeFor(want *Want, now int64) bool {
+func (c *Cluster) canBeServed(want *Want, now int64) bool {
 	for _, b := range c.candidates(want) {
 		if want.accepts(b) && (b.open() > 0 || b.dialing > 0 || c.mayDial(b, now)) {
 			return true
@@ -405,27 +418,29 @@ func (c *Cluster) hopeFor(want *Want, now int64) bool {
 	return false
 }
 
-// noneServes says why no broker can serve the caller. c.mu is held.
-func (c *Cluster) noneServes(want *Want) error {
+// noBrokerError returns an error that says why no broker can serve the caller. The caller holds c.mu.
+func (c *Cluster) noBrokerError(want *Want) error {
 	var tried kafkaconn.Causes
-	var highest *broker // the broker with the highest version among those that are too old
-	capable := false    // a broker without a connection may support the version
+	var highest *broker // of the brokers that are too old, the one with the highest FindCoordinator version
+	capable := false    // some unconnected broker might support the required version
 	for _, b := range c.brokers {
 		switch {
-		case !want.names(b):
+		case !want.matchesNodeAndAddr(b):
 		case want.accepts(b):
-			tried = append(tried, b.trouble())
+			tried = append(tried, b.whyUnconnected())
 			capable = capable || c.maySupport(b, want.FindCoordinator)
 		case highest == nil || b.version() > highest.version():
 			highest = b
 		}
 	}
+
 	if highest != nil && !capable {
 		return tooOld(highest.newest, want.FindCoordinator)
 	}
 	if len(tried) == 0 {
 		return c.notListed(want)
 	}
+
 	e := &Error{Kind: tried.CommonKind(), Op: "acquire", Err: fmt.Errorf("no broker is reachable: %w", tried)}
 	if Advised(tried) {
 		e.Err = tried
@@ -437,15 +452,16 @@ func (c *Cluster) noneServes(want *Want) error {
 	if e.Kind == Unsupported && errors.As(tried[0], &first) {
 		e.Have, e.Want = first.Have, first.Want
 	}
+
 	if Advised(e) {
 		return e // SettingNames has already been applied to its causes
 	}
 	return c.connections.NamedError(e)
 }
 
-// maySupport reports whether a broker without a connection may support a version of FindCoordinator. A failed dial says
-// nothing about versions, but a dead bootstrap address that Metadata doesn't list is no broker to wait for. The caller
-// holds c.mu.
+// maySupport reports whether an unconnected broker might support version v of FindCoordinator. A broker that we have
+// never reached might support any version. But an unreachable bootstrap address that Metadata doesn't list is ignored,
+// because it is probably not a broker of the cluster. The caller holds c.mu.
 func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 	if b.dialing > 0 {
 		return true
@@ -454,7 +470,7 @@ func (c *Cluster) maySupport(b *broker, v kafkawire.Version) bool {
 		return b.version() >= v
 	}
 
-	kind := KindOf(b.trouble())
+	kind := KindOf(b.whyUnconnected())
 	mayBeMember := b.discovered || c.discovered == 0
 	return mayBeMember && (kind == Unreachable || kind == Timeout)
 }
@@ -466,8 +482,8 @@ func tooOld(highest *conn, least kafkawire.Version) error {
 			least, highest.Versions().FindCoordinator, highest.Addr())}
 }
 
-// notListed returns the error for a broker that Metadata does not list. If Metadata listed the broker earlier, the
-// error says that it is down. c.mu is held.
+// notListed returns the error for a broker that Metadata does not list. If Metadata listed the broker earlier, the error
+// says that it is down. The caller holds c.mu.
 func (c *Cluster) notListed(want *Want) error {
 	if want.Node != nil {
 		if d, ok := c.departed[*want.Node]; ok {
@@ -482,10 +498,12 @@ func (c *Cluster) notListed(want *Want) error {
 	return &Error{Kind: Unreachable, Op: "acquire", Err: fmt.Errorf("%w: %s: %s", ErrUnknownBroker, want, why)}
 }
 
-// mayDial reports whether a new dial to b may begin. While b has no open connection or a dial is slow, only one dial runs at
-// a time, because its result applies to all waiters. The exception is an unconnected broker that responded recently and whose
-// dials are all slow: it gets a few dials, because its address may stand for several brokers of which one hangs. With SASL
-// there is no exception, so that a broker that is slow to check a password does not get it again.
+// mayDial reports whether a new dial to b may start. While b has no open connection, or a dial to it is slow, the pool
+// normally runs only one dial at a time, because the result of that dial applies to all waiters.
+//
+// But if an unconnected address has responded recently and all dials to it are slow, a few dials may run at once. The
+// address may lead to several brokers, of which only one hangs. This exception doesn't apply with SASL, so that a broker
+// that is slow to check a password doesn't receive the password again.
 func (c *Cluster) mayDial(b *broker, now int64) bool {
 	const few = 3
 
@@ -496,9 +514,9 @@ func (c *Cluster) mayDial(b *broker, now int64) bool {
 	case b.dialing == 0:
 		return true
 	case b.open() > 0:
-		return b.slow == 0
+		return b.slowDials == 0
 	default:
-		allAreSlow := b.slow == b.dialing
+		allAreSlow := b.slowDials == b.dialing
 		return allAreSlow && b.dialing < few && b.dialer.SpokeRecently() && c.cfg.SASL == nil
 	}
 }

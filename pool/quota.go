@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// quotaCountsFor is how long a quota may explain a timeout after its throttle time has ended.
+// quotaCountsFor is how long after the end of a throttle time the pool still blames timeouts on the client quota.
 const quotaCountsFor = 2 * time.Second
 
-// A QuotaError says that a wait timed out while a broker throttled coordsvc (KIP-219). The [Error] around it has the
-// kind [Timeout].
+// A QuotaError means that a wait timed out while a broker was throttling coordsvc (KIP-219). The [Error] that wraps it
+// has the kind [Timeout].
 type QuotaError struct {
 	addr, clientID string
 	timeout        error
@@ -21,7 +21,7 @@ func (e *QuotaError) Error() string {
 	return "the broker at " + e.addr + " is throttling coordsvc because of a client quota"
 }
 
-// Unwrap returns the timeout.
+// Unwrap returns the original timeout error.
 func (e *QuotaError) Unwrap() error { return e.timeout }
 
 // Advice says what to do, in lower case and without a period.
@@ -29,8 +29,9 @@ func (e *QuotaError) Advice() string {
 	return fmt.Sprintf("allow a longer timeout, or raise the quota for coordsvc's user or for client id %q if the broker has spare capacity", e.clientID)
 }
 
-// NameQuota wraps a timeout in a [QuotaError] if a broker that want accepts has just throttled coordsvc. It returns
-// other errors unchanged. The pool does this for its own errors, so call it only after a wait outside the pool.
+// NameQuota wraps a timeout in a [QuotaError] if any broker that matches want has just throttled coordsvc. It returns
+// other errors unchanged. The pool already does this for its own errors, so call it only for a timeout that happened
+// outside the pool.
 func (c *Cluster) NameQuota(err error, want Want) error {
 	if !isPlainTimeout(err) {
 		return err
@@ -38,7 +39,7 @@ func (c *Cluster) NameQuota(err error, want Want) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, b := range c.brokers {
-		if want.names(b) && c.isThrottling(b) {
+		if want.matchesNodeAndAddr(b) && c.isThrottling(b) {
 			return &Error{Kind: Timeout, Err: &QuotaError{addr: b.addr, clientID: c.cfg.ClientID, timeout: err}}
 		}
 	}
@@ -50,7 +51,7 @@ func (c *Cluster) isThrottling(b *broker) bool {
 	return until != 0 && c.clock.now() < until+int64(quotaCountsFor)
 }
 
-// isPlainTimeout reports whether err is a timeout that names no cause.
+// isPlainTimeout reports whether err is a timeout that is not yet explained by an OverdueError or a QuotaError.
 func isPlainTimeout(err error) bool {
 	if KindOf(err) != Timeout && !errors.Is(err, context.DeadlineExceeded) {
 		return false
@@ -58,17 +59,17 @@ func isPlainTimeout(err error) bool {
 	return !errors.As(err, new(*OverdueError)) && !errors.As(err, new(*QuotaError))
 }
 
-// awaitThrottle waits until the broker reads the next request of the lease.
+// awaitThrottle waits until the connection's throttle time has ended, because the broker reads no request before that.
 func (l *Lease) awaitThrottle(ctx context.Context) error {
-	rest := time.Until(l.conn.ThrottledUntil())
-	if rest <= 0 {
+	remaining := time.Until(l.conn.ThrottledUntil())
+	if remaining <= 0 {
 		return nil
 	}
 	select {
-	case <-time.After(rest):
+	case <-time.After(remaining):
 		return nil
 	case <-l.conn.Aborted():
-		return l.conn.Break(Exhausted, "exchange", errRecalled)
+		return l.conn.Break(Exhausted, "exchange", errPreempted)
 	case <-ctx.Done():
 		return canceledWait(ctx.Err())
 	}

@@ -13,7 +13,7 @@ type RequestCount struct {
 	Count   int64
 }
 
-// Bounds above the keys and versions that kafkawire speaks.
+// These sizes of the requestCounts array exceed every API key and version that kafkawire supports.
 const (
 	maxCountedKey     = 128
 	maxCountedVersion = 32
@@ -28,7 +28,7 @@ func (n *requestCounts) add(key kafkawire.APIKey, v kafkawire.Version, requests 
 	}
 }
 
-// list has a row for every version that kafkawire speaks, even if none was sent.
+// list returns a count for every API version that kafkawire supports, even if the count is zero.
 func (n *requestCounts) list() []RequestCount {
 	var rows []RequestCount
 	for key := range kafkawire.APIKey(maxCountedKey) {

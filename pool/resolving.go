@@ -8,52 +8,55 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// A dial may wait for DNS for longer than its callers wait for the dial. This file tells them why they got no connection.
+// DNS can take longer than callers are willing to wait for a connection. This file makes their errors name DNS as the
+// cause.
 
 const (
-	// slowNameAfter is how long a dial may wait for DNS before errors say so.
-	slowNameAfter = 25 * time.Millisecond
-	// hedgeSlowNameAfter replaces hedgeAfter for a bootstrap address that is waiting for DNS.
-	hedgeSlowNameAfter = 2 * slowNameAfter
+	// slowDNSAfter is how long a dial may wait for DNS before errors say so.
+	slowDNSAfter = 25 * time.Millisecond
+	// hedgeSlowDNSAfter replaces hedgeAfter for a bootstrap address that is waiting for DNS.
+	hedgeSlowDNSAfter = 2 * slowDNSAfter
 )
 
-// IsDNSFailure reports whether DNS did not answer, or not in time. It is false for a name that doesn't exist.
+// IsDNSFailure reports whether err means that DNS failed or did not answer in time. It is false for a name that doesn't
+// exist.
 func IsDNSFailure(err error) bool { return dns.Failed(err) }
 
-// slowName returns an error if the broker has no connection only because a dial is waiting for DNS, and otherwise nil.
-// The name may also be that of a proxy, a token endpoint or a KDC. The caller holds the cluster's lock.
-func (b *broker) slowName() *BrokerError {
+// slowDNSError returns an error if the broker has no connection only because a dial is waiting for DNS, and otherwise
+// nil. The dial may be resolving the name of the broker, a proxy, a token endpoint or a KDC. The caller holds the
+// cluster's lock.
+func (b *broker) slowDNSError() *BrokerError {
 	hasFailed := b.lastError != nil && b.health.failedDials > 0
 	if b.dialing == 0 || b.open() > 0 || hasFailed {
 		return nil
 	}
 
 	name, since := b.activity.resolving.Pending()
-	if name == "" || time.Since(since) < slowNameAfter {
+	if name == "" || time.Since(since) < slowDNSAfter {
 		return nil
 	}
 
-	if b.lastSlowName == nil || !b.lastSlowName.Time.Equal(since) {
+	if b.lastSlowDNSError == nil || !b.lastSlowDNSError.Time.Equal(since) {
 		cause := fmt.Errorf("%w: %w", ErrStillConnecting, &dns.Error{Name: name})
-		b.lastSlowName = newBrokerError(&Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(cause, dns.Advice)}, since)
+		b.lastSlowDNSError = newBrokerError(&Error{Kind: Unreachable, Addr: b.addr, Err: kafkaconn.Advise(cause, dns.Advice)}, since)
 	}
 
-	return b.lastSlowName
+	return b.lastSlowDNSError
 }
 
-// dnsTrouble is like slowName, but also returns the error of a dial for which DNS has failed.
-func (b *broker) dnsTrouble() *BrokerError {
+// dnsError is like slowDNSError, but also returns the error of the last dial if DNS made that dial fail.
+func (b *broker) dnsError() *BrokerError {
 	hasFailed := b.lastError != nil && b.health.failedDials > 0
 	if hasFailed && b.open() == 0 && dns.Failed(b.lastError.err) {
 		return b.lastError
 	}
 
-	return b.slowName()
+	return b.slowDNSError()
 }
 
-// blameDNS adds to the error of a caller's context that DNS has kept the caller from getting a connection, if that is
-// so. The caller holds c.mu.
-func (c *Cluster) blameDNS(err error, want *Want) error {
+// addDNSCause extends err, the error of a caller's context, if DNS has kept the caller from getting a connection.
+// Otherwise it returns err unchanged. The caller holds c.mu.
+func (c *Cluster) addDNSCause(err error, want *Want) error {
 	var causes kafkaconn.Causes
 	for _, b := range c.candidates(want) {
 		if !want.accepts(b) {
@@ -63,7 +66,7 @@ func (c *Cluster) blameDNS(err error, want *Want) error {
 			return err
 		}
 
-		if trouble := b.dnsTrouble(); trouble != nil {
+		if trouble := b.dnsError(); trouble != nil {
 			causes = append(causes, fmt.Errorf("%s: %s", b.addr, trouble.Cause))
 		}
 	}

@@ -30,7 +30,7 @@ func TestSlowNameDoesNotHoldUpAnotherBootstrapAddress(t *testing.T) {
 
 			began := time.Now()
 			acquire(t, c)
-			require.LessOrEqual(t, time.Since(began), 2*hedgeSlowNameAfter)
+			require.LessOrEqual(t, time.Since(began), 2*hedgeSlowDNSAfter)
 		})
 	}
 }

@@ -8,29 +8,29 @@ import "github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 //	Username    for PLAIN and SCRAM
 //	Credential  a func(context.Context) (string, error) that returns the password, or the token for
 //	            OAUTHBEARER. The pool calls it for each authentication, so that a new password is used
-//	            without a restart. It has DialTimeout.
+//	            without a restart. DialTimeout limits each call.
 //	Extensions  sent with the token of OAUTHBEARER (KIP-342)
 //	Sign        replaces Credential for AWS_MSK_IAM: returns the signed message for a broker's host
 //	Kerberos    replaces Credential for GSSAPI: begins an authentication at a broker's host
-//	Timeout     limits each call of these three functions, if it is longer than DialTimeout
+//	Timeout     replaces DialTimeout as the limit for Credential, Sign and Kerberos, if it is longer
 type SASL = kafkaconn.SASL
 
-// A KerberosLogin has the client's part of one authentication with GSSAPI. Its fields:
+// A KerberosLogin is the client's side of one GSSAPI authentication. Its fields:
 //
-//	Principal  of the client
+//	Principal  the client's principal
 //	Token      the first token, which does not ask for mutual authentication
-//	Answer     checks the broker's token, and returns the last one
-//	Refused    called if the authentication fails, so that the next one does not use the same ticket
+//	Answer     checks the broker's token, and returns the client's final token
+//	Refused    called if the authentication fails, so that the next attempt does not use the same ticket
 type KerberosLogin = kafkaconn.KerberosLogin
 
 // A LoginOutageError is returned by a function in [SASL] if the service that issues the credentials is unreachable or
 // overloaded. The kind of the pool's error is still [SASLFailed], but the pool dials again within about a second. Its fields:
 //
-//	Service  names that service in a sentence, such as "the KDC"
+//	Service  the service's name for use in a message, such as "the KDC"
 //	Err      the cause
 type LoginOutageError = kafkaconn.LoginOutageError
 
-// IsLoginOutage reports whether err's chain has a [LoginOutageError].
+// IsLoginOutage reports whether err is or wraps a [LoginOutageError].
 func IsLoginOutage(err error) bool { return kafkaconn.IsLoginOutage(err) }
 
 // The SASL mechanisms that the pool supports.

@@ -9,7 +9,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// An exchange has the arguments of [Lease.Exchange].
+// An exchange holds the arguments of [Lease.Exchange].
 type exchange struct {
 	reqs   []kafkawire.Request
 	resps  []kafkawire.Response
@@ -17,7 +17,7 @@ type exchange struct {
 	window int
 }
 
-// oneRequest returns the exchange of one request.
+// oneRequest returns an exchange that consists of a single request.
 func oneRequest(req kafkawire.Request, resp kafkawire.Response, v kafkawire.Version) exchange {
 	return exchange{[]kafkawire.Request{req}, []kafkawire.Response{resp}, v, 1}
 }
@@ -28,15 +28,16 @@ func (x exchange) api() kafkawire.APIKey { return x.reqs[0].APIKey() }
 //
 //  1. Look up the kind of the request (kinds.go).
 //  2. Make sure that the connection still works (alive.go).
-//  3. If the request can hold one of the broker's threads, wait for its turn (lanes.go).
-//  4. Exchange it, and note what the result says about the broker (health.go).
+//  3. If the request can block one of the broker's threads, wait until its lane is free (lanes.go).
+//  4. Send the request, read the response, and note what the result says about the broker (health.go).
 func (l *Lease) send(ctx context.Context, x exchange) (done int, err error) {
 	if len(x.reqs) == 0 {
 		return l.conn.Exchange(ctx, nil, x.resps, x.v, x.window)
 	}
-	if err := l.refuse(x); err != nil {
+	if err := l.checkVersion(x); err != nil {
 		return 0, err
 	}
+
 	kind := l.kindOf(x.reqs)
 	if kind.likePing && !l.responded && len(x.resps) == 1 {
 		defer l.beginWait(ctx, waits.Response, kind.api)()
@@ -50,6 +51,7 @@ func (l *Lease) send(ctx context.Context, x exchange) (done int, err error) {
 			return 0, err
 		}
 	}
+
 	l.conn.Slow = kind.slow
 	defer func() { l.conn.Slow = false }()
 	if kind.waits < onThread {
@@ -58,9 +60,9 @@ func (l *Lease) send(ctx context.Context, x exchange) (done int, err error) {
 	return l.exchangeIn(ctx, l.laneOf(kind), x)
 }
 
-// refuse returns an error for a request whose version the broker does not support, because the broker would close the
-// connection without a response.
-func (l *Lease) refuse(x exchange) error {
+// checkVersion returns an error if the broker does not support the version of a request. If we sent that request, the
+// broker would close the connection without a response.
+func (l *Lease) checkVersion(x exchange) error {
 	for _, r := range x.reqs {
 		key := r.APIKey()
 		if offered := l.conn.Versions().Offered(key); !offered.Contains(x.v) {
@@ -96,7 +98,8 @@ func (l *Lease) noteResult(err error) {
 	}
 }
 
-// beginWait records a wait of the call that ctx belongs to, see [waits.Begin].
+// beginWait records that the call that ctx belongs to is waiting for this broker, so that its log line and error can say
+// so. Call end when the wait is over. See [waits.Begin].
 func (l *Lease) beginWait(ctx context.Context, cause waits.Cause, api kafkawire.APIKey) (end func()) {
 	record := waits.Of(ctx)
 	if record == nil { // nobody records the waits, so spare lookups the cost of formatting names

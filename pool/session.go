@@ -7,24 +7,24 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// session is how long a broker takes requests after an authentication (KIP-368), and when the pool
-// re-authenticates. Times are those of the cluster's clock; 0 is never.
+// A session records when a connection's SASL session expires (KIP-368), and when the pool re-authenticates. Times are on
+// the cluster's clock, and 0 means never.
 type session struct {
 	mechanism  string
-	expiringAt int64 // from here on, a refusal may mean that the session has ended
+	expiringAt int64 // from this time on, a refused request may mean that the session has expired
 	renewAt    int64 // when to re-authenticate
 	endsAt     int64
 }
 
 const (
-	// minSession is the shortest session that can be renewed: a broker rejects a second authentication
-	// within a second. A shorter lifetime is a mistake, and we re-authenticate after renewalPause.
+	// minSession is the shortest session that can be renewed in time, because a broker rejects a second authentication
+	// within a second. We treat a shorter lifetime as a misconfiguration, and re-authenticate after renewalPause.
 	minSession   = time.Second
 	renewalPause = 5 * time.Second
 )
 
-// newSession returns the session of a connection, or nil if it has not authenticated. The pool renews it after
-// 85 to 95 % of its lifetime, at random, so that connections do not re-authenticate together.
+// newSession returns the session of a connection, or nil if the connection has not authenticated. The pool renews a
+// session at a random point between 85% and 95% of its lifetime, so that connections don't all re-authenticate at once.
 func newSession(of kafkaconn.Session, clock clock) *session {
 	if of.Mechanism == "" {
 		return nil
@@ -48,7 +48,7 @@ func (s *session) expiring(now int64) bool {
 func (s *session) due(now int64) bool  { return s != nil && s.renewAt != 0 && now >= s.renewAt }
 func (s *session) over(now int64) bool { return s != nil && s.endsAt != 0 && now >= s.endsAt }
 
-// status is the session for [BrokerStatus].
+// status returns the values for [BrokerStatus.Mechanism] and [BrokerStatus.RenewIn].
 func (s *session) status(now int64) (mechanism string, renewIn *time.Duration) {
 	if s == nil {
 		return "", nil

@@ -29,7 +29,7 @@ func TestStallNeedsTwoSilentConnections(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cluster := &Cluster{clock: clock{time.Now()}}
-				b := &broker{activity: &activity{clock: cluster.clock, cluster: &cluster.respondedAt}}
+				b := &broker{activity: &activity{clock: cluster.clock, clusterServedAt: &cluster.respondedAt}}
 
 				for _, err := range c.connections {
 					now := cluster.clock.now()

@@ -18,17 +18,17 @@ type Cluster struct {
 	respondedAt    atomic.Int64 // when any broker last responded on a ready connection; 0: never
 	count          counters
 	id             identity
-	problems       atomic.Pointer[[]AddressProblem] // written under mu
+	problems       atomic.Pointer[[]AddressProblem] // the result of AddressProblems; written under mu
 	cutOff         atomic.Pointer[[]string]         // the result of CutOff; written under mu
-	lastList       atomic.Pointer[sharedList]       // see shareList
-	noIDsUntil     atomic.Int64                     // when the pool may ask brokers for their ids again, see askAgainAfter
-	idsPausedUntil atomic.Int64                     // see IDsPaused
-	noProbesUntil  atomic.Int64                     // when the pool may probe brokers with madeUpGroups again
-	idsDenied      atomic.Bool                      // see IDsDenied
+	lastList       atomic.Pointer[sharedList]       // the latest broker list, which shareList reuses
+	noIDsUntil     atomic.Int64                     // no broker configs are requested until then, because Kafka refused
+	idsPausedUntil atomic.Int64                     // no broker is asked for its id until then, see IDsPaused
+	noProbesUntil  atomic.Int64                     // madeUpGroups are not probed until then, because Kafka refused
+	idsDenied      atomic.Bool                      // the result of IDsDenied
 	dialTook       atomic.Int64                     // the duration of the last successful dial
 
 	connections *kafkaconn.Config // the settings for new connections
-	zooKeeper   *lane
+	zooKeeper   *lane             // the lane for requests that need ZooKeeper, shared by all brokers
 
 	base   context.Context // the context of dials, pings and refreshes; Close cancels it
 	cancel context.CancelFunc
@@ -36,33 +36,33 @@ type Cluster struct {
 	wakeup chan struct{}  // wakes the background goroutine, see [Cluster.maintain]
 	start  sync.Once
 
-	starting chan struct{} // has an element for each caller in [Cluster.giveWay]
+	givingWay chan struct{} // a semaphore that limits the callers in [Cluster.giveWay]
 
-	// mu guards the fields below and the marked part of each broker. Nothing waits for the network while it
-	// holds mu.
+	// mu guards the fields below, and the fields of each broker that are marked "Under mu". Nobody waits for the network
+	// while holding mu.
 	mu           sync.Mutex
 	closed       bool
 	brokers      []*broker
-	byAddr       map[string]*broker  // by endpointKey
-	byNode       map[int32][]*broker // see indexNodes
-	discovered   int                 // brokers that Metadata lists
+	byAddr       map[string]*broker  // the brokers by endpointKey
+	byNode       map[int32][]*broker // the brokers by node id; indexNodes rebuilds it
+	discovered   int                 // the number of brokers that Metadata lists
 	rotation     int                 // round-robin counter: where the next search of brokers starts
 	idle         int                 // idle connections, of all brokers
 	dialing      int                 // dials in progress
-	slow         int                 // dials that take longer than hedgeAfter
-	resting      int                 // connections that a quota throttles
-	renewing     int                 // connections that re-authenticate
-	renewalAt    int64               // when the next session must be renewed, or 0
-	warmAt       int64               // paces background dials, see backgroundDialEvery
-	prepareUntil int64               // see [Cluster.Prepare]
+	slowDials    int                 // dials in progress that have taken longer than hedgeAfter
+	throttled    int                 // connections that are held back because of a client quota
+	renewing     int                 // connections that are re-authenticating
+	renewalAt    int64               // when the next SASL session must be renewed, or 0
+	warmAt       int64               // the state of the rate limit on background dials, see backgroundDialEvery
+	prepareUntil int64               // when the effect of [Cluster.Prepare] ends
 	waiters      list.List
 	discovery    discovery
 	open         map[*conn]struct{}  // all connections, idle or in use
-	departed     map[int32]departure // brokers that Metadata listed before, by node id
+	departed     map[int32]departure // the brokers that Metadata no longer lists, by node id
 
-	forgottenAt int64 // when the pool last replaced a silent connection, see alive.go
+	replacedSilentAt int64 // when the pool last replaced a silent connection, see alive.go
 
-	bootstrapCheck *check // compares the bootstrap addresses; nil until it begins
+	bootstrapCheck *check // asks each bootstrap address for its cluster id; nil until it begins
 	brokerCheck    *check // asks the brokers for their ids; nil unless it is running
 	comparison     comparison
 }
@@ -77,24 +77,25 @@ func (c *Cluster) wake() {
 
 // discovery is the state of the Metadata refresh. [Cluster.mu] guards it.
 type discovery struct {
-	running   bool
-	due       int64
-	begun     int64 // when the last refresh began
-	appliedAt int64 // when the pool last used a Metadata response
-	failures  int
-	starved   bool // the last refresh got no connection, so the next new connection triggers a refresh
-	none      bool // the broker asked last does not offer Metadata, or has just started and lists no broker
-	// startOver is why the next refresh begins with the bootstrap addresses, see rebootstrap.
-	startOver string
-	// asked has the brokers that sent Metadata in this round. The next refresh asks another one.
+	running          bool
+	due              int64
+	begun            int64 // when the last refresh began
+	appliedAt        int64 // when the pool last used a Metadata response
+	failures         int
+	lackedConnection bool // the last refresh got no connection, so the next new connection triggers a refresh
+	foundNoBrokers   bool // the last refresh found that Metadata is not offered, or lists no broker yet
+	// rebootstrapReason, if set, makes the background goroutine call rebootstrap, and says why.
+	rebootstrapReason string
+	// asked lists the addresses that recent refreshes have asked. The next refresh prefers another address, so that the
+	// brokers take turns.
 	asked []string
-	// omittedBy is the broker whose Metadata left out brokers that still respond, and the field omitted has their addresses.
-	// The pool drops them only if a second broker omits them, too.
+	// omittedBy is the address of a broker whose Metadata left out brokers that still respond, and omitted lists their
+	// addresses. The pool drops those brokers only if a second broker leaves them out too.
 	omittedBy string
 	omitted   []string
 }
 
-// refreshPause is the minimum time between two refreshes, also after failures.
+// refreshPause is the minimum time between the last refresh and an early one, see [discovery.refreshSoon].
 const refreshPause = time.Second
 
 // refreshSoon schedules an early refresh, because brokers may have joined or left. It still waits for refreshPause

@@ -16,7 +16,7 @@ const (
 	BrokerUntried BrokerState = iota + 1
 	// BrokerUp means that a connection is open, and the broker is healthy.
 	BrokerUp
-	// BrokerSuspect means that a connection is open, but the broker was recently silent or failed.
+	// BrokerSuspect means that a connection is open, but the broker has recently failed or stopped responding.
 	BrokerSuspect
 	// BrokerDown means that the pool is not connected.
 	BrokerDown
@@ -24,49 +24,52 @@ const (
 
 // BrokerStatus describes a broker. It can be compared with ==.
 type BrokerStatus struct {
-	NodeID int32 // -1: not known
+	NodeID int32 // -1 if the id is not known
 	Host   string
 	Port   int32
 	Rack   string
-	// State is the state at this moment. The pool noticed it at StateSince, at most five seconds late after Start.
-	// An interruption of less than a second does not count.
+	// State is the current state, and StateSince is when the pool noticed it. Once Start has been called, the pool
+	// notices a change within five seconds. If the broker leaves a state for less than a second, StateSince is not
+	// reset.
 	State      BrokerState
 	StateSince time.Time
-	// Reachable: the state is BrokerUp.
+	// Reachable reports whether State is BrokerUp.
 	Reachable bool
-	// Admitted: the broker has once responded to more than ApiVersions.
+	// Admitted reports whether the broker has ever authenticated the pool, or responded to more than ApiVersions.
 	Admitted bool
-	// FindCoordinator is the version in use on the newest connection; nil before the first.
-	// FindCoordinatorRange has the versions that the broker offers.
+	// FindCoordinator is the FindCoordinator version that the newest connection uses, and FindCoordinatorRange is the
+	// range that the broker offers. Both are nil before the first connection.
 	FindCoordinator      *kafkawire.Version
 	FindCoordinatorRange *kafkawire.VersionRange
-	// APIVersions has the versions of ApiVersions that the broker offers; {-1, -1} if it has none, and nil before the
-	// first connection.
+	// APIVersions is the range of ApiVersions versions that the broker offers. It is {-1, -1} if the broker doesn't
+	// offer that API, and nil before the first connection.
 	APIVersions *kafkawire.VersionRange
-	// Release is the release of Apache Kafka that offers the same APIs as the broker, such as "3.7", "3.3 or 3.4",
-	// "4.4 or later" or "before 0.10"; empty if none does, and before the first connection.
+	// Release is the Apache Kafka version that offers the same APIs as the broker, such as "3.7", "3.3 or 3.4", "4.4 or
+	// later" or "before 0.10". It is empty if no version matches, and before the first connection.
 	Release string
-	// Mechanism is the SASL mechanism of the newest connection; empty if it has not authenticated. RenewIn is the time
-	// until it re-authenticates; nil if the broker sets no limit.
+	// Mechanism is the SASL mechanism of the newest connection, or empty if that connection has not authenticated.
+	// RenewIn is the time until that connection re-authenticates, or nil if the broker doesn't limit the session.
 	Mechanism string
 	RenewIn   *time.Duration
-	// LastError remains after a recovery; nil if there was none. Recovered: a dial has succeeded since.
-	// While a broker without a connection waits for DNS, LastError says so.
+	// LastError is the broker's latest error, or nil if it has never had one. It stays set after the broker recovers,
+	// and Recovered reports whether a dial has succeeded since the error. While an unconnected broker is waiting for
+	// DNS, LastError says so.
 	LastError *BrokerError
 	Recovered bool
-	// The numbers of connections. Open is the sum of the others.
+	// Open, Idle and InUse count the connections to the broker. Open is the sum of Idle and InUse.
 	Open, Idle, InUse int
 }
 
 // ClusterStatus describes the cluster as a whole.
 type ClusterStatus struct {
-	// ID is the id that Kafka gave the cluster; empty before the first response, and before Kafka 0.10.1.
+	// ID is Kafka's cluster id. It is empty before the first response, and for Kafka versions before 0.10.1.
 	ID string
 	// Ready is the result of [Cluster.Ready].
 	Ready bool
 	// LastResponse is when a broker last responded; zero if none has.
 	LastResponse time.Time
-	// LastError is the newest error of any broker. It remains after a recovery; nil if there was none.
+	// LastError is the newest error of any broker, or nil if there has been none. It stays set after the broker
+	// recovers.
 	LastError *BrokerError
 }
 
@@ -82,16 +85,16 @@ func (c *Cluster) Status() ClusterStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, b := range c.brokers {
-		if e := cmp.Or(b.slowName(), b.lastError); e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
+		if e := cmp.Or(b.slowDNSError(), b.lastError); e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
 			s.LastError = e
 		}
 	}
 	return s
 }
 
-// Brokers describes the discovered brokers, and the bootstrap addresses that are not among them. Such an address may
-// lead to a discovered broker under another name. The pool uses it only if it can reach no discovered broker.
-// Brokers that advertise one address share its state, and the first of them has its connections.
+// Brokers describes the discovered brokers, and the bootstrap addresses that no broker advertises. Such an address may
+// lead to a discovered broker under another name, and the pool uses it only if it can't reach any discovered broker. If
+// several brokers advertise one address, they all show its state, but only the first shows its connection counts.
 func (c *Cluster) Brokers() []BrokerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,8 +163,8 @@ func (c *Cluster) Offering(api kafkawire.APIKey) (nodes []int32) {
 	return nodes
 }
 
-// OffersNoACLs reports whether the pool has connected to brokers, and none of them offers DescribeAcls. They may
-// still check permissions, but kafka-acls.sh cannot manage these through a broker.
+// OffersNoACLs reports whether the pool has connected to brokers, and none of them offers DescribeAcls. Such brokers may
+// still check permissions, but kafka-acls.sh cannot manage the permissions through them.
 func (c *Cluster) OffersNoACLs() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,7 +181,8 @@ func (c *Cluster) OffersNoACLs() bool {
 	return connected
 }
 
-// Known returns the number of brokers in use: the discovered ones, or else the bootstrap addresses.
+// Known returns the number of discovered brokers. If there are none, or the pool has fallen back to the bootstrap
+// addresses, it returns the number of all addresses that the pool has.
 func (c *Cluster) Known() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -188,12 +192,14 @@ func (c *Cluster) Known() int {
 	return len(c.brokers)
 }
 
-// Connections returns the maximum number of connections to the brokers that are Known.
+// Connections returns how many connections the pool may open in total, which is [Cluster.Known] times
+// MaxConnectionsPerBroker.
 func (c *Cluster) Connections() int { return c.Known() * c.cfg.MaxConnectionsPerBroker }
 
-// noteState updates the state. The background calls it, too, so that the time of a change does not depend on who asks.
+// noteState brings b.state up to date. The background goroutine calls it regularly, so that the recorded time of a
+// change does not depend on when someone asks for the status.
 func (b *broker) noteState(now int64) {
-	isOnlyUnused := !b.discovered && b.recovered && b.health.connected // the pool lets a bootstrap address idle out
+	isOnlyUnused := !b.discovered && b.recovered && b.health.connected // an unused bootstrap address isn't down
 
 	var state BrokerState
 	switch open := b.open() > 0; {
@@ -206,6 +212,7 @@ func (b *broker) noteState(now int64) {
 	default:
 		state = BrokerUntried
 	}
+
 	if state == b.state.is {
 		return
 	}
@@ -216,8 +223,8 @@ func (b *broker) noteState(now int64) {
 	b.previous, b.state = b.state, changed
 }
 
-// minInterruption is how long a broker must leave a state to begin it again. The pool may replace the only
-// connection, which takes less.
+// minInterruption is how long a broker must be out of a state for its StateSince to be reset when it returns. This hides
+// the brief moment in which the pool replaces its only connection to the broker.
 const minInterruption = time.Second
 
 // brokerChange is a state and when the pool noticed it.
@@ -235,7 +242,7 @@ func (b *broker) status(now int64) BrokerStatus {
 		LastError: b.lastError, Recovered: b.recovered,
 		Open: b.open(), Idle: b.idle, InUse: b.inUse,
 	}
-	if slow := b.slowName(); slow != nil {
+	if slow := b.slowDNSError(); slow != nil {
 		s.LastError = slow
 		s.Recovered = false
 	}
@@ -249,10 +256,10 @@ func (b *broker) status(now int64) BrokerStatus {
 	return s
 }
 
-// Stats has counts since NewCluster, and in the last line the current ones.
+// Stats holds the pool's totals since NewCluster. Only the fields from Idle to Waiting are current values.
 type Stats struct {
-	// Acquired counts leases, Waited the callers that had to wait for one, and Exhausted those that got none because all
-	// connections were in use.
+	// Acquired counts leases. Waited counts the callers that had to wait for a lease, and Exhausted the callers that got
+	// none because all connections were in use.
 	Acquired, Waited, Exhausted int64
 	// Dials counts finished attempts to make a connection ready, by result: "ok" or the name of an [ErrorKind].
 	// It leaves out the regular visits to the bootstrap addresses.
@@ -262,13 +269,14 @@ type Stats struct {
 	Retired map[string]int64
 	// Renewals counts the connections that re-authenticated, and FailedRenewals those that failed to and were replaced.
 	Renewals, FailedRenewals int64
-	// Requests counts requests, with a row for every version that kafkawire speaks.
+	// Requests counts the requests sent, with a row for every API version that kafkawire supports.
 	Requests []RequestCount
 
-	// Throttles counts how often a quota of a broker throttled a connection (KIP-219).
+	// Throttles counts how often a broker has throttled a connection because of a client quota (KIP-219).
 	Throttles int64
 
-	// Throttled connections are not lent until the throttle time is over.
+	// Idle, InUse, Throttled and Dialing are the current numbers of connections in each state, and Waiting is the number
+	// of waiting callers. The pool doesn't lend a throttled connection until its throttle time is over.
 	Idle, InUse, Throttled, Dialing, Waiting int
 }
 
@@ -280,6 +288,7 @@ func (c *Cluster) Stats() Stats {
 		Dials: make(map[string]int64, kafkaconn.Kinds), Retired: make(map[string]int64, closeReasons),
 		Requests: c.count.requests.list(), Throttles: c.count.throttled.Load(),
 	}
+
 	s.Dials["ok"] = c.count.dials[0].Load()
 	for kind := Unreachable; int(kind) < kafkaconn.Kinds; kind++ {
 		s.Dials[kind.String()] = c.count.dials[kind].Load()
@@ -287,13 +296,14 @@ func (c *Cluster) Stats() Stats {
 	for why := closedBroken; why < closeReasons; why++ {
 		s.Retired[closeReasonNames[why]] = c.count.closed[why].Load()
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.Idle, s.Dialing, s.Waiting = c.idle, c.dialing, c.waiters.Len()
 	for _, b := range c.brokers {
 		s.InUse += b.inUse
 	}
-	s.Throttled = c.resting
-	s.InUse = max(0, s.InUse-s.Throttled) // those of brokers that left are not in the sum
+	s.Throttled = c.throttled
+	s.InUse = max(0, s.InUse-s.Throttled) // Throttled may include connections to removed brokers, which InUse doesn't
 	return s
 }

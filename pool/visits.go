@@ -13,22 +13,23 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// Once the pool has discovered the brokers, it no longer needs the bootstrap addresses. But a new process would use
-// them, so the pool keeps visiting them: it opens a connection, reads the cluster id, and closes the connection. Only a
-// new connection shows where an address leads now.
+// Once the pool has discovered the brokers, it no longer needs the bootstrap addresses. But coordsvc would need them
+// after a restart, so the pool keeps visiting them: it opens a connection, reads the cluster id, and closes the
+// connection. Only a new connection shows where an address leads now.
 
 const (
 	// visitEvery is the interval between two rounds of visits, before jitter.
 	visitEvery = 20 * time.Second
-	// visitsToConfirm is how many visits in a row must show that an address is down, or leads to another cluster.
+	// visitsToConfirm is how many visits in a row it takes to conclude that an address is down, or leads to another
+	// cluster.
 	visitsToConfirm = 2
 )
 
-// visits is what the latest visits to a bootstrap address have shown. [Cluster.mu] guards it.
+// visits records the results of the latest visits to a bootstrap address. [Cluster.mu] guards it.
 type visits struct {
 	failed    int    // visits in a row that didn't reach our cluster
-	foreign   int    // how many of these reached another cluster
-	foreignID string // the id of that cluster
+	foreign   int    // how many of the failed visits reached another cluster
+	foreignID string // the id of the other cluster
 }
 
 // visitBootstrap runs the rounds of visits until the pool is closed.
@@ -60,8 +61,9 @@ func (c *Cluster) visitBootstrap() {
 // A roundState is what the visits of one round have found so far.
 type roundState struct{ foundOurs, hasFailed, wasRefused atomic.Bool }
 
-// visitRound visits each address that has an error, and the others until one leads to our cluster. It returns the queue
-// for the next round, with the visited addresses at the end, so that every address gets its turn.
+// visitRound runs one round of visits. It visits every address that has an error. It visits the remaining addresses only
+// until it finds one that leads to our cluster. It returns the queue for the next round, with the visited addresses at
+// the end, so that every address gets its turn.
 func (c *Cluster) visitRound(queue []*broker) []*broker {
 	var round roundState
 	round.foundOurs.Store(len(c.brokersWith((*broker).isConnectedMember)) > 0)
@@ -84,13 +86,13 @@ func (c *Cluster) visitRound(queue []*broker) []*broker {
 		})
 
 		share := visitEvery / time.Duration(len(queue))
-		if !round.hasFailed.Load() { // a slow link alone must not cost a second connection
+		if !round.hasFailed.Load() { // on a slow link, wait longer before also visiting the next address
 			share = max(share, 2*c.DialTime())
 		}
 
 		select {
 		case <-done:
-		case <-time.After(share): // the visit goes on, but it must not hold up the others
+		case <-time.After(share): // this visit continues, but must not hold up the next one
 			round.hasFailed.Store(true)
 		}
 	}
@@ -117,8 +119,8 @@ func (c *Cluster) beginVisit(b *broker, round *roundState) bool {
 	return b.visiting
 }
 
-// isConnectedMember reports whether b is a bootstrap address that a broker advertises, and that has open connections. It
-// counts as ours without a visit, because the pool checks the cluster id whenever it replaces a connection.
+// isConnectedMember reports whether b is a bootstrap address that a broker advertises, and that has open connections.
+// Such an address needs no visit, because the pool checks the cluster id on each new connection to it anyway.
 func (b *broker) isConnectedMember() bool { return b.bootstrap && b.discovered && b.open() > 0 }
 
 // hasError reports whether the address has failed, and hasn't worked since.
@@ -126,7 +128,8 @@ func (b *broker) hasError() bool { return b.lastError != nil && !b.recovered }
 
 var errNotVisited = errors.New("the address has refused these credentials before")
 
-// visit returns nil if the address leads to our cluster. It recovers from panics in the functions of the configuration.
+// visit connects to a bootstrap address once, and returns nil if the address leads to our cluster. If a callback in the
+// Config panics, visit returns an error.
 func (c *Cluster) visit(b *broker) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -150,8 +153,8 @@ func (c *Cluster) visit(b *broker) (err error) {
 	return nil
 }
 
-// checkVisited reads the cluster id on the connection of a visit. It uses the list of brokers only from the first answer
-// of an address, because a load balancer may lead to a broker whose list is out of date.
+// checkVisited checks the cluster id on the connection of a visit. It records the broker list only the first time that
+// an address responds, because a load balancer may lead to a broker whose list is out of date.
 func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err error) {
 	resp := new(kafkawire.MetadataResponse)
 	if cn.Versions().Common(kafkawire.APIKeyMetadata) >= 0 { // some proxies have no Metadata
@@ -169,7 +172,7 @@ func (c *Cluster) checkVisited(ctx context.Context, cn *kafkaconn.Conn) (err err
 	}
 
 	if err := c.id.require(cn, resp); err != nil {
-		if b.visits.foreign == 0 { // earlier failures don't confirm a move
+		if b.visits.foreign == 0 { // earlier failures of other kinds don't count toward confirming a move to another cluster
 			b.visits.failed = 0
 		}
 
@@ -218,12 +221,12 @@ func (c *Cluster) endVisit(b *broker, round *roundState, err error) {
 	c.noteProblems()
 }
 
-// visitFailed shows the error in the status of an address. The caller holds c.mu.
+// visitFailed logs the error of a visit, and records it in the status of the address. The caller holds c.mu.
 func (c *Cluster) visitFailed(b *broker, err error) {
 	if errors.Is(err, errOtherCluster) && !c.keepsWarm(b) {
 		c.reset(b, &conn{epoch: b.epoch}) // an unused connection from before the move would still show the address as up
 	}
 
-	b.note(err)
-	b.logTrouble("cannot connect to the broker", c.forLog(b, err), c.clock.now())
+	b.noteError(err)
+	b.logConnectFailure("cannot connect to the broker", c.forLog(b, err), c.clock.now())
 }

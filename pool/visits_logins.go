@@ -8,34 +8,35 @@ import (
 	"github.com/coordsvc/coordsvc/pool/internal/kafkaconn"
 )
 
-// This file keeps visits from repeating a refused login, which could lock the account. It learns from the pool's own
-// dials too, but doesn't restrict them: their backoff is in health.go.
+// This file keeps visits from repeating a refused login, which could lock the account. It also records the logins of the
+// pool's regular dials, but doesn't restrict those dials, whose backoff is in health.go.
 
-// After an address has refused the credentials, it gets no visit with them for one of these pauses. An address that has
-// worked before starts with the short ones, because Kafka may just not have the new password yet. A usual policy locks an
-// account after five failures without a break of 30 minutes, and two instances must stay below that.
+// After an address has refused the credentials, visits don't send it the same credentials again for one of these pauses.
+// If logins at the address have worked before, the pauses start short and grow, because Kafka may just not have the new
+// password yet. A typical policy locks an account after five failures unless there is a 30-minute break, and two
+// coordsvc instances together must stay below that limit.
 const (
 	firstLoginPause  = 2 * time.Minute
 	secondLoginPause = 32 * time.Minute
 	longLoginPause   = 2 * time.Hour
 )
 
-// logins is what the latest logins at an address have shown. [Cluster.mu] guards it.
+// logins records the results of the latest logins at an address. [Cluster.mu] guards it.
 type logins struct {
-	haveWorked   bool
-	wasClosed    bool          // the last connection closed during the login
-	refusedUntil int64         // 0 unless a login was refused
-	pause        time.Duration // the length of the last pause; 0 after a successful login
-	refused      string        // the refused password or token; empty if there was none
-	byIssuer     bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
+	haveWorked        bool          // a login at this address has succeeded before
+	wasClosed         bool          // the last connection closed during the login
+	refusedUntil      int64         // when the pause after a refused login ends; 0 if there is no pause
+	pause             time.Duration // the length of the last pause; 0 after a successful login
+	refusedCredential string        // the refused password or token; empty if there was none
+	byIssuer          bool          // the refusal came from the token endpoint, the KDC or AWS, and not from the broker
 }
 
-// beginPause stops the visits to the address after a refusal.
+// beginPause suspends the visits to the address after a refused login.
 func (l *logins) beginPause(now int64) {
 	switch {
 	case l.byIssuer, !l.haveWorked:
 		l.pause = longLoginPause
-	case now < l.refusedUntil: // the pool's own dials follow each other within seconds, so they don't lengthen the pause
+	case now < l.refusedUntil: // regular dials retry within seconds, which must not escalate to a longer pause
 	case l.pause == 0:
 		l.pause = firstLoginPause
 	case l.pause == firstLoginPause:
@@ -67,14 +68,15 @@ func (c *Cluster) noteLogin(b *broker, dialer *kafkaconn.Dialer, err error) (was
 		return false
 	}
 
-	l.refused = dialer.LastCredential()
+	l.refusedCredential = dialer.LastCredential()
 	l.byIssuer = kafkaconn.LacksCredentials(err)
 	l.beginPause(c.clock.now())
 	return true
 }
 
-// loginSucceeded allows visits to the other addresses again if this address, or the issuer of the credentials, has
-// stopped refusing them. The caller holds c.mu.
+// loginSucceeded records a successful login at b. If b had refused the credentials before, it ends the pauses of all
+// addresses. In any case it ends the pauses that the issuer of the credentials caused, such as a token endpoint or a
+// KDC. The caller holds c.mu.
 func (c *Cluster) loginSucceeded(b *broker) {
 	hadRefused := b.logins.refusedUntil != 0
 	b.logins = logins{haveWorked: true}
@@ -95,7 +97,7 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	if c.clock.now() >= last.refusedUntil {
 		return true
 	}
-	if last.refused == "" {
+	if last.refusedCredential == "" {
 		return false
 	}
 
@@ -103,11 +105,11 @@ func (c *Cluster) mayLogIn(ctx context.Context, b *broker) bool {
 	issuerRefuses := err != nil && !IsLoginOutage(err) && !IsOutOfFiles(err)
 	if issuerRefuses { // stop asking the issuer, because it can lock an account too
 		c.mu.Lock()
-		b.logins.refused = ""
+		b.logins.refusedCredential = ""
 		b.logins.byIssuer = true
 		b.logins.beginPause(c.clock.now())
 		c.mu.Unlock()
 	}
 
-	return err == nil && current != last.refused
+	return err == nil && current != last.refusedCredential
 }

@@ -25,24 +25,24 @@ type Want struct {
 	// caller then waits for a connection to the other broker.
 	Avoid []string
 
-	yields  bool // see [Yielding]
-	recalls bool // the caller is not the pool itself, so it may take a connection from a yielding caller
+	yields     bool // the caller's context comes from [Yielding]
+	mayPreempt bool // the pool may take a connection from a yielding caller for this caller; false for the pool itself
 }
 
-// ErrUnknownBroker says that the cluster has never listed the broker that [Want] names.
+// ErrUnknownBroker means that the cluster has never listed the broker that a [Want] asks for.
 var ErrUnknownBroker = errors.New("unknown broker")
 
 // oneBroker reports whether only one broker can serve the caller.
 func (w *Want) oneBroker() bool { return w.Node != nil || w.Addr != "" }
 
-// names reports whether b matches the caller's Node and Addr. Unlike [Want.accepts], it ignores API versions.
-func (w *Want) names(b *broker) bool {
+// matchesNodeAndAddr reports whether b matches w.Node and w.Addr. Unlike [Want.accepts], it ignores API versions.
+func (w *Want) matchesNodeAndAddr(b *broker) bool {
 	return (w.Node == nil || *w.Node == b.node.Load()) && (w.Addr == "" || strings.EqualFold(w.Addr, b.addr))
 }
 
-// candidates returns the brokers that the caller may accept, using an index if it wants one node. ok-to-stop has
-// waiters for every broker, and comparing each waiter with each broker after every event would stall the lookups of a
-// large cluster. The caller holds c.mu.
+// candidates returns the brokers that are worth checking for a caller. If the caller wants one node id, they come from
+// an index. This matters in a large cluster, where ok-to-stop has waiters for every broker, and comparing each waiter
+// with each broker after every event would delay lookups. The caller holds c.mu.
 func (c *Cluster) candidates(want *Want) []*broker {
 	if want.Node != nil && *want.Node != kafkawire.NoNode {
 		return c.byNode[*want.Node]
@@ -62,12 +62,12 @@ func (c *Cluster) indexNodes() {
 // accepts reports whether b may serve the caller. A broker without an open connection passes the version check, because
 // it may have been upgraded since its last connection.
 func (w *Want) accepts(b *broker) bool {
-	return w.names(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
+	return w.matchesNodeAndAddr(b) && (b.open() == 0 || b.version() >= w.FindCoordinator)
 }
 
-// prefers reports whether b suits the caller better than the other broker, which has the same rank. A broker that is not
-// in Avoid wins, so that a retry goes to a new broker even if the pool avoids all of them as slow. Otherwise lessBusy
-// decides.
+// prefers reports whether b suits the caller better than other, which has the same rank. If only one of them is in
+// w.Avoid, the other wins, so that a retry goes to a new broker even if the pool is avoiding all brokers. Otherwise the
+// result is lessBusy, which says whether b is less busy than other.
 func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	if tried := slices.Contains(w.Avoid, b.addr); tried != slices.Contains(w.Avoid, other.addr) {
 		return !tried
@@ -75,7 +75,7 @@ func (w *Want) prefers(b, other *broker, lessBusy bool) bool {
 	return lessBusy
 }
 
-// String names the broker for an error.
+// String describes the wanted broker, for use in an error message.
 func (w *Want) String() string {
 	switch {
 	case w.Node != nil && w.Addr != "":

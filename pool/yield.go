@@ -13,18 +13,20 @@ import (
 
 // This file has the rules for yielding callers, such as ok-to-stop and explain, which must give way to lookups.
 
-// Admit decides whether a lease may read a response above 64 KiB into resp. It may block until ctx ends. The lease
-// calls the returned function when it no longer needs the bytes, even after an error. If Admit returns an error, the
+// Admit decides whether a lease may read a response larger than 64 KiB into resp. It may block until ctx ends. The lease
+// calls decoded when it no longer needs the response's bytes, even after an error. If Admit returns an error, the
 // exchange fails with an error of kind [Exhausted] that wraps it.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
-// Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits their memory.
+// Yielding returns a context for requests that must not delay lookups. If admit is not nil, it limits the memory of
+// their responses. These rules apply to callers with such a context:
 //
-//   - Such callers together get three quarters of MaxConnectionsPerBroker, and at least one. If they have these
-//     connections, the next one waits until its context ends.
-//   - They wait behind all other callers, and MaxWaiters counts them separately. Each 100 brokers add that many places.
+//   - Together, they get a share of three quarters of MaxConnectionsPerBroker, and at least one connection. Once the
+//     share is used up, the next yielding caller waits for a free connection until its context ends.
+//   - They wait behind all other callers, and have a separate limit of MaxWaiters. The limit grows by another MaxWaiters
+//     for every 100 brokers.
 //   - If another caller has waited for half a second, and a broker has no connection left for it, the pool takes a
-//     connection from a yielding caller. That caller gets an error of kind [Exhausted].
+//     connection from a yielding caller, which gets an error of kind [Exhausted].
 func Yielding(ctx context.Context, admit Admit) context.Context {
 	if admit == nil {
 		admit = func(context.Context, kafkawire.Response, int) (func(), error) { return func() {}, nil }
@@ -34,20 +36,20 @@ func Yielding(ctx context.Context, admit Admit) context.Context {
 
 func isYielding(ctx context.Context) bool { return kafkaconn.AdmitOf(ctx) != nil }
 
-// lacksShare reports whether the caller is yielding, and yielding callers already use their whole share of the
-// connections to b. c.mu is held.
-func (c *Cluster) lacksShare(want *Want, b *broker) bool {
+// isShareUsedUp reports whether the caller is yielding, and yielding callers already use their whole share of the
+// connections to b. The caller holds c.mu.
+func (c *Cluster) isShareUsedUp(want *Want, b *broker) bool {
 	return want.yields && len(b.yielding) >= c.share()
 }
 
-// share returns the number of connections to one broker that yielding callers get together.
+// share returns how many connections to one broker all yielding callers together may hold.
 func (c *Cluster) share() int { return max(1, c.cfg.MaxConnectionsPerBroker*3/4) }
 
 // prepareFor is how long a call to [Cluster.Prepare] stays in effect.
 const prepareFor = 5 * time.Second
 
-// Prepare starts opening the yielding callers' share of connections to each healthy broker. Call it some time before
-// sending many requests to all brokers, because on a slow link, connecting takes longer than the requests.
+// Prepare starts opening connections to each healthy broker, as many as yielding callers may use. Call it some time
+// before sending many requests to all brokers, because on a slow link, connecting takes longer than the requests.
 func (c *Cluster) Prepare() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,27 +57,28 @@ func (c *Cluster) Prepare() {
 	c.wake()
 }
 
-// lacksSpare reports whether to dial b because of [Cluster.Prepare]. c.mu is held.
-func (c *Cluster) lacksSpare(b *broker, now int64) bool {
+// needsPreparedDial reports whether [Cluster.Prepare] is in effect, and calls for another connection to b. The caller
+// holds c.mu.
+func (c *Cluster) needsPreparedDial(b *broker, now int64) bool {
 	works := b.open() > 0 && !b.health.unhealthy(now)
 	return now < c.prepareUntil && works && b.open()+b.dialing < c.share() && c.mayDial(b, now)
 }
 
-// waitsForShare reports whether the caller is yielding, and the yielding share is used up on a broker that it accepts.
-// c.mu is held.
+// waitsForShare reports whether the caller is yielding, and yielding callers already hold their whole share of the
+// connections to a broker that it accepts. The caller holds c.mu.
 func (c *Cluster) waitsForShare(want *Want) bool {
-	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.lacksShare(want, b) })
+	return slices.ContainsFunc(c.candidates(want), func(b *broker) bool { return want.accepts(b) && c.isShareUsedUp(want, b) })
 }
 
-// endLoan stops counting the connection against the yielding share. c.mu is held.
-func (b *broker) endLoan(cn *conn) {
+// releaseShare stops counting the connection toward the share of the yielding callers. The caller holds [Cluster.mu].
+func (b *broker) releaseShare(cn *conn) {
 	if n := slices.Index(b.yielding, cn); n >= 0 {
 		b.yielding = slices.Delete(b.yielding, n, n+1)
 	}
 }
 
-// yieldingWaiters returns the first of the waiters that yield, and their number. They are at the end of the queue.
-// c.mu is held.
+// yieldingWaiters returns the first yielding waiter in the queue, and the number of yielding waiters. They are always at
+// the end of the queue. The caller holds c.mu.
 func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 	for e := c.waiters.Back(); e != nil && e.Value.(*waiter).want.yields; e = e.Prev() {
 		first, count = e, count+1
@@ -83,23 +86,23 @@ func (c *Cluster) yieldingWaiters() (first *list.Element, count int) {
 	return first, count
 }
 
-var errRecalled = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
+var errPreempted = kafkaconn.Advise(errors.New("the connection was taken over for lookups, which have priority"), "raise pool.max-connections-per-broker")
 
-// recallFor frees a connection for w by aborting the exchange of a yielding caller. It does so only if all connections
-// to a broker are in use by yielding callers or by the pool itself. c.mu is held.
-func (c *Cluster) recallFor(w *waiter) {
-	if !w.want.recalls || w.want.yields || w.served {
+// preemptFor frees a connection for w by aborting the exchange of a yielding caller. It does so only if all connections
+// to a broker are in use by yielding callers or by the pool itself. The caller holds c.mu.
+func (c *Cluster) preemptFor(w *waiter) {
+	if !w.want.mayPreempt || w.want.yields || w.served {
 		return
 	}
 	for _, b := range c.brokers {
 		if len(b.yielding) > 0 && b.inUse == c.cfg.MaxConnectionsPerBroker && w.want.accepts(b) && !c.servesLookups(b) {
-			b.yielding[len(b.yielding)-1].Abort(Exhausted, errRecalled)
+			b.yielding[len(b.yielding)-1].Abort(Exhausted, errPreempted)
 			return
 		}
 	}
 }
 
-// servesLookups reports whether a caller that does not yield has a connection to b. c.mu is held.
+// servesLookups reports whether a non-yielding caller holds a connection to b. The caller holds c.mu.
 func (c *Cluster) servesLookups(b *broker) bool {
 	for cn := range c.open {
 		if cn.Addr() == b.addr && cn.lent.Load() && !slices.Contains(b.yielding, cn) {
