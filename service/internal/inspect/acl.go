@@ -47,11 +47,12 @@ func (a ACL) Action(iam bool) string {
 	return a.Operation
 }
 
-// Permission returns words such as "DESCRIBE on TOPIC orders", with the name that Action returns.
+// Permission describes the ACL in words, such as "DESCRIBE on TOPIC orders". The operation is named as by [ACL.Action].
 func (a ACL) Permission(iam bool) string {
 	return strings.TrimSpace(a.Action(iam) + " on " + a.ResourceType + " " + a.ResourceName)
 }
 
+// missing returns the cause of a gap that granting the ACL would close.
 func missing(acl ACL) Cause {
 	return Cause{Text: "grant coordsvc " + acl.Permission(false), MissingACL: acl}
 }
@@ -67,8 +68,8 @@ func (view *View) refusal(action string) Cause {
 	return missing(describeCluster)
 }
 
-// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. A failed
-// request counts as no, which only keeps a gap in the answer.
+// mayDescribeConfigs reports whether Metadata shows that coordsvc has DESCRIBE_CONFIGS on CLUSTER. It returns false if
+// the request fails, which is safe because the caller then reports a gap.
 func (i *Inspector) mayDescribeConfigs(ctx context.Context) bool {
 	const (
 		describeConfigs kafkawire.ACLOperations = 1 << 10

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// maxAttempts bounds how many brokers get a request before its error is final.
+	// maxAttempts is how many times askInTurn tries a request before it returns the error.
 	maxAttempts = 5
 	retryPause  = 100 * time.Millisecond
 	// hedgeAfter is how long one broker may take before a second one gets the request, too.
 	hedgeAfter = time.Second
 )
 
-// A request sends something on a connection, and returns what it has learned.
+// A request is a function that queries a broker on a leased connection, and returns the result.
 type request[T any] func(context.Context, *pool.Lease) (T, error)
 
 // askNode sends a request to one broker. If the connection is closed, it tries once more, because a new connection
@@ -35,8 +35,9 @@ func askNode[T any](ctx context.Context, cluster *pool.Cluster, node int32, ask 
 	return value, err
 }
 
-// orZero drops the error of a request whose failure can't hide a danger, and returns the zero value for it. The linter
-// allows no other way to discard an error in this package. Say at each use why the answer is right without the fact.
+// orZero returns the value, or the zero value if err is not nil. Use it only for a request whose failure can't hide a
+// danger, and say at each use why the result is still right without the value. The linter allows no other way to discard
+// an error in this package.
 func orZero[T any](value T, err error) T {
 	if err != nil {
 		var zero T
@@ -73,10 +74,10 @@ func each[E, R any](list []E, f func(E) R) []R {
 	return results
 }
 
-// askAny sends a request to one of the sources, which are usually [View.sources]. Without sources, it uses any broker.
-// If the request fails, it tries the next broker, because the first may be starting or stopping. If the request is
-// slow, a second broker gets it meanwhile, and the first success counts. If all attempts fail, askAny returns
-// both results of one of them, so a request can pass details along with its error.
+// askAny sends a request to one of the sources, which are usually [View.sources]. If sources is empty, it uses any
+// broker. If the request fails, it tries the next broker, because the first may be starting or stopping. If the request
+// is slow, a second broker gets it meanwhile, and the first success counts. If all attempts fail, askAny returns the
+// value of a failed attempt together with its error, so a request can use the value for details about the failure.
 func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, ask request[T]) (T, error) {
 	requests := 1
 	if cluster.Known() > 1 && len(sources) != 1 {
@@ -85,25 +86,30 @@ func askAny[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, 
 	return askHedged(ctx, cluster, sources, requests, hedgeAfter, ask)
 }
 
-// askHedged is like askAny, but sends up to the given number of requests, one more after each interval without a result.
+// askHedged is like askAny, but lets the caller choose how to hedge. Each time the interval passes without a result, it
+// sends another copy of the request, up to the given number of requests.
 func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int32, requests int, interval time.Duration, ask request[T]) (T, error) {
 	type result struct {
 		value T
 		err   error
 	}
+
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	results := make(chan result, requests)
 	brokers := &attempts{sources: sources}
 	try := func() {
 		value, err := askInTurn(ctx, cluster, brokers, ask)
 		results <- result{value, err}
 	}
+
 	hedge := time.NewTicker(interval)
 	defer hedge.Stop()
 	running.Go(try)
+
 	var failures []result
 	for sent := 1; len(failures) < sent; {
 		select {
@@ -119,10 +125,11 @@ func askHedged[T any](ctx context.Context, cluster *pool.Cluster, sources []int3
 			}
 		}
 	}
+
 	return failures[0].value, failures[0].err
 }
 
-// askInTurn asks one broker after the other, until the request succeeds.
+// askInTurn asks one broker after another until the request succeeds, a retry can't help, or maxAttempts is reached.
 func askInTurn[T any](ctx context.Context, cluster *pool.Cluster, brokers *attempts, ask request[T]) (value T, err error) {
 	for attempt := 1; ; attempt++ {
 		var lease *pool.Lease

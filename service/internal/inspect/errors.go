@@ -7,11 +7,10 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// ErrNoTopic means that the cluster has no internal topic yet, so no broker coordinates
-// a key.
+// ErrNoTopic means that the internal topic for a key type does not exist yet, so no broker coordinates such keys.
 var ErrNoTopic = errors.New("the cluster has no internal topic yet")
 
-// A CannotCreateError replaces [ErrNoTopic] for a topic that Kafka can't create.
+// A CannotCreateError is returned instead of [ErrNoTopic] if Kafka is also unable to create the missing topic.
 type CannotCreateError struct{ Why *Explanation }
 
 func (e *CannotCreateError) Error() string { return "Kafka cannot create " + e.Why.Topic.Name }
@@ -26,7 +25,7 @@ type WrongBrokersError struct{ Problem string }
 
 func (e *WrongBrokersError) Error() string { return e.Problem }
 
-// codeError is an error code in a response.
+// A codeError is a Kafka error code from a response, as a Go error.
 type codeError kafkawire.ErrorCode
 
 func (e codeError) Error() string {

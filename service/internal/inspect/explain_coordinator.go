@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// askCoordinators gives a finding to each explanation that has none, and describes the keys. It uses one
-// connection for each coordinator.
+// askCoordinators asks the coordinators about the keys that have no finding yet, and sets their findings and
+// descriptions. It asks all coordinators in parallel, on one connection each.
 func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Explanation, how detail) {
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
@@ -21,10 +21,10 @@ func (i *Inspector) askCoordinators(ctx context.Context, view *View, all []Expla
 		}
 	}
 	var wait sync.WaitGroup
-	for node, open := range byNode {
+	for node, unresolved := range byNode {
 		wait.Go(func() {
-			i.askCoordinator(ctx, view, node, open, how)
-			i.checkRefusals(ctx, view, node, withFinding(open, NotServing))
+			i.askCoordinator(ctx, view, node, unresolved, how)
+			i.checkRefusals(ctx, view, node, withFinding(unresolved, NotServing))
 		})
 	}
 	wait.Wait()
@@ -37,7 +37,8 @@ func (i *Inspector) askOtherCoordinators(ctx context.Context, view *View, all []
 	for n, e := range all {
 		asked[n].Finding = e.Finding
 		if e.Finding == PartitionsChanged && e.Found.Err == nil {
-			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found} // no Partition: the coordinator uses another one
+			// Leave Partition nil, because this coordinator hashes the key to a different partition.
+			asked[n] = Explanation{Key: e.Key, Topic: e.Topic, Found: e.Found}
 		}
 	}
 	i.askCoordinators(ctx, view, asked, how)
@@ -54,19 +55,21 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	_, err := askTwice(ctx, i.cluster, view, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
 		return nil, probeAll(ctx, lease, t, withFinding(all, ""))
 	})
-	open := withFinding(all, "")
+
+	unresolved := withFinding(all, "")
 	// If the coordinator answered for some keys, it isn't silent. There were just too many keys for the time.
-	if errors.Is(err, errUnanswered) && len(open) < len(all) {
+	if errors.Is(err, errUnanswered) && len(unresolved) < len(all) {
 		err = context.DeadlineExceeded
 	}
-	state := i.note(view, node, err)
-	for _, e := range open {
+	state := i.noteResult(view, node, err)
+	for _, e := range unresolved {
 		e.Finding, e.Coordinator = Unreachable, state
 		if state.OutOfTime {
 			e.Finding = NotChecked
 		}
 		e.response = responseAfter(state)
 	}
+
 	serving := withFinding(all, Serving)
 	if err == nil && len(serving) > 0 {
 		_, err = askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
@@ -79,6 +82,7 @@ func (i *Inspector) askCoordinator(ctx context.Context, view *View, node int32, 
 	if err == nil || !Listable(t) {
 		return
 	}
+
 	gap := descriptionGap(failed(err))
 	for _, e := range serving {
 		if e.Finding == Serving && e.Description == nil && e.DescriptionNotSeen == nil {
@@ -103,7 +107,7 @@ func (i *Inspector) askShareCoordinator(ctx context.Context, lease *pool.Lease, 
 	indexes = slices.Compact(indexes)
 	topic := all[0].Topic
 	if _, err := i.askLeaderOn(ctx, lease, view, topic, node, indexes); err != nil {
-		return err // the keys stay OnlyPinged
+		return err // the explanations keep OnlyPinged
 	}
 
 	findings := map[partitions.Response]Finding{partitions.Serves: Serving, partitions.Loads: Loading, partitions.Refuses: NotServing}
@@ -124,10 +128,12 @@ func withFinding(all []*Explanation, f Finding) []*Explanation {
 // probeAll asks a coordinator whether it serves the keys. A coordinator loads and serves whole partitions, so probeAll
 // sends one key per partition. It probes the other keys only if that key's error code says nothing about the partition.
 func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation) error {
-	// A share probe also times out behind a pending commit, so only a ping shows whether the broker is silent.
+	// A probe of a share partition can time out just because a commit is pending, so only a ping shows whether the broker
+	// is silent.
 	if !Listable(t) {
 		return ping(ctx, lease, all)
 	}
+
 	var first []*Explanation
 	byPartition := map[int32][]*Explanation{}
 	for _, e := range all {
@@ -138,6 +144,7 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 			byPartition[e.Partition.Index] = append(byPartition[e.Partition.Index], e)
 		}
 	}
+
 	codes, err := probeEach(ctx, lease, t, first)
 	if pool.KindOf(err) == pool.Unsupported { // Kafka before 0.10.2 for groups, and before 3.0 for transactional ids
 		return ping(ctx, lease, all)
@@ -149,6 +156,7 @@ func probeAll(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all [
 			}
 		}
 	}
+
 	if rest := withFinding(all, ""); err == nil && len(rest) > 0 {
 		_, err = probeEach(ctx, lease, t, rest)
 	}

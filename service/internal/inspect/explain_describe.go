@@ -11,8 +11,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A Description is what a coordinator knows about a group or a transactional id. KeyDescription in
-// the API describes its fields.
+// A Description is what a coordinator knows about a group or a transactional id. The fields without a comment are
+// documented at the message KeyDescription in coordinators.proto.
 type Description struct {
 	Exists                bool
 	Similar               string
@@ -30,7 +30,7 @@ type Description struct {
 	PartitionsDue bool
 	// Unassigned reports that the group is stable and has members, but none of them has a partition.
 	Unassigned bool
-	// Missing are the topics that the group needs, but that don't exist. Each counts as one partition.
+	// Missing are the topics that the group needs but that don't exist. Each topic adds 1 to Missing.Count.
 	Missing SomePartitions
 	// Leaderless are the partitions of the group's topics that have no working leader.
 	Leaderless SomePartitions
@@ -47,7 +47,8 @@ type Description struct {
 	// topic does not work.
 	ShareState *Explanation
 
-	// These are only in a full description, and the subscription only for a stable group.
+	// These fields are set only if the call has at most MaxDetailed keys. The field consumed lists the topics of which
+	// members have partitions. The field subscription is set only for a stable group.
 	consumed     []kafkawire.GroupTopic
 	subscription *subscription
 }
@@ -55,7 +56,7 @@ type Description struct {
 const (
 	// describedPerRequest limits the keys per request, because the response has the assignments of all their members.
 	describedPerRequest = 250
-	// maxClientText limits each text that a client chose, in bytes.
+	// maxClientText limits the length of strings that Kafka's clients choose, such as client ids, in bytes.
 	maxClientText = 250
 )
 
@@ -73,7 +74,8 @@ var (
 	topicsDenied    = &Gap{Kind: GapDescription, Fact: "the state and the members of the group", Cause: DescribeTopics}
 )
 
-// describe adds the descriptions of keys that one broker coordinates. An error for a key changes its finding.
+// describe asks one coordinator to describe its keys, and stores the descriptions in the explanations. If the coordinator
+// denies or refuses a key, describe changes that key's finding.
 func describe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, all []*Explanation, how detail) error {
 	for some := range slices.Chunk(all, describedPerRequest) {
 		var err error
@@ -99,6 +101,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 	if err != nil {
 		return err
 	}
+
 	for _, e := range all {
 		n := slices.IndexFunc(resp.Transactions, func(t kafkawire.DescribedTransaction) bool { return t.ID == e.Key })
 		switch {
@@ -118,7 +121,7 @@ func describeTransactions(ctx context.Context, lease *pool.Lease, all []*Explana
 func transactionDescription(t *kafkawire.DescribedTransaction, how detail) *Description {
 	d := &Description{Exists: true, State: clientText(t.State), Timeout: time.Duration(t.TimeoutMillis) * time.Millisecond}
 	d.addTopics(t.Topics.Items(), how)
-	// Kafka keeps the start of a transaction after its end.
+	// Kafka still reports the start time after a transaction has ended, so check the state too.
 	if open := t.State == "Ongoing" || d.isEnding(); open && t.StartMillis > 0 {
 		d.OpenSince = time.UnixMilli(t.StartMillis)
 	}
@@ -164,16 +167,19 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 		setNotSeen(all, tooOldForGroups)
 		return nil
 	}
+
 	var doubt *Gap // why a group that no API finds may still exist
 	if !speaks(lease, kafkawire.APIKeyMetadata, sinceKafka0101) {
 		doubt = onlyOffsets
 	}
-	open := slices.Clone(all)
+
+	unresolved := slices.Clone(all)
 	for _, api := range groupAPIs {
-		if len(open) == 0 || !lease.Offers(api.key) {
+		if len(unresolved) == 0 || !lease.Offers(api.key) {
 			continue
 		}
-		groups, err := api.do(ctx, lease, distinctKeys(open))
+
+		groups, err := api.do(ctx, lease, distinctKeys(unresolved))
 		if pool.KindOf(err) == pool.Unsupported {
 			doubt = unknownType
 			continue
@@ -182,15 +188,16 @@ func describeGroups(ctx context.Context, lease *pool.Lease, all []*Explanation, 
 			return err
 		}
 		if slices.ContainsFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ErrorCode == kafkawire.ErrUnsupportedVersion }) {
-			continue // the type is turned off
+			continue // this group type is disabled on the broker
 		}
-		open = slices.DeleteFunc(open, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
+		unresolved = slices.DeleteFunc(unresolved, func(e *Explanation) bool { return e.readGroup(groups, api.groupType, how) })
 	}
+
 	if doubt != nil {
-		setNotSeen(open, doubt)
+		setNotSeen(unresolved, doubt)
 		return nil
 	}
-	for _, e := range open {
+	for _, e := range unresolved {
 		e.Description = new(Description)
 	}
 	return nil
@@ -238,7 +245,7 @@ func clientText(text string) string {
 	return strings.Clone(strings.ToValidUTF8(keytext.Shorten(text, maxClientText), "\uFFFD"))
 }
 
-// refused notes the error that a coordinator returned in place of a description.
+// refused records the error code that a coordinator returned instead of a description, as a new finding or as a gap.
 func (e *Explanation) refused(code kafkawire.ErrorCode) {
 	if denied(code) || isAboutPartition(code) {
 		e.setFinding(findingOf(code))

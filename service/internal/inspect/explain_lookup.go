@@ -10,14 +10,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Found is what one broker returned for one key.
+// Found is the result of looking up one key at one broker.
 type Found struct {
 	kafkawire.Coordinator
 	Version kafkawire.Version
-	Addr    string // of the broker that responded
-	// Err says why the key has no coordinator. Without an ErrorCode, the response was invalid.
+	Addr    string // the address of the broker that responded
+	// Err says why the key has no coordinator. If Err is set but ErrorCode is not, the response was invalid.
 	Err error
-	// Doubtful means that Err may concern only this broker or connection.
+	// Doubtful means that Err may be specific to this broker or connection, so another broker may do better.
 	Doubtful bool
 }
 

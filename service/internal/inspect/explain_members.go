@@ -8,11 +8,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A Member is a member of a group. Member in the API describes its fields.
+// A Member is a member of a group. Its fields are documented at the message Member in coordinators.proto.
 type Member struct {
 	kafkawire.GroupMember
 
-	Partitions *uint32 // nil if Kafka does not show them
+	Partitions *uint32 // the number of assigned partitions; nil if Kafka doesn't report it
 	State      MemberState
 }
 
@@ -25,13 +25,13 @@ const (
 	Left    MemberState = "LEFT"
 )
 
-// SomeMembers has the number of members in one state, and the first of them.
+// SomeMembers counts the members that are in one state, and lists the first few of them.
 type SomeMembers struct {
 	Count int
 	First []Member
 }
 
-// A detail limits what the descriptions of one call keep.
+// A detail says how much the descriptions of one call may include, and which topic names the caller may see.
 type detail struct {
 	full        bool // the call has at most MaxDetailed keys
 	maySeeTopic func(string) bool
@@ -39,7 +39,7 @@ type detail struct {
 
 func (d detail) maySee(topic string) bool { return IsInternal(topic) || d.maySeeTopic(topic) }
 
-// limit returns how many names a description may keep, if a full one may keep so many.
+// limit returns how many names a description may list: the given number in a full description, and 1 otherwise.
 func (d detail) limit(full int) int {
 	if d.full {
 		return full
@@ -53,7 +53,7 @@ const (
 	maxNamedTopics  = 10
 )
 
-// addMembers judges all members, and keeps some of them.
+// addMembers works out the state of every member, and copies a limited number of members into the description.
 func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 	members := make([]Member, len(g.Members))
 	for n := range members {
@@ -74,14 +74,16 @@ func (d *Description) addMembers(g *kafkawire.DescribedGroup, how detail) {
 	}
 }
 
-// judgeMembers gives the members their states and their numbers of partitions.
+// judgeMembers sets each member's state and number of partitions, as well as d.Unassigned and d.PartitionsDue.
 //
-// A member keeps its old epoch until it has given up the partitions that it loses. Some releases hide these
-// partitions, so only the epoch shows the member. But a healthy member also keeps its epoch until its next heartbeat.
-// So an outdated member that has yet to gain partitions counts only if all outdated members have.
+// A rebalance waits for the members that must give up partitions, and such a member keeps its old epoch until it has done
+// so. Some Kafka versions don't report these partitions, so the old epoch is the only sign. But a healthy member also
+// keeps its old epoch until its next heartbeat. So an outdated member that is due to gain partitions is marked Awaited
+// only if all outdated members are due to gain some.
 func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignment) {
 	var losing, gaining []*Member
 	d.Unassigned = d.State == "Stable"
+
 	for n, has := range a.Members {
 		m := &members[n]
 		m.Partitions = new(uint32(has.Partitions))
@@ -97,6 +99,7 @@ func (d *Description) judgeMembers(members []Member, a *kafkawire.GroupAssignmen
 		}
 		d.PartitionsDue = d.PartitionsDue || has.Partitions < has.Target
 	}
+
 	if losing == nil {
 		losing = gaining
 	}
@@ -118,16 +121,16 @@ func inState(members []Member, state MemberState, limit int) (some SomeMembers) 
 	return some
 }
 
-// copied returns a member that does not keep the response in memory.
+// copied returns a copy of the member with its own, shortened strings, so that it doesn't keep the response in memory.
 func (m Member) copied() Member {
-	host := m.ClientHost[strings.LastIndexByte(m.ClientHost, '/')+1:] // Java writes name/address, mostly without the name
+	host := m.ClientHost[strings.LastIndexByte(m.ClientHost, '/')+1:] // Kafka reports "name/address", usually without the name
 	m.GroupMember = kafkawire.GroupMember{
 		MemberID: clientText(m.MemberID), InstanceID: clientText(m.InstanceID), ClientID: clientText(m.ClientID), ClientHost: clientText(host),
 	}
 	return m
 }
 
-// addSubscription keeps what the members subscribe to.
+// addSubscription adds the topics and the pattern that the group's members subscribe to.
 func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) {
 	names := make([]string, len(a.Topics))
 	for n, topic := range a.Topics {
@@ -136,7 +139,9 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	d.addTopics(names, how)
 	d.MoreTopics = d.MoreTopics || a.MoreTopics
 	d.HasPattern = a.Pattern != ""
-	if how.maySeeTopic("") { // a pattern can spell any name, and only the prefix "" grants them all
+	// A pattern can reveal any topic name, so show it only to a caller who may see all topics. Only such a caller may see
+	// the topic "".
+	if how.maySeeTopic("") {
 		d.Pattern = clientText(a.Pattern)
 	}
 	if how.full && !a.MoreTopics {
@@ -144,7 +149,7 @@ func (d *Description) addSubscription(a *kafkawire.GroupAssignment, how detail) 
 	}
 }
 
-// addTopics keeps the first names that the caller may see. It sorts names.
+// addTopics sorts names in place, and adds the first few that the caller may see to d.Topics.
 func (d *Description) addTopics(names []string, how detail) {
 	slices.Sort(names)
 	for _, name := range names {

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// explainAbsent returns the explanations of keys that coordsvc must not look up.
+// explainAbsent explains keys whose internal topic is missing or hidden. They can't be looked up, because that might
+// create the topic.
 func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Absence, keys []string) []Explanation {
 	topic, all := &view.Topics[0], make([]Explanation, len(keys))
 	if !absence.Hidden {
@@ -17,7 +18,7 @@ func (i *Inspector) explainAbsent(ctx context.Context, view *View, absence *Abse
 		all[n] = Explanation{Finding: NotAllowed, Topic: topic, MissingACL: ACL{"DESCRIBE", "TOPIC", topic.Name}, Denial: absence.Denied[key]}
 		if all[n].Denial != kafkawire.ErrNone {
 			all[n].MissingACL = KeyACL(topic.KeyType, key)
-		} else if view.unknowable { // nothing shows that Kafka has denied anything
+		} else if view.existenceUnknowable { // there is no sign of a denial, so don't blame an ACL
 			all[n] = Explanation{Finding: TopicMissing, Topic: topic, TopicNotSeen: view.gap(GapPartitions)}
 		}
 	}
@@ -62,7 +63,7 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 			return facts{}, err
 		}
 
-		brokers, err := registered(ctx, lease)
+		brokers, err := countRegistered(ctx, lease)
 		return facts{factor, brokers, !lease.UsesZooKeeper()}, err
 	}))
 	e.Factor, e.Brokers = f.factor, max(e.Brokers, f.brokers)
@@ -79,9 +80,9 @@ func (i *Inspector) explainMissing(ctx context.Context, view *View, topic *Topic
 	return e
 }
 
-// registered returns the number of brokers that are registered with KRaft. That includes stopped brokers, because KRaft
+// countRegistered returns the number of brokers that are registered with KRaft. That includes stopped brokers, because KRaft
 // also places replicas on them. It returns 0 before Kafka 4.0 and with ZooKeeper, where brokers don't report this.
-func registered(ctx context.Context, lease *pool.Lease) (int, error) {
+func countRegistered(ctx context.Context, lease *pool.Lease) (int, error) {
 	const withFenced kafkawire.Version = 2
 	if !speaks(lease, kafkawire.APIKeyDescribeCluster, withFenced) {
 		return 0, nil
@@ -92,7 +93,7 @@ func registered(ctx context.Context, lease *pool.Lease) (int, error) {
 	return len(resp.Brokers), err
 }
 
-// FactorSetting returns the broker setting with the replication factor of an internal topic.
+// FactorSetting returns the name of the broker config that sets the replication factor of an internal topic.
 func FactorSetting(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:

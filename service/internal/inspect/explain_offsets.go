@@ -9,11 +9,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// This file finds groups whose offsets an open transaction holds. No offset leaves it.
+// This file finds consumer groups whose offsets are pending in an open transaction, which blocks their consumers. The
+// offsets are only compared here, and never appear in a result.
 
 const (
-	// maxOffsetChecks limits the keys of a call that gets the check. Each group is one request, and the threads that
-	// serve it also serve heartbeats.
+	// maxOffsetChecks is the largest number of keys in a call for which pending offsets are checked. Each group costs one
+	// request, and the broker threads that serve these requests also serve heartbeats.
 	maxOffsetChecks = 500
 	// maxNamedPartitions limits the partitions that one request names.
 	maxNamedPartitions = 10_000
@@ -22,9 +23,10 @@ const (
 
 var tooManyGroups = Cause{Text: fmt.Sprintf("explain at most %d groups in one call", maxOffsetChecks)}
 
-// mayHoldOffsets reports whether to check a group. From Kafka 4.0 on, a request for stable offsets waits for the
-// earlier commits of its partition, and would delay the probes of other calls. So the partition must be able to commit.
-func (e *Explanation) mayHoldOffsets(view *View) bool {
+// needsOffsetCheck reports whether a group should be checked for pending offsets. It skips groups whose partition has a
+// silent follower: from Kafka 4.0 on, a request for stable offsets waits for the partition's earlier commits, and would
+// delay the probes of other calls meanwhile.
+func (e *Explanation) needsOffsetCheck(view *View) bool {
 	d := e.Description
 	if e.Finding != Serving || d == nil || d.State == "" {
 		return false
@@ -34,23 +36,26 @@ func (e *Explanation) mayHoldOffsets(view *View) bool {
 	return hasOffsets && !commitsMayWait
 }
 
-// heldOffsets has the groups of one coordinator that were held at each look so far. For each held partition, it has
-// the committed offset.
-type heldOffsets map[*Explanation]map[topicPartition]int64
+// pendingOffsets tracks, for the groups of one coordinator, the partitions whose offsets were pending in every check so
+// far. It maps each such partition to its last committed offset.
+type pendingOffsets map[*Explanation]map[topicPartition]int64
 
 type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// look keeps the partitions that are still held, and whose committed offset is the same as before. A busy producer
-// can hold an offset at every look, each time with another transaction.
-func (h heldOffsets) look(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
-	if !speaks(lease, kafkawire.APIKeyOffsetFetch, kafkawire.FirstStableOffsets) { // no consumer of such a broker waits
+// check is the [keyCheck] for groups. It keeps the partitions whose offset is still pending and whose committed offset
+// hasn't changed, and returns the groups that have any. The committed offset matters because a busy producer can have an
+// offset pending at every check, each time in a different transaction.
+func (h pendingOffsets) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
+	// On an older broker, consumers don't wait for pending offsets.
+	if !speaks(lease, kafkawire.APIKeyOffsetFetch, kafkawire.FirstStableOffsets) {
 		return nil, nil
 	}
+
 	const unread = -2
-	open, err := h.fetch(ctx, lease, open, true, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
+	suspects, err := h.fetch(ctx, lease, suspects, true, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
 		if p.ErrorCode == kafkawire.ErrTopicAuthorizationFailed {
 			e.DescriptionNotSeen = offsetsDenied
 		}
@@ -60,39 +65,44 @@ func (h heldOffsets) look(ctx context.Context, lease *pool.Lease, open []*Explan
 		}
 		return offset, known && p.ErrorCode == kafkawire.ErrUnstableOffsetCommit
 	})
-	if err != nil || len(open) == 0 {
-		return open, err
+	if err != nil || len(suspects) == 0 {
+		return suspects, err
 	}
-	return h.fetch(ctx, lease, open, false, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
+
+	return h.fetch(ctx, lease, suspects, false, func(e *Explanation, id topicPartition, p kafkawire.FetchedOffset) (int64, bool) {
 		before, known := h[e][id]
 		return p.Offset, known && (before == unread || before == p.Offset)
 	})
 }
 
-var offsetsDenied = lastingGap(kafkawire.KeyTypeGroup, DescribeTopics)
+var offsetsDenied = stuckCheckGap(kafkawire.KeyTypeGroup, DescribeTopics)
 
-// fetch reads the offsets of groups, and keeps the partitions that keep accepts. It returns the groups that have any.
-func (h heldOffsets) fetch(ctx context.Context, lease *pool.Lease, open []*Explanation, stable bool,
+// fetch reads the offsets of the groups, and stores in h the partitions that the function keep accepts. It returns the
+// groups that have such a partition, and after an error also the groups that got no response.
+func (h pendingOffsets) fetch(ctx context.Context, lease *pool.Lease, suspects []*Explanation, stable bool,
 	keep func(*Explanation, topicPartition, kafkawire.FetchedOffset) (int64, bool),
 ) ([]*Explanation, error) {
-	reqs := make([]kafkawire.Request, len(open))
-	resps := make([]kafkawire.Response, len(open))
-	for n, e := range open {
+	reqs := make([]kafkawire.Request, len(suspects))
+	resps := make([]kafkawire.Response, len(suspects))
+	for n, e := range suspects {
 		topics := h.selection(e)
 		reqs[n] = &kafkawire.OffsetFetchRequest{GroupID: e.Key, Topics: kafkawire.ListOf(topics), AllTopics: topics == nil, RequireStable: stable}
 		resps[n] = new(kafkawire.OffsetFetchResponse)
 	}
+
 	v, err := lease.Version(kafkawire.APIKeyOffsetFetch)
 	if err != nil {
-		return open, err
+		return suspects, err
 	}
 	done, err := lease.Exchange(ctx, reqs, resps, v, offsetsWindow)
-	remaining := slices.Clone(open[done:])
-	for n, e := range open[:done] {
+
+	remaining := slices.Clone(suspects[done:])
+	for n, e := range suspects[:done] {
 		resp, _ := resps[n].(*kafkawire.OffsetFetchResponse)
 		if resp.ErrorCode != kafkawire.ErrNone {
-			e.DescriptionNotSeen = lastingGap(kafkawire.KeyTypeGroup, failed(codeError(resp.ErrorCode)))
+			e.DescriptionNotSeen = stuckCheckGap(kafkawire.KeyTypeGroup, failed(codeError(resp.ErrorCode)))
 		}
+
 		kept := map[topicPartition]int64{}
 		for _, topic := range resp.Topics.Items() {
 			for _, p := range topic.Partitions {
@@ -107,12 +117,14 @@ func (h heldOffsets) fetch(ctx context.Context, lease *pool.Lease, open []*Expla
 			remaining = append(remaining, e)
 		}
 	}
+
 	return remaining, err
 }
 
-// selection returns the partitions to read, or nil for all that have a committed offset. The first look prefers
-// the partitions of the members, because a transaction can also hold the first offset of a partition.
-func (h heldOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
+// selection returns the partitions whose offsets to fetch for a group, or nil for all that have a committed offset. The
+// first check names the partitions of the consumed topics if it can, because an offset can also be pending for a
+// partition that has no committed offset yet.
+func (h pendingOffsets) selection(e *Explanation) (topics []kafkawire.OffsetFetchTopic) {
 	byTopic := map[string][]int32{}
 	for id := range h[e] {
 		byTopic[id.topic] = append(byTopic[id.topic], id.partition)

@@ -9,7 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// otherTypeTimeout limits the delay that a silent broker adds to the explanation of an unknown key.
+// otherTypeTimeout limits checkOtherType, and with it the delay that a silent broker adds to the explanation of an
+// unknown key.
 const otherTypeTimeout = time.Second
 
 // OtherType returns the key type that a user may have meant instead: transaction for group, and group otherwise.
@@ -33,8 +34,10 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 	if absent == nil || len(all) > MaxDetailed || q.MaySee != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(reads.Optional(ctx), otherTypeTimeout)
 	defer cancel()
+
 	other := &Topic{KeyType: OtherType(q.KeyType)}
 	ask := func(ctx context.Context, lease *pool.Lease) ([]*Explanation, error) {
 		asked := make([]*Explanation, len(absent))
@@ -43,9 +46,10 @@ func (i *Inspector) checkOtherType(ctx context.Context, view *View, all []Explan
 		}
 		return asked, describe(ctx, lease, other.KeyType, asked, detail{maySeeTopic: anyName})
 	}
+
 	brokers := view.Brokers.Where(func(node int32) bool { return !view.Evidence.Broker(node).Fails() })
 	for _, asked := range each(brokers, func(node int32) []*Explanation {
-		return orZero(askBehind(ctx, i.cluster, view, node, ask)) // the finding is the same without it
+		return orZero(askNodeOrAddress(ctx, i.cluster, view, node, ask)) // this is only a hint, and doesn't affect the finding
 	}) {
 		for k, e := range asked {
 			if e.Description != nil && e.Description.Exists {

@@ -9,28 +9,30 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// In a classic consumer group, a client assigns the partitions, and Kafka doesn't check that it has assigned them all.
-// A healthy group is also Stable without them between the two rounds of a cooperative rebalance, so a partition counts
-// only if it has no owner at any of several looks.
+// This file finds partitions that are assigned to no member of a group. In a classic consumer group, a client assigns the
+// partitions, and Kafka doesn't check that it has assigned them all. But a healthy group is also Stable with unassigned
+// partitions between the two rounds of a cooperative rebalance. So a partition is reported only if it has no owner in
+// several checks in a row.
 
-// Unowned has the partitions that no member owns who subscribes to their topic. The other fields point to the cause.
+// Unowned counts the partitions that aren't assigned to any member that subscribes to their topic. The other fields hint
+// at the cause.
 type Unowned struct {
 	SomePartitions
 
-	// WholeTopic reports that no partition of one of the topics has an owner.
+	// WholeTopic reports that there is a topic in which no partition at all has an owner.
 	WholeTopic bool
 	// SubscriptionsDiffer reports that the members don't all subscribe to the same topics, and Misassigned that one of them
 	// has partitions of a topic to which it doesn't subscribe.
 	SubscriptionsDiffer, Misassigned bool
-	// StaticMembers reports that restarting a member may cause no rebalance.
+	// StaticMembers reports that the group has a static member, whose restart may not trigger a rebalance.
 	StaticMembers bool
 }
 
-// An ownerWatch has the groups of one coordinator that have lacked an owner at each look so far.
+// An ownerWatch tracks, for the groups of one coordinator, the partitions that had no owner in every check so far.
 type ownerWatch struct {
 	how     detail
 	groups  []*Explanation
-	unowned map[*Explanation]map[string][]int32 // the partitions by topic
+	unowned map[*Explanation]map[string][]int32 // by group and topic
 }
 
 // checkOwners sets Description.Unowned. It sends no request unless a partition lacks an owner.
@@ -54,8 +56,8 @@ func (i *Inspector) checkOwners(ctx context.Context, groups []*Explanation, size
 	var wait sync.WaitGroup
 	for node, w := range byNode {
 		wait.Go(func() {
-			open, err := i.lasting(ctx, node, w.groups, w.look)
-			for _, e := range open {
+			suspects, err := i.repeatCheck(ctx, node, w.groups, w.check)
+			for _, e := range suspects {
 				if err != nil {
 					e.ReadingNotSeen = readingGap(failed(err))
 				} else {
@@ -81,7 +83,8 @@ func (s *subscription) unowned(sizes topicSizes) map[string][]int32 {
 	return missing
 }
 
-// lacksOwner is false if s is nil, which means that the group is not stable.
+// lacksOwner reports whether the group subscribes to the topic, but no subscriber owns the partition. It returns false if
+// s is nil, which means that the group is not stable.
 func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	if s == nil {
 		return false
@@ -92,15 +95,16 @@ func (s *subscription) lacksOwner(topic string, partition int32) bool {
 	return isSubscribed && !isOwned
 }
 
-// look replaces the descriptions of the groups, and returns the groups in which the same partitions still lack an owner.
-func (w *ownerWatch) look(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
+// check is the [keyCheck] for unowned partitions. It describes the groups again, replaces their descriptions, and returns
+// the groups in which some partition has still not had an owner.
+func (w *ownerWatch) check(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	classic := groupAPIs[0]
-	groups, err := classic.do(ctx, lease, distinctKeys(open))
+	groups, err := classic.do(ctx, lease, distinctKeys(suspects))
 	if err != nil {
-		return open, err
+		return suspects, err
 	}
 
-	return slices.DeleteFunc(open, func(e *Explanation) bool {
+	return slices.DeleteFunc(suspects, func(e *Explanation) bool {
 		n := slices.IndexFunc(groups, func(g kafkawire.DescribedGroup) bool { return g.ID == e.Key })
 		if n < 0 || groups[n].ErrorCode != kafkawire.ErrNone || groups[n].State == "Dead" {
 			e.ReadingNotSeen = readingGap(Cause{Text: "the group moved or changed during the check", Failed: true})
@@ -120,7 +124,7 @@ func (w *ownerWatch) look(ctx context.Context, lease *pool.Lease, open []*Explan
 
 func (w *ownerWatch) report(e *Explanation) {
 	s := e.Description.subscription
-	u := Unowned{SubscriptionsDiffer: s.differs, Misassigned: s.hasStray, StaticMembers: s.hasStatic}
+	u := Unowned{SubscriptionsDiffer: s.differs, Misassigned: s.hasMisassigned, StaticMembers: s.hasStatic}
 
 	for _, topic := range s.topics {
 		count := len(w.unowned[e][topic])

@@ -33,12 +33,14 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 	if err != nil {
 		return nil, &Gap{Kind: GapPartitions, Fact: "the partitions of " + partitions.Topic(kafkawire.KeyTypeShare), Cause: failed(err)}
 	}
+
 	topic := &view.Topics[0]
 	if topic.State == Missing {
 		if e := i.explainMissing(ctx, view, topic); e.Finding == TopicCannotBeCreated {
 			return &e, nil
 		}
 	}
+
 	var worst *Explanation
 	for n := range topic.Partitions {
 		p := &topic.Partitions[n]
@@ -50,6 +52,7 @@ func (i *Inspector) shareState(ctx context.Context) (*Explanation, *Gap) {
 			worst = &Explanation{Finding: CommitsFail, Topic: topic, Partition: p}
 		}
 	}
+
 	if worst == nil && topic.State == Hidden {
 		return nil, &view.Gaps[len(view.Gaps)-1]
 	}

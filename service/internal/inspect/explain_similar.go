@@ -14,53 +14,56 @@ import (
 const (
 	// searchTimeout limits the time that a suggestion waits for the lists of keys.
 	searchTimeout = 2 * time.Second
-	// A search in more than longList keys counts for keepSimilar. Otherwise "coordsvc watch" with a key
-	// that does not exist would make the brokers list all keys every second.
+	// If a search covered more than longList keys, its result is cached for up to keepSimilar. Otherwise "coordsvc watch"
+	// with a key that does not exist would make the brokers list all keys every second.
 	longList    = 5_000
 	keepSimilar = time.Minute
 	maxSearches = 100
 )
 
-// suggest finds a close name for each key that does not exist.
+// suggest sets Description.Similar for each key that does not exist, to an existing name that the user may have meant.
 func (i *Inspector) suggest(ctx context.Context, view *View, all []Explanation, q Question) {
 	maySee := func(name string) bool { return q.MaySee == nil || q.MaySee(name) }
-	var open []*Explanation
+	var unresolved []*Explanation
 	for n := range all {
 		e := &all[n]
 		if e.Description == nil || e.Description.Exists {
 			continue
 		}
 		name, known := i.searches.get(searchID{q.KeyType, e.Key, q.Caller})
-		allowed := name == "" || maySee(name) // the policy may have changed
+		allowed := name == "" || maySee(name) // the caller's permissions may have changed since the search
 		if known && allowed {
 			e.Description.Similar = name
 		} else {
-			open = append(open, e)
+			unresolved = append(unresolved, e)
 		}
 	}
-	if open == nil {
+	if unresolved == nil {
 		return
 	}
+
 	soon, cancel := context.WithTimeout(reads.Optional(reads.WithoutLinger(ctx)), searchTimeout)
 	defer cancel()
 	lists := i.Keys(soon, view, &view.Topics[0], view.Brokers)
-	names, searched := closest(ctx, keysOfAll(open), lists, maySee)
-	reusable := q.MaySee == nil || q.Caller != "" // other callers must not get the result of this filter
+	names, searched := closest(ctx, keysOfAll(unresolved), lists, maySee)
+
+	reusable := q.MaySee == nil || q.Caller != "" // a filtered result can be cached only for a known caller
 	for n, name := range names {
-		open[n].Description.Similar = name
+		unresolved[n].Description.Similar = name
 		if reusable && searched > longList {
-			i.searches.put(searchID{q.KeyType, open[n].Key, q.Caller}, name)
+			i.searches.put(searchID{q.KeyType, unresolved[n].Key, q.Caller}, name)
 		}
 	}
 }
 
-// closest returns for each key the visible name that differs by the fewest slips, or "". Of equally close
-// names it takes the first in sort order. If ctx ends during the search of a long list, it returns nil.
+// closest returns for each key the name that is the fewest typos away, among the names that maySee allows, or "" if none
+// is close. On a tie, the first name in sort order wins. If ctx ends during the search of a long list, it returns nil.
 func closest(ctx context.Context, keys []string, lists []Keys, maySee func(string) bool) (names []string, searched int) {
 	typed := make([]*spelling.Typed, len(keys))
 	for n, key := range keys {
 		typed[n] = spelling.NewTyped(key)
 	}
+
 	names = make([]string, len(keys))
 	fewest := make([]int, len(keys))
 	for _, of := range lists {
@@ -72,6 +75,7 @@ func closest(ctx context.Context, keys []string, lists []Keys, maySee func(strin
 			if !maySee(other.ID) {
 				continue
 			}
+
 			folded := spelling.Fold(other.ID)
 			for n, key := range keys {
 				slips, ok := typed[n].SlipsTo(folded)
@@ -86,10 +90,11 @@ func closest(ctx context.Context, keys []string, lists []Keys, maySee func(strin
 			}
 		}
 	}
+
 	return names, searched
 }
 
-// searches has the results of recent searches in long lists.
+// searches caches the results of recent searches for similar names in long lists of keys.
 type searches struct {
 	mu     sync.Mutex
 	since  time.Time

@@ -14,7 +14,7 @@ import (
 // In a stable group, every existing partition of a subscribed topic must have a leader and an owner. This file reads the
 // topics and checks the leaders, and explain_owners.go checks the owners.
 
-// SomePartitions counts partitions and their topics, and has the first topic names that the caller may see.
+// SomePartitions counts partitions and their topics, and lists the first few topic names that the caller may see.
 type SomePartitions struct {
 	Count, Topics int
 	Names         []string
@@ -32,22 +32,23 @@ func (s *SomePartitions) add(topic string, count int, how detail) {
 	}
 }
 
-// A subscription has what checkTopics needs of a stable group.
+// A subscription describes the topics of a stable group, for checkTopics and checkOwners.
 type subscription struct {
-	topics []string // sorted
-	isCut  bool     // the group has more topics
-	inUse  []string // the topics of which a member has partitions
-	// owned is nil unless a client does the assigning. See [kafkawire.GroupAssignment].
+	topics      []string // sorted
+	isTruncated bool     // the group has more topics than are listed here
+	inUse       []string // the topics of which a member has partitions
+	// owned lists the assigned partitions by topic. It is nil except in a classic group, where a client does the
+	// assigning. See [kafkawire.GroupAssignment].
 	owned map[string][]int32
 
-	differs, hasStray, hasStatic bool
+	differs, hasMisassigned, hasStatic bool
 }
 
 func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 	const maxTopicName = 249
 
 	a := g.Assignment
-	s := &subscription{isCut: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasStray: a.Stray != nil}
+	s := &subscription{isTruncated: a.MoreTopics || a.MoreInternalTopics, owned: a.Owned, differs: a.SubscriptionsDiffer, hasMisassigned: a.Stray != nil}
 	s.hasStatic = slices.ContainsFunc(g.Members, func(m kafkawire.GroupMember) bool { return m.InstanceID != "" })
 
 	s.topics = slices.Clone(a.InternalTopics)
@@ -65,7 +66,8 @@ func subscriptionOf(g *kafkawire.DescribedGroup) *subscription {
 	return s
 }
 
-// topicSizes counts the partitions of some topics. A topic that doesn't exist, or that coordsvc may not describe, has none.
+// topicSizes holds the partition counts of topics, by name. The counts are 0 for a topic that doesn't exist, or that
+// coordsvc isn't authorized to describe.
 type topicSizes map[string]struct {
 	all, leaderless int
 	isMissing       bool // Kafka says that the topic doesn't exist
@@ -77,7 +79,9 @@ func readingGap(why Cause) *Gap {
 
 var tooManyTopics = readingGap(Cause{Text: "it has more than 100 topics, and explain checks only the first 100; coordsvc is-whole checks the leaders of all topics"})
 
-// checkTopics reads the topics of all groups with one request. If that lacks time or memory, the groups get a gap.
+// checkTopics checks that the topics of the stable groups exist, and that their partitions have leaders and owners. It
+// reads all topics with one Metadata request. If that fails, for example for lack of time or memory, each group gets a
+// gap.
 func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanation, how detail) {
 	var groups []*Explanation
 	var names []string
@@ -111,13 +115,14 @@ func (i *Inspector) checkTopics(ctx context.Context, view *View, all []Explanati
 		for _, topic := range d.subscription.topics {
 			d.Leaderless.add(topic, sizes[topic].leaderless, how)
 
-			// A group that reads other topics may just be waiting for this one.
+			// A missing topic is a problem only if the group has no partitions at all, or still has partitions of this
+			// topic. Otherwise the group may just be waiting for the topic to be created.
 			isNeeded := d.Unassigned || slices.Contains(d.subscription.inUse, topic)
 			if sizes[topic].isMissing && isNeeded {
 				d.Missing.add(topic, 1, how)
 			}
 		}
-		if d.subscription.isCut {
+		if d.subscription.isTruncated {
 			e.ReadingNotSeen = cmp.Or(e.ReadingNotSeen, tooManyTopics)
 		}
 	}
@@ -153,11 +158,12 @@ func (i *Inspector) readSizes(ctx context.Context, view *View, names []string) (
 	return sizes, nil
 }
 
-// readWithoutCreating returns Metadata for those of the topics that the broker promises not to create. It may send nothing.
+// readWithoutCreating requests Metadata for the topics, but leaves out any that this broker might create as a side
+// effect. If no topic remains, it sends nothing and returns an empty response.
 func readWithoutCreating(ctx context.Context, lease *pool.Lease, names []string) (*metadata, error) {
 	const forbidsCreation kafkawire.Version = 4
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+	if !speaks(lease, kafkawire.APIKeyMetadata, internalTopicsByName) {
 		names = slices.DeleteFunc(names, IsInternal)
 	}
 	if len(names) == 0 || !speaks(lease, kafkawire.APIKeyMetadata, forbidsCreation) {

@@ -16,52 +16,53 @@ import (
 // PrepareCommit, so these states are a problem only if they persist.
 
 const (
-	// mustLast is how long a state must persist to count as stuck. A call that is short of time waits less, but at least
-	// minLast.
-	mustLast = 2 * time.Second
-	minLast  = 500 * time.Millisecond
-	// firstPause is the time between the first two checks of a key (see [look]). Each further pause is twice as long.
+	// stuckAfter is how long a state must persist to count as stuck. A call that is short of time waits less, but at least
+	// minStuckAfter.
+	stuckAfter    = 2 * time.Second
+	minStuckAfter = 500 * time.Millisecond
+	// firstPause is the time between the first two checks of a key (see [keyCheck]). Each further pause is twice as long.
 	firstPause = 50 * time.Millisecond
 )
 
-func lastingGap(t kafkawire.KeyType, why Cause) *Gap {
+func stuckCheckGap(t kafkawire.KeyType, why Cause) *Gap {
 	if t == kafkawire.KeyTypeTransaction {
 		return &Gap{Kind: GapDescription, Fact: "whether the transaction can complete", Cause: why}
 	}
 	return &Gap{Kind: GapDescription, Fact: "whether offsets are pending in a transaction", Cause: why}
 }
 
-// A look asks a coordinator about keys once, and returns the keys that still seem stuck. On an error, it also returns
+// A keyCheck asks a coordinator about keys once, and returns the keys that still seem stuck. On an error, it also returns
 // the keys that it could not check.
-type look func(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error)
+type keyCheck func(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error)
 
 // checkTransactions sets Description.Blocked for the keys that have a stuck transaction.
 func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Explanation) {
 	t := view.Topics[0].KeyType
-	tooMany := lastingGap(t, tooManyGroups)
+	tooMany := stuckCheckGap(t, tooManyGroups)
 	byNode := map[int32][]*Explanation{}
 	for n := range all {
 		e := &all[n]
-		mayBeHeld := t == kafkawire.KeyTypeGroup && e.mayHoldOffsets(view)
-		if mayBeHeld && len(all) > maxOffsetChecks {
+		mayBePending := t == kafkawire.KeyTypeGroup && e.needsOffsetCheck(view)
+		if mayBePending && len(all) > maxOffsetChecks {
 			e.DescriptionNotSeen = tooMany
-		} else if mayBeHeld || t == kafkawire.KeyTypeTransaction && e.Description.isEnding() {
+		} else if mayBePending || t == kafkawire.KeyTypeTransaction && e.Description.isEnding() {
 			byNode[e.Found.NodeID] = append(byNode[e.Found.NodeID], e)
 		}
 	}
+
 	var wait sync.WaitGroup
-	for node, open := range byNode {
+	for node, suspects := range byNode {
 		wait.Go(func() {
-			look := look(stillEnding)
+			check := keyCheck(stillEnding)
 			if t == kafkawire.KeyTypeGroup {
-				look = heldOffsets{}.look
+				check = pendingOffsets{}.check
 			}
-			open, err := i.lasting(reads.Optional(ctx), node, open, look)
+			suspects, err := i.repeatCheck(reads.Optional(ctx), node, suspects, check)
 			if err != nil {
-				setNotSeen(open, lastingGap(t, failed(err)))
+				setNotSeen(suspects, stuckCheckGap(t, failed(err)))
 				return
 			}
-			for _, e := range open {
+			for _, e := range suspects {
 				e.Description.Blocked = true
 			}
 		})
@@ -69,25 +70,25 @@ func (i *Inspector) checkTransactions(ctx context.Context, view *View, all []Exp
 	wait.Wait()
 }
 
-// lasting repeats a [look] until no key seems stuck or enough time has passed, and returns the keys that are still stuck.
-// It releases the connection during the pauses.
-func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation, look look) ([]*Explanation, error) {
-	window := mustLast
+// repeatCheck repeats a [keyCheck] until no key seems stuck or enough time has passed, and returns the keys that are
+// still stuck. It releases the connection during the pauses.
+func (i *Inspector) repeatCheck(ctx context.Context, node int32, suspects []*Explanation, check keyCheck) ([]*Explanation, error) {
+	window := stuckAfter
 	if deadline, ok := ctx.Deadline(); ok {
-		window = max(minLast, min(window, time.Until(deadline)/2))
+		window = max(minStuckAfter, min(window, time.Until(deadline)/2))
 	}
 	began := time.Now()
 	for next := firstPause; ; next *= 2 {
-		isLast := time.Since(began) >= window // on a slow link, the looks take more of the window than the pauses
+		isLast := time.Since(began) >= window // on a slow link, the checks take more of the window than the pauses
 		_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (_ any, err error) {
-			open, err = look(ctx, lease, open)
+			suspects, err = check(ctx, lease, suspects)
 			return nil, err
 		})
-		if err != nil || len(open) == 0 || isLast {
-			return open, err
+		if err != nil || len(suspects) == 0 || isLast {
+			return suspects, err
 		}
 		if err := pause(ctx, min(next, window-time.Since(began))); err != nil {
-			return open, err
+			return suspects, err
 		}
 	}
 }
@@ -95,14 +96,14 @@ func (i *Inspector) lasting(ctx context.Context, node int32, open []*Explanation
 // isEnding reports whether the coordinator has decided a transaction, and has yet to write its markers. d may be nil.
 func (d *Description) isEnding() bool { return d != nil && strings.HasPrefix(d.State, "Prepare") }
 
-// stillEnding is the [look] for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
+// stillEnding is the [keyCheck] for transactional ids. It returns the ids whose transaction is still in PrepareCommit or
 // PrepareAbort. An id whose start time has changed has begun a new transaction, so it isn't stuck.
-func stillEnding(ctx context.Context, lease *pool.Lease, open []*Explanation) ([]*Explanation, error) {
+func stillEnding(ctx context.Context, lease *pool.Lease, suspects []*Explanation) ([]*Explanation, error) {
 	started := map[string]int64{}
-	for some := range slices.Chunk(distinctKeys(open), describedPerRequest) {
+	for some := range slices.Chunk(distinctKeys(suspects), describedPerRequest) {
 		var resp kafkawire.DescribeTransactionsResponse
 		if err := lease.Do(ctx, &kafkawire.DescribeTransactionsRequest{TransactionalIDs: some}, &resp); err != nil {
-			return open, err
+			return suspects, err
 		}
 		for _, t := range resp.Transactions {
 			if t.ErrorCode == kafkawire.ErrNone && strings.HasPrefix(t.State, "Prepare") {
@@ -110,7 +111,7 @@ func stillEnding(ctx context.Context, lease *pool.Lease, open []*Explanation) ([
 			}
 		}
 	}
-	return slices.DeleteFunc(open, func(e *Explanation) bool {
+	return slices.DeleteFunc(suspects, func(e *Explanation) bool {
 		start, ending := started[e.Key]
 		return !ending || start != max(0, e.Description.OpenSince.UnixMilli())
 	}), nil

@@ -18,8 +18,8 @@ type brokerDefault struct {
 	notSeen Cause
 }
 
-// internalDefault reads the brokers' default through an internal topic that inherits it, so that the read can start
-// before the user topics are known. It returns zero if no internal topic inherits the default.
+// internalDefault reads the brokers' default min.insync.replicas. It passes readDefault an internal topic that inherits
+// the default, so that the read can start before the user topics are known. It returns zero if there is no such topic.
 func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault {
 	n := slices.IndexFunc(f.Topics, func(t Topic) bool { return t.inherited })
 	if n < 0 {
@@ -28,9 +28,9 @@ func (i *Inspector) internalDefault(ctx context.Context, f *Facts) brokerDefault
 	return i.readDefault(ctx, f, f.Topics[n].Name)
 }
 
-// readDefault returns the highest default of all brokers. If a broker has not reported the value in its broker configs,
-// readDefault asks it for the configs of the given topic, which must inherit the default. That is only the fallback,
-// because with ZooKeeper only one broker at a time may get a request for topic configs.
+// readDefault returns the highest default min.insync.replicas of all brokers. If a broker has not reported the value in
+// its broker configs, readDefault asks it for the configs of the given topic, which must inherit the default. That is
+// only the fallback, because with ZooKeeper only one broker at a time may get a request for topic configs.
 func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) brokerDefault {
 	own := f.ownDefaults()
 	var highest int32
@@ -46,27 +46,30 @@ func (i *Inspector) readDefault(ctx context.Context, f *Facts, topic string) bro
 	return brokerDefault{highest: max(highest, ofOthers), notSeen: notSeen}
 }
 
-// beginOwnDefaults reads min.insync.replicas from the broker configs of all brokers that responded to the roll call. The
-// returned function waits for the values, which are 0 if a broker does not report them.
+// beginOwnDefaults starts to read min.insync.replicas from the broker configs of the brokers that responded to the roll
+// call. The returned function waits for the values, and returns them by node id. A broker's value is 0 if it was not
+// asked or did not report one.
 func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func() map[int32]int32 {
 	// Servers of other vendors may close the connection on this request, so we ask only brokers that have already
 	// confirmed their id through their broker configs.
 	nodes := roll.responded()
-	if i.cluster.IDsDenied() || len(nodes) < 2 { // a single broker always counts as identified
+	if i.cluster.IDsDenied() || len(nodes) < 2 { // a lone broker counts as identified without having confirmed its id
 		nodes = nil
 	}
 	nodes = nodes.Where(i.cluster.Identified)
+
 	values := map[int32]int32{}
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		ctx, cancel := halfOf(ctx)
 		defer cancel()
 		for n, value := range each(nodes, func(node int32) int32 {
-			return orZero(askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))) // readDefault has another way
+			return orZero(askNode(ctx, i.cluster, node, brokerConfig(minInSyncSetting))) // readDefault has a fallback
 		}) {
 			values[nodes[n]] = value
 		}
 	})
+
 	return func() map[int32]int32 {
 		reading.Wait()
 		return values
@@ -78,11 +81,12 @@ func (i *Inspector) beginOwnDefaults(ctx context.Context, roll *rollCall) func()
 func brokerConfig(name string) request[int32] {
 	return func(ctx context.Context, lease *pool.Lease) (int32, error) {
 		settings, err := brokerConfigs(ctx, lease, name)
-		return positive(settings, name), err
+		return positiveValue(settings, name), err
 	}
 }
 
-// brokerConfigs returns some configs of the broker that responds, or none if Kafka denies them.
+// brokerConfigs reads the named configs of the broker on this connection. It returns nil if the broker responds with an
+// error code, such as a denial.
 func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]kafkawire.ConfigSetting, error) {
 	if lease.Node() == kafkawire.NoNode {
 		return nil, errors.New("the node id of this broker is not known yet")
@@ -97,9 +101,10 @@ func brokerConfigs(ctx context.Context, lease *pool.Lease, names ...string) ([]k
 }
 
 // highestDefault returns the highest min.insync.replicas that any of the brokers reports for a topic that inherits it.
-// Brokers disagree while a rolling restart changes the default, and any of them may become the leader, whose value
-// applies. notSeen is set if a broker responds to Metadata but doesn't return the configs. A broker that fails other
-// requests too may be slow or down, so the verdict decides whether it needs that broker's default.
+// Brokers disagree while a rolling restart changes the default, and the value that applies is the leader's, which any of
+// them may become. notSeen is set if a broker answers Metadata but doesn't return the configs. A broker that fails other
+// requests too may be slow or down, so it only gets a gap in [Facts.Unread], and the verdict decides whether that gap
+// matters.
 func (i *Inspector) highestDefault(ctx context.Context, view *View, topic string, brokers []int32) (highest int32, notSeen Cause) {
 	ask := func(ctx context.Context, lease *pool.Lease) (brokerDefault, error) {
 		if _, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest)); err != nil {

@@ -11,12 +11,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Visibility says whether ACLs hide topics of a broker. Metadata omits them without an error.
-// The zero value means that they hide none.
+// Visibility says whether ACLs hide any of a broker's topics from coordsvc. Metadata omits such topics without an error.
+// The zero value means that no topic is hidden.
 type Visibility struct {
 	// Hidden are the names of the hidden topics. They must never appear in a response of coordsvc.
 	Hidden []string
-	// Unlisted is not zero if the broker did not list what it stores, so Hidden is not known.
+	// Unlisted says why coordsvc could not find out which topics are hidden. If it is set, Hidden is not known.
 	Unlisted Cause
 	// Likely reports that probably no topic is hidden although Unlisted is set, because coordsvc may describe a topic with
 	// a random name. Only a DENY ACL for specific topics could still hide some.
@@ -65,12 +65,12 @@ func (v Visibility) guess(wildcard bool, err error) Visibility {
 	}
 }
 
-// hiddenOn returns the topics that a broker stores and that coordsvc may not describe.
+// hiddenOn finds the topics that a broker stores and that coordsvc isn't authorized to describe.
 func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibility {
 	s := f.snapshot
 	soon, cancel := halfOf(ctx)
 	defer cancel()
-	stored, err := i.storedBeyond(soon, s, node)
+	stored, err := i.storedTopicsNotIn(soon, s, node)
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return Visibility{Unlisted: s.view.refusal("list its log directories")}
@@ -88,7 +88,7 @@ func (i *Inspector) hiddenOn(ctx context.Context, f *Facts, node int32) Visibili
 	return Visibility{Hidden: hidden}
 }
 
-// deniedTopics returns the topics that coordsvc may not describe. It creates none of them.
+// deniedTopics returns which of the given topics coordsvc isn't authorized to describe. It creates none of them.
 func (i *Inspector) deniedTopics(ctx context.Context, view *View, topics []string) ([]string, error) {
 	if len(topics) == 0 {
 		return nil, nil

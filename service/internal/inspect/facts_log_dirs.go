@@ -12,16 +12,17 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// storedTopics are the user topics in the log directories of a broker that a snapshot lacks. The names of all topics on
-// all brokers would take more memory than the snapshot itself.
+// storedTopics lists the user topics that are in a broker's log directories but not in a snapshot. It omits the other
+// topics, because the names of all topics on all brokers would take more memory than the snapshot itself.
 type storedTopics struct {
 	names      []string
 	snapshotAt time.Time
 }
 
-// storedBeyond returns the user topics that a broker stores. It may leave out those that s or a newer snapshot shows. Calls
-// with different snapshots share the read, but an older snapshot doesn't count, because an ACL may have hidden a topic since.
-func (i *Inspector) storedBeyond(ctx context.Context, s *snapshot, node int32) ([]string, error) {
+// storedTopicsNotIn returns the user topics that a broker stores but that the snapshot s doesn't list. Concurrent calls
+// share the read, so the topics may have been compared with another call's snapshot. A newer snapshot is fine. After an
+// older one, the read is repeated, because an ACL may have hidden a topic in the meantime.
+func (i *Inspector) storedTopicsNotIn(ctx context.Context, s *snapshot, node int32) ([]string, error) {
 	known := weak.Make(s)
 	snapshotAt := s.readAt
 
@@ -48,8 +49,8 @@ func (i *Inspector) storedBeyond(ctx context.Context, s *snapshot, node int32) (
 	}
 }
 
-// readStored returns the user topics in the log directories of a broker that a snapshot lacks, or all of them if the
-// snapshot is gone.
+// readStored returns the user topics that are in a broker's log directories but not in the snapshot. If the snapshot has
+// been garbage collected, it returns all of the broker's user topics.
 func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snapshot]) ([]string, error) {
 	resp := &logDirs{known: known}
 	switch err := lease.Do(ctx, new(kafkawire.DescribeLogDirsRequest), resp); {
@@ -65,7 +66,8 @@ func readStored(ctx context.Context, lease *pool.Lease, known weak.Pointer[snaps
 	return slices.Compact(resp.unknown), nil
 }
 
-// logDirs is a DescribeLogDirs response that picks out the unknown topics while its memory still counts.
+// logDirs is a DescribeLogDirs response that keeps only the names of the topics that the snapshot lacks. It filters them
+// in Decode, while the full response still counts toward the memory limit.
 type logDirs struct {
 	kafkawire.DescribeLogDirsResponse
 

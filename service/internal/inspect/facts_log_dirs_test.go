@@ -20,7 +20,7 @@ func TestStoredTopicsOfDifferentSnapshots(t *testing.T) {
 		older := &snapshot{readAt: time.Now().Add(-time.Second), topics: []packedTopic{{name: "orders"}, {name: "salaries"}}}
 		newer := &snapshot{readAt: time.Now(), topics: older.topics[:1]}
 		beyond := func(known *snapshot) []string {
-			names, err := i.storedBeyond(t.Context(), known, 2)
+			names, err := i.storedTopicsNotIn(t.Context(), known, 2)
 			require.NoError(t, err)
 
 			return names

@@ -17,7 +17,7 @@ import (
 func TestUnansweredReadKeepsNoSnapshot(t *testing.T) {
 	for key, read := range map[kafkawire.APIKey]func(context.Context, *Inspector, *snapshot) error{
 		kafkawire.APIKeyDescribeLogDirs: func(ctx context.Context, i *Inspector, s *snapshot) error {
-			_, err := i.storedBeyond(ctx, s, 1)
+			_, err := i.storedTopicsNotIn(ctx, s, 1)
 			return err
 		},
 		kafkawire.APIKeyMetadata: func(ctx context.Context, i *Inspector, s *snapshot) error {

@@ -13,17 +13,19 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// Controllers returns the voters and the observers that are not brokers, as far as coordsvc can tell.
+// Controllers returns the nodes that seem to be only controllers: the quorum's voters and observers that are not also
+// brokers.
 func (f *Facts) Controllers() []int32 {
 	return partitions.NodesOf(f.Quorum.Voters, f.Quorum.observers).Without(f.fenced).Where(func(node int32) bool { return !f.IsBroker(node) })
 }
 
-// IsBroker reports whether Metadata lists a node, or whether it has a replica.
+// IsBroker reports whether a node is a broker, which it is if Metadata lists it or if it has a replica.
 func (f *Facts) IsBroker(node int32) bool {
 	return slices.Contains(f.Brokers, node) || slices.Contains(f.Hosts.All, node) || f.HasReplica(node)
 }
 
-// lacksListener reports whether a broker works although Metadata does not list it.
+// lacksListener reports whether a broker that Metadata omits seems to be working, which means that it just doesn't
+// advertise the listener that coordsvc uses.
 func (f *Facts) lacksListener(node int32) bool {
 	if f.Quorum.NotSeen.Failed { // a failed DescribeQuorum doesn't show that the broker is down
 		return f.Evidence.Broker(node).State == partitions.BrokerNotChecked
@@ -46,13 +48,15 @@ func (view *View) HasReplica(node int32) bool {
 }
 
 // CheckNode returns an error unless the node is a running broker or a controller. If the request for the quorum failed,
-// it also accepts unknown nodes, because they may be controllers. f.Hosts must be filled if Metadata omits the node.
+// it also accepts unknown nodes, because they may be controllers. If Metadata omits the node, call [Inspector.ReadHosts]
+// first.
 func (f *Facts) CheckNode(node int32) error {
 	valid := runningClause(f.Brokers)
 	if controllers := f.Controllers(); len(controllers) > 0 {
 		valid += ", and " + english.Form(len(controllers), "the controller is ", "the controllers are ") + english.And(controllers)
 	}
 	hint := keytext.CoordinatorIDHint(int(node))
+
 	switch {
 	case slices.Contains(f.Brokers, node), f.lacksListener(node):
 		return nil
@@ -90,6 +94,7 @@ func (f *Facts) NodesAt(given string) []int32 {
 		host, port = strings.Trim(given, "[]"), ""
 	}
 	host = canonicalHost(host)
+
 	var exact, begun []int32
 	for _, a := range slices.Concat(f.addresses, f.Quorum.addresses) {
 		advertised := canonicalHost(a.Host)
@@ -102,6 +107,7 @@ func (f *Facts) NodesAt(given string) []int32 {
 			begun = append(begun, a.NodeID)
 		}
 	}
+
 	if exact == nil {
 		exact = begun
 	}

@@ -6,14 +6,17 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A packedTopic has what a verdict needs of a [kafkawire.MetadataTopic], in less than half of the memory. It never changes.
+// A packedTopic stores the parts of a [kafkawire.MetadataTopic] that a verdict needs, in less than half of the memory. It
+// never changes.
 type packedTopic struct {
 	name string
-	// data has a header for each partition, and then the replicas, in-sync replicas and offline replicas of each.
+	// data starts with one fixed-size header per partition. The headers are followed by each partition's lists of
+	// replicas, in-sync replicas and offline replicas.
 	data []int32
 }
 
-// The fields of a partition's header. Each list ends where the next one starts.
+// These constants are the positions of the fields in a partition's header. The header stores only where each list starts
+// in data, because a list ends where the next one starts.
 const (
 	packedIndex = iota
 	packedLeader
@@ -24,7 +27,7 @@ const (
 	packedHeaderSize
 )
 
-// pack copies the partitions of a topic.
+// pack copies the partitions of a topic into a packedTopic.
 func pack(name string, list []kafkawire.MetadataPartition) packedTopic {
 	headers := packedHeaderSize * len(list)
 	size := headers
@@ -61,7 +64,7 @@ func (t *packedTopic) count() int {
 	return int(t.data[packedReplicasStart]) / packedHeaderSize // the first list follows the last header
 }
 
-// at returns the partition at a position, without its leader epoch. The caller must not change its lists.
+// at returns the partition at a position, without its leader epoch. The caller must not change its slices.
 func (t *packedTopic) at(position int) kafkawire.MetadataPartition {
 	header := t.data[position*packedHeaderSize:]
 	end := int32(len(t.data))
@@ -79,7 +82,7 @@ func (t *packedTopic) at(position int) kafkawire.MetadataPartition {
 	}
 }
 
-// nodes returns nil for an empty list, as the decoder does.
+// nodes returns the list of node ids between two offsets in t.data. An empty list is nil, as it is from the decoder.
 func (t *packedTopic) nodes(start, end int32) []int32 {
 	if start == end {
 		return nil

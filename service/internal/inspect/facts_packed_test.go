@@ -66,7 +66,7 @@ func TestPackedTopicsAgreeWithDecode(t *testing.T) {
 
 // Topics with one partition and one replica need the most memory per byte.
 func TestPackingAllocatesLittle(t *testing.T) {
-	for _, v := range []kafkawire.Version{1, 9, namesTopics} {
+	for _, v := range []kafkawire.Version{1, 9, internalTopicsByName} {
 		for _, nameLength := range []int{5, 17, 33} {
 			partition := kafkawire.MetadataPartition{Replicas: []int32{1}, ISR: []int32{1}}
 			topic := kafkawire.MetadataTopic{Name: fmt.Sprintf("%0*d", nameLength, 0), Partitions: []kafkawire.MetadataPartition{partition}}

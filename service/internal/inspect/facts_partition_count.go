@@ -12,11 +12,12 @@ import (
 )
 
 // A broker reads the partition count of an internal topic only when it starts. If the count has changed since then, a
-// restart assigns the keys to other partitions, which lack their state. Kafka doesn't report the count that a broker
-// uses, so we detect a change by its symptom: the broker names coordinators that do not lead the partitions of their
-// keys.
+// restart makes the broker hash keys to different partitions, which don't contain their offsets or transaction state.
+// Kafka doesn't report the count that a broker uses, so we detect a change by its symptom: the broker names coordinators
+// that do not lead the partitions of their keys.
 
-// A Resize says whether a restart would assign the keys of a topic to other partitions.
+// A Resize says whether the partition count of an internal topic has changed since the brokers started. If so, a restart
+// would assign its keys to other partitions.
 type Resize struct {
 	Topic *Topic
 	// Changed reports that a broker names coordinators that differ from the leaders in its own Metadata. A proxy that
@@ -26,26 +27,26 @@ type Resize struct {
 	NotSeen Cause
 }
 
-// Gap returns the gap that NotSeen leaves.
+// Gap returns the gap to report if NotSeen is set.
 func (r Resize) Gap() Gap {
 	return Gap{Kind: GapPartitionCount, Fact: "whether the number of partitions of " + r.Topic.Name + " has changed", Cause: r.NotSeen, Topic: r.Topic}
 }
 
-// sampleSize is the number of keys that we look up at each broker. If a quarter of all keys would get another
-// coordinator, the chance that the sample has none of them is 1 in 10,000.
-const sampleSize = 32
+// resizeCheckKeys is the number of keys that we look up at each broker. If a quarter of all keys would get another
+// coordinator, the chance that the check misses this is 1 in 10,000.
+const resizeCheckKeys = 32
 
-// resizes checks each existing topic of the view for a changed partition count.
-func (i *Inspector) resizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
+// checkResizes checks each existing topic of the view for a changed partition count.
+func (i *Inspector) checkResizes(ctx context.Context, view *View, lookUp LookUp) []Resize {
 	existing := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.Size() == 0 })
-	return each(existing, func(t *Topic) Resize { return i.resized(ctx, view, t, lookUp) })
+	return each(existing, func(t *Topic) Resize { return i.checkResize(ctx, view, t, lookUp) })
 }
 
-// resized finds out whether any broker still uses an old partition count for the topic. It asks all brokers, because
+// checkResize finds out whether any broker still uses an old partition count for the topic. It asks all brokers, because
 // some may have restarted already.
-func (i *Inspector) resized(ctx context.Context, view *View, topic *Topic, lookUp LookUp) Resize {
-	s := newKeySample(topic, lookUp)
-	results := each(view.Brokers, func(node int32) error { return i.compareSample(ctx, s, node) })
+func (i *Inspector) checkResize(ctx context.Context, view *View, topic *Topic, lookUp LookUp) Resize {
+	s := newResizeCheck(topic, lookUp)
+	results := each(view.Brokers, func(node int32) error { return i.compareCoordinators(ctx, s, node) })
 
 	r := Resize{Topic: topic, Changed: s.changed}
 	if r.Changed {
@@ -67,8 +68,9 @@ func (i *Inspector) resized(ctx context.Context, view *View, topic *Topic, lookU
 	return r
 }
 
-// compareSample looks up the sample at one broker, and compares the coordinators with the leaders.
-func (i *Inspector) compareSample(ctx context.Context, s *keySample, node int32) error {
+// compareCoordinators looks up the made-up keys at one broker, and compares their coordinators with the leaders of their
+// partitions. It sets s.changed if a second lookup confirms that they differ.
+func (i *Inspector) compareCoordinators(ctx context.Context, s *resizeCheck, node int32) error {
 	found, err := askNode(ctx, i.cluster, node, s.lookUpAll(&i.learned().mayProbe[s.keyType]))
 	if err != nil {
 		return err
@@ -94,22 +96,24 @@ func (i *Inspector) compareSample(ctx context.Context, s *keySample, node int32)
 	return nil
 }
 
-// A keySample has keys that nobody uses. Their hashes are far apart.
-type keySample struct {
+// A resizeCheck holds the state of one topic's check for a changed partition count. Its keys are made up, and their
+// hashes are far apart, so that they spread over the partitions.
+type resizeCheck struct {
 	keyType kafkawire.KeyType
 	keys    []string
 	lookUp  LookUp
 
-	// Only one broker at a time confirms a disagreement, because its result usually settles that of the others too.
+	// Only one broker at a time confirms a disagreement, because its result usually makes asking the other brokers
+	// unnecessary.
 	turn    chan struct{} // guards the fields below
 	topic   *Topic
 	changed bool
 }
 
-func newKeySample(topic *Topic, lookUp LookUp) *keySample {
+func newResizeCheck(topic *Topic, lookUp LookUp) *resizeCheck {
 	const spread = 2654435761 // a prime near 2^32 divided by the golden ratio
-	s := &keySample{keyType: topic.KeyType, lookUp: lookUp, turn: make(chan struct{}, 1), topic: topic}
-	for n := range uint32(sampleSize) {
+	s := &resizeCheck{keyType: topic.KeyType, lookUp: lookUp, turn: make(chan struct{}, 1), topic: topic}
+	for n := range uint32(resizeCheckKeys) {
 		key := fmt.Sprintf("%s-%x", probeKey, n*spread)
 		if s.keyType == kafkawire.KeyTypeShare {
 			key += ":AAAAAAAAAAAAAAAAAAAAAQ:0"
@@ -119,12 +123,13 @@ func newKeySample(topic *Topic, lookUp LookUp) *keySample {
 	return s
 }
 
-// onlyForBrokers names no ACL to grant, because CLUSTER_ACTION would let coordsvc read every record.
+// onlyForBrokers is the cause for a fact that needs CLUSTER_ACTION. It doesn't suggest granting that ACL, which would let
+// coordsvc read every record.
 var onlyForBrokers = Cause{Text: "Kafka reports this only to brokers"}
 
-// lookUpAll returns a request that looks up all sample keys. Kafka logs each key that it denies, so the request tries a
+// lookUpAll returns a request that looks up all of s.keys. Kafka logs each key that it denies, so the request tries a
 // single key first, unless Kafka allowed the last made-up key.
-func (s *keySample) lookUpAll(allowed *atomic.Bool) request[[]Found] {
+func (s *resizeCheck) lookUpAll(allowed *atomic.Bool) request[[]Found] {
 	return func(ctx context.Context, lease *pool.Lease) ([]Found, error) {
 		if !allowed.Load() {
 			if err := orDenial(s.lookUp(ctx, lease, s.keyType, s.keys[:1])); err != nil {
@@ -155,8 +160,9 @@ func orDenial(found []Found, err error) error {
 	return nil
 }
 
-// causeOf tells a failed request from a request that the cluster forbids or doesn't support.
-func (s *keySample) causeOf(err error) Cause {
+// causeOf converts the error of a lookup into a cause. It sets Failed only for a real failure, and not if the cluster
+// denies the request or doesn't support it.
+func (s *resizeCheck) causeOf(err error) Cause {
 	switch {
 	case errors.Is(err, codeError(kafkawire.ErrClusterAuthorizationFailed)):
 		return onlyForBrokers
@@ -169,9 +175,10 @@ func (s *keySample) causeOf(err error) Cause {
 	}
 }
 
-// disagrees reports whether some key's coordinator differs from its partition's leader in all given copies of the topic.
-// It returns false if the broker named no coordinator at all, because that broker is probably just starting.
-func (s *keySample) disagrees(found []Found, topics ...*Topic) bool {
+// disagrees reports whether the coordinator of some key differs from the leader of its partition. If the caller passes
+// several reads of the topic, the coordinator must differ in all of them. It returns false if the broker named no
+// coordinator at all, because that broker is probably just starting.
+func (s *resizeCheck) disagrees(found []Found, topics ...*Topic) bool {
 	if !slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		return false
 	}
@@ -190,7 +197,7 @@ func (s *keySample) disagrees(found []Found, topics ...*Topic) bool {
 
 // confirm repeats the lookup between two reads of Metadata on one connection, because leaders may have moved. The
 // result has the topic as the broker last described it.
-func (s *keySample) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
+func (s *resizeCheck) confirm(ctx context.Context, lease *pool.Lease) (Resize, error) {
 	before, err := readTopic(ctx, lease, s.keyType)
 	if err != nil {
 		return Resize{}, err

@@ -55,7 +55,7 @@ func TestResized(t *testing.T) {
 				s.lead(t, i)
 				c.change(s, &view.Topics[0])
 				want := []Resize{{Topic: &view.Topics[0], Changed: c.changed, NotSeen: c.notSeen}}
-				require.Equal(t, want, i.resizes(t.Context(), view, lookUp), "a lookup would create the missing topic")
+				require.Equal(t, want, i.checkResizes(t.Context(), view, lookUp), "a lookup would create the missing topic")
 				if c.notSeen.MissingACL != (ACL{}) {
 					require.Equal(t, [][]string{{"coordsvc-probe-0"}}, s.stubs[0].Lookups(), "Kafka logs each denied key")
 				}

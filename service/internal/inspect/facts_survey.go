@@ -11,15 +11,15 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Survey has what the brokers say about themselves. Metadata is not enough for a verdict: it lists
-// a dead broker as in sync for several seconds.
+// A Survey holds what the brokers say about themselves. Metadata alone is not enough for a verdict, because it keeps
+// listing a dead broker as in sync for several seconds.
 type Survey struct {
 	Counts map[kafkawire.KeyType]*Count
 	// Loading are the brokers that have not loaded all of their keys.
 	Loading []int32
 	// Gaps has an entry for each topic for which coordsvc could not check whether the leaders serve their partitions.
 	Gaps []Gap
-	// NoOffsetsTopic is nil unless Kafka can't create __consumer_offsets.
+	// NoOffsetsTopic explains why Kafka can't create __consumer_offsets. It is nil unless that is the case.
 	NoOffsetsTopic *Explanation
 }
 
@@ -37,13 +37,14 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 	var mu sync.Mutex
 	check := func(node int32) {
 		l, err := askShared(ctx, i.cluster, node, i.lists, listID{node: node, loadingOnly: true}, view.began, askLoading)
-		i.note(view, node, err)
+		i.noteResult(view, node, err)
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil && l.loading {
 			s.Loading = append(s.Loading, node)
 		}
 	}
+
 	var listing []int32 // these brokers list their groups, which shows whether they are loading
 	if first := &view.Topics[0]; first.KeyType == kafkawire.KeyTypeGroup {
 		listing = leaders(first)
@@ -53,41 +54,46 @@ func (i *Inspector) Survey(ctx context.Context, view *View, leaders func(*Topic)
 			wait.Go(func() { check(node) })
 		}
 	}
-	untold := make([]Cause, len(view.Topics))
+
+	notChecked := make([]Cause, len(view.Topics))
 	for t := range view.Topics {
 		topic := &view.Topics[t]
 		var asked []int32 // [Inspector.count] already probes these leaders while it lists their keys
 		if Listable(topic.KeyType) {
 			asked = leaders(topic)
 		}
-		wait.Go(func() { untold[t] = i.askLeaders(ctx, view, topic, asked) })
+		wait.Go(func() { notChecked[t] = i.askLeaders(ctx, view, topic, asked) })
 	}
+
 	s.Counts = i.count(ctx, view, leaders)
 	for _, node := range listing {
 		groups := s.Counts[kafkawire.KeyTypeGroup]
 		if slices.Contains(nodes, node) && slices.Contains(groups.Incomplete, node) && !slices.Contains(groups.loading, node) {
 			wait.Go(func() { check(node) })
 		} else if slices.Contains(nodes, node) {
-			i.note(view, node, nil)
+			i.noteResult(view, node, nil)
 		}
 	}
 	wait.Wait()
-	i.doubtUnidentified(view)
+
+	i.distrustUnidentified(view)
 	for t := range view.Topics {
 		topic := &view.Topics[t]
 		s.addLoading(topic)
 		if slices.Contains(topic.Responses, partitions.CannotTell) {
-			untold[t] = cmp.Or(untold[t], cannotTell)
+			notChecked[t] = cmp.Or(notChecked[t], cannotTell)
 		}
-		if untold[t] != (Cause{}) {
-			s.Gaps = append(s.Gaps, topic.servingGap(untold[t]))
+		if notChecked[t] != (Cause{}) {
+			s.Gaps = append(s.Gaps, topic.servingGap(notChecked[t]))
 		}
 	}
+
 	return s
 }
 
-// askLeaders calls askLeader in parallel for all leaders of a topic but those in the argument except. It returns a cause if
-// coordsvc lacks a permission or a leader cannot tell. Failed requests are recorded only in topic.Responses.
+// askLeaders calls askLeader in parallel for the leaders of a topic, skipping the brokers in except. It returns a cause
+// if coordsvc lacks a permission, or if a leader can't report whether it serves its partitions. Failed requests are
+// recorded only in topic.Responses.
 func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, except []int32) Cause {
 	causes := each(topic.Leaders().Without(except), func(node int32) Cause {
 		why, _ := i.askLeader(ctx, view, topic, node)
@@ -96,7 +102,7 @@ func (i *Inspector) askLeaders(ctx context.Context, view *View, topic *Topic, ex
 	return cmp.Or(slices.DeleteFunc(causes, func(why Cause) bool { return why.Failed })...)
 }
 
-// addLoading adds the leaders that are loading a partition of the topic.
+// addLoading adds the brokers that are still loading a partition of the topic to s.Loading.
 func (s *Survey) addLoading(topic *Topic) {
 	count := s.Counts[topic.KeyType]
 	for _, node := range topic.Leaders() {
@@ -107,9 +113,9 @@ func (s *Survey) addLoading(topic *Topic) {
 	s.Loading = append(s.Loading, count.loading...)
 }
 
-// discount discards the survey's results for a topic whose partition count has changed, because they mislead. Until it
+// discardTopic discards the survey's results for a topic whose partition count has changed, because they mislead. Until it
 // restarts, a broker may refuse our made-up keys, and a transaction coordinator never finishes loading a partition.
-func (s *Survey) discount(topic *Topic) {
+func (s *Survey) discardTopic(topic *Topic) {
 	clear(topic.Responses)
 	if topic.KeyType != kafkawire.KeyTypeTransaction {
 		return

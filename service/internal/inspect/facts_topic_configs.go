@@ -40,7 +40,8 @@ func (i *Inspector) describeAtAny(ctx context.Context, sources []int32, topics [
 	return askAny(ctx, i.cluster, sources, describeInTime(topics))
 }
 
-// describeInTime returns a request for topic configs. With ZooKeeper, the request gets only half of the remaining time.
+// describeInTime returns a request for topic configs. With ZooKeeper, the request gets only half of the remaining time,
+// so that the call can still report a ZooKeeper outage.
 func describeInTime(topics []string) request[map[string]Settings] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]Settings, error) {
 		if lease.UsesZooKeeper() {
@@ -52,13 +53,14 @@ func describeInTime(topics []string) request[map[string]Settings] {
 	}
 }
 
-// describeSettings returns an entry for each topic, unless the request fails.
+// describeSettings reads the configs of the topics. Unless it returns an error, the map has an entry for every topic.
 func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (map[string]Settings, error) {
 	var req kafkawire.DescribeConfigsRequest
 	names := []string{minInSyncSetting, uncleanSetting}
 	for _, topic := range topics {
 		req.Resources = append(req.Resources, kafkawire.ConfigResource{Type: kafkawire.ConfigResourceTopic, Name: topic, Settings: names})
 	}
+
 	var resp kafkawire.DescribeConfigsResponse
 	absent := notReturned
 	if err := lease.Do(ctx, &req, &resp); pool.KindOf(err) == pool.Unsupported {
@@ -66,6 +68,7 @@ func describeSettings(ctx context.Context, lease *pool.Lease, topics []string) (
 	} else if err != nil {
 		return nil, err
 	}
+
 	all := make(map[string]Settings, len(topics))
 	for _, topic := range topics {
 		all[topic] = Settings{NotSeen: absent}
@@ -93,7 +96,7 @@ func readSettings(d *kafkawire.DescribedConfigs) (s Settings) {
 	default:
 		return Settings{NotSeen: new(failed(codeError(d.ErrorCode)))}
 	}
-	if s.MinInSync = positive(d.Settings, minInSyncSetting); s.MinInSync == 0 {
+	if s.MinInSync = positiveValue(d.Settings, minInSyncSetting); s.MinInSync == 0 {
 		s.NotSeen = notReturned
 	}
 	for _, setting := range d.Settings {
@@ -103,8 +106,8 @@ func readSettings(d *kafkawire.DescribedConfigs) (s Settings) {
 	return s
 }
 
-// positive returns the value of a setting that is a positive number, or 0.
-func positive(settings []kafkawire.ConfigSetting, name string) int32 {
+// positiveValue returns the value of a setting that is a positive number, or 0.
+func positiveValue(settings []kafkawire.ConfigSetting, name string) int32 {
 	for _, s := range settings {
 		if n, err := strconv.ParseInt(s.Value, 10, 32); s.Name == name && err == nil && n > 0 {
 			return int32(n)
@@ -114,20 +117,20 @@ func positive(settings []kafkawire.ConfigSetting, name string) int32 {
 }
 
 const (
-	// topicsPerRequest limits a request for topic configs, so that a KRaft broker needs about 0.1 s for it.
+	// topicsPerRequest is the most topics in one DescribeConfigs request. A KRaft broker needs about 0.1 s for that many.
 	topicsPerRequest = 1000
 	// requestsInFlight is the maximum number of concurrent requests for topic configs per snapshot. Each goes to another
 	// broker, if possible.
 	requestsInFlight = 6
 
-	// With ZooKeeper, the first request has firstFromZooKeeper topics. The next ones are sized to hold the broker's
-	// thread for about zooKeeperHold.
+	// With ZooKeeper, the first request asks for firstFromZooKeeper topics. Later requests are sized so that each
+	// occupies the broker's request handler thread for about zooKeeperHold.
 	firstFromZooKeeper = 100
 	zooKeeperHold      = 300 * time.Millisecond
 )
 
-// settings returns the settings of the topics, in their order. It requests only those that no other
-// call on this snapshot has read.
+// settings returns the configs of the topics, in the same order. It caches them in the snapshot, and requests only the
+// topics that no call has read yet.
 func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []Settings {
 	s := f.snapshot
 	list := make([]Settings, len(topics))
@@ -135,12 +138,14 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 		return fill(list, Settings{NotSeen: new(failed(err))})
 	}
 	defer s.unlock()
+
 	var unread []string
 	for _, topic := range topics {
 		if _, read := s.settings[topic]; !read {
 			unread = append(unread, topic)
 		}
 	}
+
 	var failure *Cause
 	read := i.readFromKRaft
 	if s.zooKeeper {
@@ -149,6 +154,7 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 	if err := read(ctx, f, unread); err != nil {
 		failure = new(failed(err))
 	}
+
 	for n, topic := range topics {
 		var read bool
 		if list[n], read = s.settings[topic]; !read {
@@ -158,7 +164,8 @@ func (i *Inspector) settings(ctx context.Context, f *Facts, topics []string) []S
 	return list
 }
 
-// readFromKRaft adds topic configs to the snapshot, whose lock the caller holds. It ends at the first error.
+// readFromKRaft reads topic configs with parallel requests, and stores them in the snapshot. It stops at the first error.
+// The caller holds the snapshot's lock.
 func (i *Inspector) readFromKRaft(ctx context.Context, f *Facts, topics []string) error {
 	const perBroker = 3 // the connections that the pool gives to inspections by default
 	sources := f.sources()
@@ -189,7 +196,7 @@ func (i *Inspector) readFromZooKeeper(ctx context.Context, f *Facts, topics []st
 		topics = topics[len(some):]
 		began := time.Now()
 		read, err := askInTurn(ctx, i.cluster, &attempts{sources: f.sources()}, describeInTime(some))
-		size = nextSize(size, time.Since(began)-f.pace().request)
+		size = nextSize(size, time.Since(began)-f.latency().request)
 		i.confirmDeleted(ctx, f.snapshot, read)
 		maps.Copy(f.snapshot.settings, read)
 		if err != nil {

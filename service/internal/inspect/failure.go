@@ -10,9 +10,10 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// This file turns the error of a request into the cause of a gap. view_broker_states.go decides what the error means for the broker.
+// This file turns the error of a request into the cause of a gap. view_broker_states.go decides what the error means for
+// the broker.
 
-// failed returns the cause of a gap that a failed request leaves.
+// failed converts the error of a request into the cause of a gap.
 func failed(err error) Cause {
 	cause := Cause{Text: reason(err), Failed: true, throttled: isThrottled(err), late: timedOut(err), unsent: lackedConnection(err)}
 	if overdue, ok := errors.AsType[*pool.OverdueError](err); ok {
@@ -44,7 +45,7 @@ func reason(err error) string {
 	}
 }
 
-// lateText blames no broker, because a timeout alone doesn't show who was slow.
+// lateText describes a timeout. It blames no broker, because a timeout alone doesn't show who was slow.
 const lateText = "the call ran out of time"
 
 // waitsForZooKeeper reports whether a request failed because it needs ZooKeeper.
@@ -66,17 +67,18 @@ func lackedConnection(err error) bool {
 
 func isThrottled(err error) bool { return errors.As(err, new(*pool.QuotaError)) }
 
-// isFinal reports whether another broker would not help: the Kafka version cannot serve the request, the
-// response does not fit, or the pool holds back such requests.
+// isFinal reports whether retrying at another broker would not help, because the Kafka version doesn't support the
+// request, the response exceeds the memory limit, or the pool is holding back such requests while an earlier one is
+// overdue.
 func isFinal(err error) bool {
 	unsupported := pool.KindOf(err) == pool.Unsupported || errors.Is(err, kafkawire.ErrNotExpressible)
 	return unsupported || errors.As(err, new(*reads.MemoryError)) || errors.As(err, new(*pool.OverdueError))
 }
 
-// OutOfTime reports whether the request may only have needed more time.
+// OutOfTime reports whether the request might have succeeded with a longer timeout.
 func (c Cause) OutOfTime() bool { return (c.late || c.unsent) && !c.Overdue }
 
-// Advice returns what to do about a request that has failed, as sentences.
+// Advice tells the user what to do about the failed request, in complete sentences.
 func (c Cause) Advice() string {
 	switch {
 	case c.Overdue:

@@ -6,10 +6,10 @@ type Gap struct {
 	// Fact names the fact, such as "groups of broker 2".
 	Fact  string
 	Cause Cause
-	// Topic and Brokers narrow the gap to one topic and to some brokers. Nil means no such limit.
+	// Topic and Brokers are set if the gap concerns only one internal topic, or only some brokers.
 	Topic   *Topic
 	Brokers []int32
-	// InSummary reports that the summary of a verdict says the same.
+	// InSummary reports that the verdict's summary already describes this gap, so a client need not show it again.
 	InSummary bool
 }
 
@@ -39,23 +39,23 @@ const (
 	GapMetadata       GapKind = "METADATA"
 )
 
-// A Cause says why coordsvc could not check a fact. The zero value means that it could.
+// A Cause says why coordsvc could not check a fact. The zero value means that nothing went wrong.
 type Cause struct {
 	Text       string
-	MissingACL ACL // zero if no ACL helps
-	// Failed reports that a request failed, so another attempt may show the fact.
+	MissingACL ACL // the ACL that would let coordsvc check the fact; zero if there is none
+	// Failed reports that a request failed, so trying again may help.
 	Failed bool
 	// Overdue reports that a broker has yet to answer an earlier request, so a longer timeout does not help. ZooKeeper and
 	// Final are copied from [pool.OverdueError].
 	Overdue, ZooKeeper, Final bool
-	// Closed reports that the connection was closed during the request, so a proxy may block its API.
+	// Closed reports that the connection was closed during the request, which can mean that a proxy blocks this API.
 	Closed bool
 
 	late, throttled bool // late: the request timed out; throttled: a Kafka quota delayed it
 	unsent          bool // the request got no connection in time
 	loading         bool // the broker is still loading its keys
 	unserved        bool // the broker returned its list, but refuses some partitions that it leads
-	unlisted        bool // the broker cannot or will not list keys of this type at all
+	cannotList      bool // the broker cannot or will not list keys of this type at all
 }
 
 var stillLoading = Cause{Text: "still loading", loading: true}

@@ -1,24 +1,44 @@
-// Package inspect reads what a Kafka cluster knows about its partitions, its quorum and its keys. Its requests never
-// create a topic. A result says what coordsvc could not check, and never treats "not allowed to look" as "nothing there".
+// Package inspect reads the state of a Kafka cluster's partitions, controller quorum, groups and transactional ids. Its
+// requests never create a topic. A result says what coordsvc could not check, and never mistakes "not authorized to see
+// it" for "it doesn't exist".
 //
-// Every answer starts from a [View], which view_current.go builds. To add a fact to a verdict:
+// # Terms
+//
+//   - An inspection is any call other than a plain lookup: a verdict, an explanation or a list.
+//   - A view ([View]) is one broker's Metadata for the internal topics, together with the state of the other brokers
+//     and of the controller quorum. Inspections start from a view, which view_current.go builds.
+//   - A roll call asks several brokers for their broker lists, to find out which brokers respond and are up to date.
+//   - A witness is one of the few brokers that a roll call asks when it doesn't ask them all.
+//   - A source is a broker whose metadata can be trusted: it answered the roll call, the other brokers list it, and it
+//     keeps up with the quorum. Facts about the cluster come from a source if there is one.
+//   - A probe is a read-only request about a key, often a made-up one, that shows whether a broker serves its partition.
+//   - A snapshot is one broker's Metadata for all topics, which concurrent verdicts share.
+//   - A survey ([Survey]) asks the brokers about themselves: whether they respond, and serve the partitions they lead.
+//   - A gap ([Gap]) is a fact that coordsvc could not check, together with the cause.
+//   - The second look ([Inspector.LookAgain]) reads the brokers, the quorum and the ISRs again before a call returns a
+//     good verdict, in case something failed during the call.
+//   - A finding ([Finding]) names what keeps a key from being served, or says that nothing does.
+//   - An explanation ([Explanation]) is the finding for one key, together with the facts behind it.
+//   - The roster ([Roster]) is a cached list of the brokers that are down but still have replicas, or have a failed disk.
+//
+// # Adding a fact to a verdict
 //
 //  1. Write a request: a function that takes a lease, calls [pool.Lease.Do], and returns the fact. readFenced is a short
 //     example. Use [speaks] to skip brokers that are too old for the API, and return a codeError if the response has an
 //     error code. If the API is new to coordsvc, add it to kafkawire, and give it a row in pool/kinds.go for its lane.
-//  2. Send it from [Inspector.Complete], which serves ok-to-stop, is-whole and partitions. The last two pass all
-//     brokers as those that may stop. Start the request with survey.Go, so that it runs beside the others. Pass on the
-//     context, which has the call's deadline and counts the response against the memory limit. Use askAny with
-//     f.sources() for a fact about the cluster, so that it comes from a broker that is up to date. Use askNode for a
-//     fact about one broker, and [each] for many brokers.
+//  2. Send it from [Inspector.Complete], which serves the commands ok-to-stop, is-whole and partitions. The last two
+//     treat every broker as one that may stop. Start the request with survey.Go, so that it runs in parallel with the
+//     other requests. Pass on the context, which carries the call's deadline and counts the response against the memory
+//     limit. Use askAny with f.sources() for a fact about the cluster, so that it comes from a broker that is up to
+//     date. Use askNode for a fact about one broker, and [each] for many brokers.
 //  3. Store the result in [Facts]. If the request fails, append a [Gap] with failed(err) to f.Gaps, after survey.Wait.
-//     Any such gap makes the verdict UNKNOWN. The fields that end in NotSeen are only for facts that a rule may do
-//     without. Use GapCluster as the kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. If every broker
-//     gets the request, pass each failure to [View.noteUnread] instead. Only [orZero] may drop a failure.
+//     Any such gap makes the verdict UNKNOWN. Use a field whose name ends in NotSeen only for a fact that a rule can do
+//     without. Use GapCluster as the kind, or add a kind to gap.go and describe it at Gap.kind in the .proto. If every
+//     broker gets the request, pass each failure to [View.noteUnread] instead. Only [orZero] may drop a failure.
 //  4. Judge the fact with a rule in package verdict.
 package inspect
 
-// The start of a file's name says which feature it belongs to:
+// The prefix of a file's name says which feature the file belongs to:
 //
 //	view*.go     the view: which brokers respond and are up to date, their states, the quorum and the internal topics
 //	facts*.go    everything else that a verdict needs, with one file per fact
@@ -26,10 +46,10 @@ package inspect
 //	keys*.go     the groups and transactional ids of each broker and partition
 //	serving*.go  whether the leaders serve their partitions, for calls and for the metrics
 //	topic*.go    whether an internal topic exists, and what a lookup may do while it doesn't
-//	roster*.go   for the list of brokers: those that are down and still have replicas, and the states of all
+//	roster*.go   the list of brokers, including those that are down, and the state of each broker
 //
-// All features send their requests through ask.go. failure.go, gap.go and acl.go turn a failed request into a fact that
-// coordsvc could not check, with the permission that would show it.
+// All features send their requests through ask.go. failure.go, gap.go and acl.go turn a failed request into a gap, which
+// also names the missing permission if there is one.
 
 import (
 	"context"
@@ -41,8 +61,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. It
-// never answers a call with what it read before the call began.
+// An Inspector reads from the brokers of one cluster. It is safe for concurrent use. Its results come from requests that
+// were sent after the call began, apart from a few remembered facts (see learned and searches).
 type Inspector struct {
 	cluster     *pool.Cluster
 	lastLearned atomic.Pointer[learned]
@@ -71,10 +91,10 @@ func NewWithin(cluster *pool.Cluster, m *reads.Memory) *Inspector {
 	}
 }
 
-// errStarting means that a broker has just started and does not know the cluster yet.
+// errStarting means that a broker has just started and has not received the cluster's metadata yet.
 var errStarting = errors.New("the broker has just started and does not list any broker yet")
 
-// halfOf returns a context with half of the remaining time, for a request that must not starve the next one.
+// halfOf returns a context with half of the remaining time, so that a slow request leaves time for the next request.
 func halfOf(ctx context.Context) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {
 		return context.WithTimeout(ctx, time.Until(deadline)/2)
@@ -82,12 +102,12 @@ func halfOf(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithCancel(ctx)
 }
 
-// pause waits for d. It returns an error if ctx ends first, or has no time left for d.
+// pause waits for d. It returns an error if ctx ends first, and does so at once if the deadline is less than d away.
 func pause(ctx context.Context, d time.Duration) error {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= d {
 		return context.DeadlineExceeded
 	}
-	if d <= 0 { // a select could prefer the timer to a context that has ended
+	if d <= 0 { // the select below could choose the timer although ctx has already ended
 		return ctx.Err()
 	}
 

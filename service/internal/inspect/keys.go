@@ -17,8 +17,8 @@ import (
 // A Key is a group or a transactional id.
 type Key struct {
 	ID    string
-	State string // such as "Stable" or "Ongoing"; "" if the broker's release does not return it
-	Type  string // of a group, such as "consumer"; "" if the broker's release does not return it
+	State string // such as "Stable" or "Ongoing"; "" if the broker's Kafka version doesn't report it
+	Type  string // the type of a group, such as "consumer"; "" if the broker's Kafka version doesn't report it
 }
 
 // Keys holds the keys that one broker coordinates.
@@ -28,12 +28,13 @@ type Keys struct {
 	// Incomplete says why the list may lack keys. It is zero if the list is complete.
 	Incomplete Cause
 
-	doubts   []Gap // set if the list may have come from another broker
-	notAsked bool  // coordsvc may not ask whether the broker serves its partitions
+	addressGaps []Gap // set if the list may have come from another broker
+	probeDenied bool  // coordsvc isn't authorized to ask whether the broker serves its partitions
 }
 
-// cut reports whether the broker did not return its whole list. A missing ACL or mayBeStarting doesn't count as cut.
-func (k *Keys) cut() bool {
+// isCutShort reports whether the broker failed to return its whole list. It is false if the list is only in doubt because
+// of a missing ACL, or because the broker may still be starting.
+func (k *Keys) isCutShort() bool {
 	return k.Incomplete != (Cause{}) && k.Incomplete != mayBeStarting && k.Incomplete.MissingACL == (ACL{})
 }
 
@@ -51,7 +52,7 @@ type listID struct {
 type keyList struct {
 	keys    []Key
 	loading bool // the broker has not loaded all keys yet
-	denied  bool // coordsvc may not list keys
+	denied  bool // coordsvc isn't authorized to list keys
 }
 
 // Listable reports whether Kafka can list the keys of a type.
@@ -68,11 +69,11 @@ func (i *Inspector) Keys(ctx context.Context, view *View, topic *Topic, nodes []
 		i.checkList(ctx, view, topic, &keys)
 		return keys
 	})
-	topic.dropCopies(all)
+	topic.dropDuplicateLists(all)
 	return all
 }
 
-// loadingPause is the time between two requests to a broker that loads its keys.
+// loadingPause is the pause before asking a broker again that is still loading its keys, or that refuses a partition.
 const loadingPause = 250 * time.Millisecond
 
 // keysOf lists the keys of one broker, and retries while the broker is loading. A broker silently omits the keys of
@@ -81,7 +82,8 @@ const loadingPause = 250 * time.Millisecond
 func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node int32) Keys {
 	began := view.began
 	keys := Keys{Node: node}
-	verified := !topic.leads(node) // true once no partition is left to check before the next list
+	verified := !topic.leads(node) // true once the broker is known to serve all partitions that it leads
+
 	for {
 		var why Cause
 		var late bool
@@ -91,19 +93,21 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 		}
 		l, err := i.list(ctx, topic.KeyType, node, began)
 		asking.Wait()
+
 		switch {
 		case err != nil && ctx.Err() != nil && keys.Incomplete != (Cause{}):
 			return keys // the previous attempt's result is more useful than a timeout
 		case err != nil:
-			keys.Incomplete = Cause{Text: i.observe(view, node, err).Broker().Cause, unlisted: pool.KindOf(err) == pool.Unsupported}
+			keys.Incomplete = Cause{Text: i.observe(view, node, err).Broker().Cause, cannotList: pool.KindOf(err) == pool.Unsupported}
 			return keys
 		case l.denied:
 			keys.Incomplete = view.refusal("list its " + Plural(topic.KeyType))
-			keys.Incomplete.unlisted = view.SeesAllGroups
+			keys.Incomplete.cannotList = view.SeesAllGroups
 			return keys
 		case verified && !l.loading:
 			return Keys{Node: node, List: l.keys}
 		}
+
 		keys.List = l.keys
 		final := keys.checkServing(topic, why, l.loading)
 		verified = !final && keys.Incomplete == (Cause{})
@@ -119,12 +123,13 @@ func (i *Inspector) keysOf(ctx context.Context, view *View, topic *Topic, node i
 }
 
 // checkServing sets k.Incomplete if the list may lack the keys of a partition. The argument why is the result of
-// askLeader. It returns true if another attempt would give the same result.
+// askLeader. The result final is true if the list can't be verified, and asking the broker again would not change that.
 func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (final bool) {
 	left := topic.ledWith(k.Node, partitions.HasLeft)
 	refused := topic.ledWith(k.Node, partitions.Refuses)
-	k.notAsked = why.MissingACL != ACL{}
+	k.probeDenied = why.MissingACL != ACL{}
 	k.Incomplete = Cause{}
+
 	switch {
 	case listSaysLoading, topic.ledWith(k.Node, partitions.Loads) != nil:
 		topic.Responses.set(refused, partitions.Loads)
@@ -140,12 +145,13 @@ func (k *Keys) checkServing(topic *Topic, why Cause, listSaysLoading bool) (fina
 	case why == Cause{}:
 		k.Incomplete = Cause{Text: "it leads " + topic.Names(refused) + ", but does not serve " + english.Form(len(refused), "it", "them"), unserved: true}
 	case len(k.List) > 0: // we can't check the partitions, but the broker has started, so accept its list
-	case k.notAsked:
+	case k.probeDenied:
 		k.Incomplete = why
 		k.Incomplete.Text = "the list is empty, and coordsvc isn't authorized to check whether the broker is still starting; " + why.Text
 	default:
 		k.Incomplete = mayBeStarting
 	}
+
 	return true
 }
 

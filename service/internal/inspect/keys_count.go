@@ -14,11 +14,11 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A Count has the number of keys in the partitions of one topic that some brokers lead.
+// A Count holds the number of keys in each partition of one internal topic. It covers only the leaders that were asked.
 type Count struct {
-	// Keys is the number of keys by the index of the partition.
+	// Keys maps the index of a partition to its number of keys.
 	Keys map[int32]uint32
-	// Incomplete are the brokers whose keys are not all counted, and Gaps say why.
+	// Incomplete lists the brokers whose keys were not all counted, and Gaps says why.
 	Incomplete []int32
 	Gaps       []Gap
 	// Cut reports that a broker did not return its whole list: the request failed or timed out, or the broker is still
@@ -72,29 +72,30 @@ func (i *Inspector) countTopic(ctx context.Context, view *View, topic *Topic, no
 			continue
 		}
 		c.Incomplete = append(c.Incomplete, of.Node)
-		c.Cut = c.Cut || of.cut() && !of.Incomplete.unlisted
+		c.Cut = c.Cut || of.isCutShort() && !of.Incomplete.cannotList
 		if of.Incomplete.loading {
 			c.loading = append(c.loading, of.Node)
 		}
 	}
 }
 
-// Count returns the number of keys in each partition of the topic, by its index. The
-// keys come from brokers that lead partitions of the topic. The gaps say which keys are
-// not in these numbers.
+// Count returns the number of keys in each partition of the topic, by partition index. The argument all holds the lists
+// that the topic's leaders returned. The gaps say which keys these numbers leave out.
 func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 	keys = make(map[int32]uint32, len(t.Partitions))
 	incomplete := map[Cause][]int32{}
+
 	for _, of := range all {
 		if of.Incomplete != (Cause{}) {
 			incomplete[of.Incomplete] = append(incomplete[of.Incomplete], of.Node)
 		}
-		gaps = append(gaps, of.doubts...)
+		gaps = append(gaps, of.addressGaps...)
+
 		elsewhere := 0
 		for i := range of.List {
 			if p := t.Of(of.List[i].ID); p != nil && p.Leader == of.Node {
 				keys[p.Index]++
-			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // see Leaderless
+			} else if isLeaderless := p != nil && p.Leader == kafkawire.NoNode; t.Size() > 0 && !isLeaderless { // see Topic.Leaderless
 				elsewhere++
 			}
 		}
@@ -106,7 +107,8 @@ func (t *Topic) Count(all []Keys) (keys map[int32]uint32, gaps []Gap) {
 			})
 		}
 	}
-	if slices.ContainsFunc(all, func(k Keys) bool { return k.notAsked }) {
+
+	if slices.ContainsFunc(all, func(k Keys) bool { return k.probeDenied }) {
 		gaps = append(gaps, t.servingGap(missing(describeAll(t.KeyType))))
 	}
 	for _, why := range slices.SortedFunc(maps.Keys(incomplete), func(a, b Cause) int { return cmp.Compare(a.Text, b.Text) }) {
@@ -146,9 +148,10 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	case topic.KeyType == kafkawire.KeyTypeGroup:
 		return []Gap{i.hiddenGroups(topic)}
 	}
-	// No permission on the cluster shows all transactional ids. But if coordsvc may
-	// describe an id that nobody has heard of, it may describe all. Every broker checks
-	// the permission, whether it coordinates the id or not.
+
+	// No cluster permission implies access to all transactional ids. So probe a made-up id: if coordsvc may describe
+	// that, we assume that it may describe every id. Any broker will do, because each checks the permission whether or
+	// not it coordinates the id.
 	codes, err := askAny(ctx, i.cluster, view.sources(), func(ctx context.Context, lease *pool.Lease) ([]kafkawire.ErrorCode, error) {
 		return probe(ctx, lease, topic.KeyType, []string{probeKey})
 	})
@@ -158,6 +161,7 @@ func (i *Inspector) HiddenKeys(ctx context.Context, view *View, topic *Topic) []
 	if err != nil || !denied(codes[0]) {
 		return nil
 	}
+
 	return []Gap{topic.keysGap("that ACLs may hide", missing(describeAll(topic.KeyType)))}
 }
 
@@ -169,8 +173,8 @@ func (i *Inspector) hiddenGroups(topic *Topic) Gap {
 	return topic.keysGap("that ACLs may hide", missing(describeCluster))
 }
 
-// keysGap returns a gap for some keys of the topic. Its first argument says what keys are meant: "of broker 2" gives the
-// fact "groups of broker 2".
+// keysGap returns a gap for some keys of the topic. The argument which describes the keys. For example, "of broker 2"
+// gives the fact "groups of broker 2".
 func (t *Topic) keysGap(which string, cause Cause, brokers ...int32) Gap {
 	if cause.Text == lateText {
 		cause.Text += "; try again with a longer --timeout"

@@ -20,6 +20,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	if err != nil {
 		return nil, err
 	}
+
 	topic := &view.Topics[0]
 	if topic.unconfirmed != nil {
 		return nil, topic.unconfirmed
@@ -30,6 +31,7 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 	if topic.State == Missing {
 		return nil, ErrNoTopic
 	}
+
 	for _, node := range brokers {
 		if !slices.Contains(view.Brokers, node) {
 			return nil, view.notRunning(node)
@@ -40,18 +42,20 @@ func (i *Inspector) ListKeys(ctx context.Context, t kafkawire.KeyType, brokers, 
 			return nil, &WrongPartitionError{fmt.Sprintf("%s has no partition %d; it has partitions 0 to %d", topic.Name, p, topic.Size()-1)}
 		}
 	}
+
 	l := &Listing{Began: began, topic: topic, indexes: indexes, lists: i.Keys(ctx, view, topic, topic.coordinators(view, brokers, indexes))}
+
 	_, gaps := topic.Count(l.lists)
 	var leaderless []Gap
 	if len(brokers) == 0 {
 		leaderless = topic.Leaderless(func(p *partitions.Partition) bool { return selects(indexes, p.Index) })
 	}
 	l.Gaps = slices.Concat(view.Gaps, gaps, leaderless, i.HiddenKeys(ctx, view, topic))
-	l.Incomplete = leaderless != nil || view.Doubted() || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.cut() })
+	l.Incomplete = leaderless != nil || view.Doubted() || slices.ContainsFunc(l.lists, func(k Keys) bool { return k.isCutShort() })
 	return l, nil
 }
 
-// selects reports whether a sorted list is empty or has n.
+// selects reports whether a filter accepts n. The filter is a sorted list, and an empty list accepts everything.
 func selects(list []int32, n int32) bool {
 	_, found := slices.BinarySearch(list, n)
 	return found || len(list) == 0

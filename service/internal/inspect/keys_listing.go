@@ -19,8 +19,8 @@ type PlacedKey struct {
 	Partition int32
 }
 
-// A Listing has the keys of some brokers. It never changes. It does not copy the brokers' lists, so
-// concurrent calls need memory only for their pages.
+// A Listing is the result of [Inspector.ListKeys], and never changes. It shares the brokers' key lists instead of copying
+// them, so each concurrent call needs memory only for the page that it returns.
 type Listing struct {
 	// Began is when the listing was started. All of its requests to Kafka were sent later.
 	Began time.Time
@@ -33,8 +33,8 @@ type Listing struct {
 	lists   []Keys
 }
 
-// From returns the keys in order of their names, starting at the given name. A key that is moving can be in the lists of
-// two brokers, but is returned only once.
+// From returns the keys in order of their names, starting at the given name. A key whose coordinator is changing can be
+// in the lists of two brokers, but is returned only once.
 func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	return func(yield func(PlacedKey) bool) {
 		var rests []Keys // the unread part of each list; none is empty, and they are sorted by first key
@@ -47,19 +47,23 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 			})
 			rests = slices.Insert(rests, at, rest)
 		}
+
 		for _, of := range l.lists {
 			add(Keys{Node: of.Node, List: of.List[sort.Search(len(of.List), func(i int) bool { return of.List[i].ID >= first }):]})
 		}
+
 		var previous *Key
 		for len(rests) > 0 {
 			next := rests[0]
 			rests = slices.Delete(rests, 0, 1)
 			add(Keys{Node: next.Node, List: next.List[1:]})
+
 			key := PlacedKey{Key: next.List[0], Node: next.Node, Partition: -1}
 			if previous != nil && previous.ID == key.ID {
 				continue
 			}
 			previous = &next.List[0]
+
 			if p := l.topic.Of(key.ID); p != nil {
 				key.Partition = p.Index
 			}
@@ -70,7 +74,7 @@ func (l *Listing) From(first string) iter.Seq[PlacedKey] {
 	}
 }
 
-// Stateless returns a gap for the brokers whose keys have no state, or nil if all keys have one.
+// Stateless returns a gap for the brokers that are too old to report the states of their keys, or nil if there are none.
 func (l *Listing) Stateless() []Gap {
 	var nodes []int32
 	for _, of := range l.lists {

@@ -7,18 +7,18 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// learned has the facts about one cluster that an Inspector keeps between calls.
+// learned holds the facts about one cluster that an Inspector remembers between calls.
 type learned struct {
-	generation int64 // see [pool.Cluster.Generation]
+	generation int64 // the cluster that these facts belong to; see [pool.Cluster.Generation]
 
-	seen     seen
+	seen     seenTopics
 	mayProbe [kafkawire.KeyTypeShare + 1]atomic.Bool // by key type: Kafka allowed the last request for a made-up key
 	kraft    atomic.Bool                             // a broker has shown that it runs in KRaft mode
-	voters   atomic.Pointer[partitions.Nodes]        // the last ones seen, which order the advice once the quorum is down
+	voters   atomic.Pointer[partitions.Nodes]        // the last known quorum voters, for the advice while the quorum is down
 }
 
-// learned returns the facts about the pool's current cluster. While the pool may be about to switch clusters, it returns
-// no facts, but keeps them in case the same cluster comes back.
+// learned returns the remembered facts about the pool's current cluster. While the pool may be about to switch to another
+// cluster, it returns an empty value instead. The old facts are kept in case the same cluster comes back.
 func (i *Inspector) learned() *learned {
 	if i.cluster.MaySwitch() {
 		return new(learned)

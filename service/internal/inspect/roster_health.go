@@ -9,8 +9,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// BrokerStates returns a view without topics, whose evidence has the states of the brokers. It returns quickly in an
-// outage, because it relies on the dials of the pool, which has already spent the time to find out who is silent.
+// BrokerStates returns a view without topics, whose evidence has the states of the brokers. It returns quickly even in an
+// outage, because it doesn't wait for brokers that the pool has already failed to reach.
 func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, error) {
 	connections := map[int32]pool.BrokerState{}
 	unreachable := map[int32]error{}
@@ -25,6 +25,7 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 			unreachable[node] = &problem
 		}
 	}
+
 	isSuspect := func(node int32) bool { return connections[node] == pool.BrokerSuspect }
 	view, err := i.currentView(ctx, viewPlan{
 		quorum:    quorumIfQuick,
@@ -39,6 +40,7 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	if err != nil {
 		return nil, err
 	}
+
 	for _, node := range view.Brokers {
 		if err := unreachable[node]; err != nil {
 			view.Evidence.Set(node, i.observe(view, node, err).Broker())
@@ -49,8 +51,8 @@ func (i *Inspector) BrokerStates(ctx context.Context, roster *Roster) (*View, er
 	return view, nil
 }
 
-// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always has all topics, so the view then has
-// the brokers that the pool has discovered.
+// readBrokersOnly reads a view without topics. Before Kafka 0.10, Metadata always includes all topics, so it sends no
+// request and uses the brokers that the pool has discovered.
 func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*View, error) {
 	if speaks(lease, kafkawire.APIKeyMetadata, 1) {
 		m, err := readMetadata(ctx, lease, new(kafkawire.MetadataRequest))
@@ -68,7 +70,7 @@ func (i *Inspector) readBrokersOnly(ctx context.Context, lease *pool.Lease) (*Vi
 	return newView(m, nil), nil
 }
 
-// StatesGap returns the gap that an error of [Inspector.BrokerStates] leaves.
+// StatesGap returns the gap to report when [Inspector.BrokerStates] fails with err.
 func StatesGap(err error) Gap {
 	return Gap{Kind: GapBroker, Fact: "the health of the brokers", Cause: failed(err)}
 }

@@ -13,19 +13,21 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// This file asks leaders whether they serve their partitions. Metadata does not know that.
+// This file asks leaders whether they really serve their coordinator partitions, which Metadata doesn't show. It does so
+// with a probe: a read-only request about a made-up key that hashes to the partition.
 
 // Health returns the health of a partition of the topic, from all that the call has found out so far.
 func (t *Topic) Health(p *partitions.Partition) partitions.Health {
 	return p.Health(t.MinInSync, t.Responses.Of(p.Index), cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// IfStopped returns the next leader and the fate of a partition, as all answers show them.
+// IfStopped returns which broker would lead a partition if the given brokers stopped, and the partition's fate.
 func (t *Topic) IfStopped(p *partitions.Partition, stopping ...int32) (next int32, fate partitions.Fate) {
 	return p.IfStoppedNow(stopping, t.MinInSync, cmp.Or(t.Evidence, new(partitions.Evidence)))
 }
 
-// LostLeaders returns the leaders whose ISRs the followers of this topic have left.
+// LostLeaders returns, for each running follower that has fallen out of an ISR of this topic, the leaders of those
+// partitions.
 func (t *Topic) LostLeaders() partitions.LostLeaders {
 	lost := partitions.LostLeaders{}
 	t.addLostLeaders(lost)
@@ -75,8 +77,8 @@ func (t *Topic) Names(indexes []int32) string {
 	return english.Some(names, maxNamed, len(names))
 }
 
-// Responses has what the leaders of a topic said, by partition index. It needs no lock, because each goroutine uses only
-// the elements for the partitions of the leader that it asks.
+// Responses records, by partition index, what each partition's leader said when it was probed. It needs no lock, because
+// each goroutine uses only the elements for the partitions of the leader that it asks.
 type Responses []partitions.Response
 
 // Of returns the response for a partition.
@@ -99,9 +101,9 @@ func (r Responses) set(indexes []int32, response partitions.Response) {
 // only a moment after Metadata names it.
 const refusalTimeout = 2 * time.Second
 
-// askLeader asks a broker whether it serves the partitions that it leads, and records the results in topic.Responses.
-// The result why is set if coordsvc could not find out. The result late reports that the broker refused some partitions
-// at first.
+// askLeader asks a broker whether it serves the partitions that it leads, and records the results in topic.Responses. It
+// retries refused partitions for up to refusalTimeout, and late reports whether it had to. If coordsvc could not find
+// out, why holds the cause.
 func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, node int32) (why Cause, late bool) {
 	var led []int32
 	for n := range topic.Partitions {
@@ -115,32 +117,35 @@ func (i *Inspector) askLeader(ctx context.Context, view *View, topic *Topic, nod
 	if topic.KeyType == kafkawire.KeyTypeShare && !topic.clusterAction && !i.learned().mayProbe[topic.KeyType].Load() {
 		return onlyForBrokers, false
 	}
+
 	began := time.Now()
-	patience, cancel := halfOf(ctx)
+	retryCtx, cancel := halfOf(ctx)
 	defer cancel()
-	for open := led; ; late = true {
-		why, err := i.probeLeader(ctx, view, topic, node, open)
+	for unresolved := led; ; late = true {
+		why, err := i.probeLeader(ctx, view, topic, node, unresolved)
 		if err != nil {
-			b := i.note(view, node, err)
-			topic.Responses.set(open, responseAfter(b))
+			b := i.noteResult(view, node, err)
+			topic.Responses.set(unresolved, responseAfter(b))
 			return Cause{Text: b.Cause, Failed: true}, late
 		}
 		if why != (Cause{}) {
 			return why, late
 		}
-		open = topic.ledWith(node, partitions.Refuses)
+
+		unresolved = topic.ledWith(node, partitions.Refuses)
 		// Before Kafka 4.0, a broker refuses the partitions that are queued for loading, so count them as loading too.
 		if topic.ledWith(node, partitions.Loads) != nil {
-			topic.Responses.set(open, partitions.Loads)
+			topic.Responses.set(unresolved, partitions.Loads)
 			return Cause{}, late
 		}
-		if open == nil || time.Since(began) >= refusalTimeout || pause(patience, loadingPause) != nil {
+		if unresolved == nil || time.Since(began) >= refusalTimeout || pause(retryCtx, loadingPause) != nil {
 			return Cause{}, late
 		}
 	}
 }
 
-// probeLeader runs askLeaderOn. It doesn't repeat a late share probe, which would only wait for the same commit.
+// probeLeader connects to the leader and calls askLeaderOn. It repeats a probe that times out, except for share
+// partitions, where the second probe would only wait for the same pending commit.
 func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, node int32, indexes []int32) (Cause, error) {
 	ask := func(ctx context.Context, lease *pool.Lease) (Cause, error) {
 		return i.askLeaderOn(ctx, lease, view, topic, node, indexes)
@@ -155,7 +160,7 @@ func (i *Inspector) probeLeader(ctx context.Context, view *View, topic *Topic, n
 		return why, err
 	}
 
-	// Only brokers send this request otherwise, so a proxy may block it although the broker is healthy.
+	// Normally only brokers send this request, so a proxy may block it although the broker is healthy.
 	view.noteUnread(topic.unprobedGap(), node, err)
 	topic.Responses.set(indexes, partitions.CannotTell)
 
@@ -167,7 +172,8 @@ func (t *Topic) unprobedGap() Gap {
 	return Gap{Kind: GapServing, Fact: "the partitions of " + t.Name, Topic: t}
 }
 
-// responseAfter returns what a failed request means for the partitions of a leader in that state.
+// responseAfter returns the response to record for a leader's partitions after a failed request, given the leader's
+// state.
 func responseAfter(leader partitions.Broker) partitions.Response {
 	if leader.Fails() {
 		return partitions.NoResponse
@@ -187,7 +193,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 		return cannotTell, nil
 	case err != nil && topic.KeyType == kafkawire.KeyTypeShare: // the broker may still be healthy; see probeShares
 		gotNoResponse := timedOut(err) || pool.KindOf(err) != 0
-		if gotNoResponse && !topic.hasFailedFollower(node) { // a refusal may have been lost
+		if gotNoResponse && !topic.hasFailedFollower(node) { // the missing response might have been a refusal
 			view.noteUnread(topic.unprobedGap(), node, err)
 		}
 
@@ -200,12 +206,14 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 	case denied(codes[0]):
 		return missing(describeAll(topic.KeyType)), nil
 	}
+
 	for n, code := range codes {
 		topic.Responses.set(indexes[n:n+1], responseOf(code))
 	}
 	if why := topic.allowForCreation(node); why != (Cause{}) {
 		return why, nil
 	}
+
 	var elsewhere []int32
 	for n, code := range codes {
 		if responseOf(code) != partitions.Refuses {
@@ -220,6 +228,7 @@ func (i *Inspector) askLeaderOn(ctx context.Context, lease *pool.Lease, view *Vi
 			elsewhere = append(elsewhere, indexes[n])
 		}
 	}
+
 	return Cause{}, topic.checkLeadership(ctx, lease, node, elsewhere)
 }
 
@@ -250,6 +259,7 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 		}
 		return codes, err
 	}
+
 	first := 1
 	if i.learned().mayProbe[t].Load() {
 		first = len(keys)
@@ -262,13 +272,15 @@ func (i *Inspector) probeIfAllowed(ctx context.Context, lease *pool.Lease, view 
 	if denied(codes[0]) {
 		return codes, nil
 	}
+
 	rest, err := lease.Probe(ctx, t, keys[first:])
 	return append(codes, rest...), err
 }
 
-// checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If its
-// own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads it, the broker
-// hashes keys to other partitions (see facts_partition_count.go), so the probe proved nothing and the response becomes NotAsked.
+// checkLeadership finds out why a broker refuses some partitions and names another coordinator for their keys. If the
+// broker's own Metadata shows that it no longer leads a partition, the response becomes HasLeft. If it still leads the
+// partition, it must be hashing keys with an old partition count (see facts_partition_count.go). The probe then proved
+// nothing, so the response becomes NotAsked.
 func (t *Topic) checkLeadership(ctx context.Context, lease *pool.Lease, node int32, indexes []int32) error {
 	if indexes == nil {
 		return nil
@@ -311,8 +323,9 @@ func namesAnother(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, k
 	return found.ErrorCode == kafkawire.ErrNone && found.NodeID != node, nil
 }
 
-// madeUpKeys returns one unused key for each of the partitions, whose indexes must be sorted. If no key hashes to a
-// partition, because Metadata left out other partitions, that partition gets probeKey, which may hash to any partition.
+// madeUpKeys returns, for each of the partitions, an unused key that hashes to it. The indexes must be sorted. If
+// Metadata left out some partitions, no such key may be found. The result for that partition is then probeKey, which may
+// hash to any partition.
 func (t *Topic) madeUpKeys(indexes []int32) []string {
 	const perPartition = 100 // far more attempts than a partition needs
 	keys := fill(make([]string, len(indexes)), probeKey)
@@ -343,7 +356,7 @@ func (t *Topic) servingGap(why Cause) Gap {
 	return Gap{Kind: GapServing, Fact: "whether the leaders serve the partitions of " + t.Name, Cause: why, Topic: t}
 }
 
-// FailedDisks returns the running brokers whose replicas of the topic are offline, sorted.
+// FailedDisks returns the sorted ids of the running brokers that have an offline replica of the topic.
 func (t *Topic) FailedDisks() (nodes []int32) {
 	for n := range t.Partitions {
 		nodes = append(nodes, t.Partitions[n].OnFailedDisk...)

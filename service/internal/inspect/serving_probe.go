@@ -22,11 +22,12 @@ func probe(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, keys []s
 	return lease.Probe(ctx, t, keys)
 }
 
-// shareTimeout returns how long to wait for a share coordinator. That grows with the link and the call's timeout, but
-// leaves time for the call's other requests.
+// shareTimeout returns how long to wait for a share coordinator. The wait grows with the latency of the link and with the
+// call's timeout, but leaves time for the call's other requests.
 func shareTimeout(ctx context.Context, view *View, topic *Topic, node int32) time.Duration {
-	enough := view.pace().enoughForRequest()
-	if topic.hasFailedFollower(node) { // probably only a refusal would arrive
+	enough := view.latency().enoughForRequest()
+	// While a follower is down, commits wait, so probably only a refusal would arrive in time, and refusals come at once.
+	if topic.hasFailedFollower(node) {
 		return enough / 2
 	}
 
@@ -91,11 +92,11 @@ func shareCode(resp *kafkawire.ReadShareGroupStateSummaryResponse, partition int
 	}
 }
 
-// likeEmpty has the same hash as the empty transactional id, so it is in the same partition.
-// Kafka refuses to describe the empty one, wherever its partition is.
+// likeEmpty is a transactional id with the same hash as the empty id, so it belongs to the same partition. Probes use it
+// as a stand-in, because every broker rejects the empty id, whether it leads that partition or not.
 const likeEmpty = "f5a5a608"
 
-// probeKey is a key that nobody uses.
+// probeKey is a made-up key for probes, which no real client uses.
 const probeKey = pool.MadeUpKey
 
 // served reports whether the error code from a probe means that the broker serves the key.

@@ -15,7 +15,7 @@ type Watch struct {
 	inspector  *Inspector
 	deniedFor  time.Duration
 	denied     map[watchedFact]time.Time // when each denied fact may be requested again
-	generation int64                     // of the cluster that denied them
+	generation int64                     // the pool's generation when the denials were recorded
 }
 
 // A watchedFact is one kind of fact about one internal topic.
@@ -24,8 +24,8 @@ type watchedFact struct {
 	kind    GapKind
 }
 
-// NewWatch returns a Watch that waits for deniedFor before it repeats a denied request. It is not safe for concurrent
-// use.
+// NewWatch returns a Watch that waits for deniedFor before it repeats a denied request. The Watch is not safe for
+// concurrent use.
 func (i *Inspector) NewWatch(deniedFor time.Duration) *Watch {
 	return &Watch{inspector: i, deniedFor: deniedFor, denied: map[watchedFact]time.Time{}}
 }
@@ -73,7 +73,7 @@ func (w *Watch) addSettings(ctx context.Context, view *View) error {
 		return err
 	}
 	for _, gap := range view.Gaps {
-		lasts := gap.Topic != nil && !gap.Cause.Failed && !view.noConfigs.Failed
+		lasts := gap.Topic != nil && !gap.Cause.Failed && !view.configsFailure.Failed
 		if lasts && w.mayAsk(gap.Topic.KeyType, gap.Kind) {
 			w.deny(gap.Topic.KeyType, gap.Kind)
 		}

@@ -9,12 +9,14 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// If an internal topic is missing, the broker that gets a lookup creates it in ZooKeeper, on a request handler. The
-// Finder retries and hedges, so it would soon hold all handlers while ZooKeeper is down. Therefore one key goes
-// ahead of each call until the topic is known to exist. The pool sends one such request at a time.
+// This file keeps lookups from blocking a broker while ZooKeeper is down. If an internal topic is missing, the broker
+// that gets a lookup creates the topic in ZooKeeper, which occupies a request handler thread. The Finder retries and
+// hedges, so it would soon block all of these threads. Therefore, until the topic is known to exist, each call first
+// looks up a single trial key, and the pool sends only one such request at a time.
 
-// aheadTimeout is how long the key that goes ahead may take before we read Metadata, which can have megabytes.
-const aheadTimeout = 500 * time.Millisecond
+// trialKeyTimeout is how long the lookup of the trial key may take. After that, CheckCreation reads Metadata to see
+// whether the topic exists, which is only the fallback because the response can be megabytes long.
+const trialKeyTimeout = 500 * time.Millisecond
 
 // MayCreateTopic reports whether a lookup needs [Inspector.CheckCreation] first. It sends no request.
 func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
@@ -22,12 +24,12 @@ func (i *Inspector) MayCreateTopic(t kafkawire.KeyType) bool {
 	return t != kafkawire.KeyTypeShare && !known.kraft.Load() && !known.seen[t].Load()
 }
 
-// CheckCreation returns an error if the lookup of the keys may hold a handler until ZooKeeper returns. It leaves all
-// other trouble to the lookup.
+// CheckCreation returns an error if looking up the keys might block a broker's request handler thread until ZooKeeper is
+// back. It ignores all other problems, which the lookup itself will report.
 func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) error {
 	var cause error
 	for absent := false; ; {
-		harmless, err := i.tryAhead(ctx, t, keys, lookUp)
+		harmless, err := i.lookUpTrialKey(ctx, t, keys, lookUp)
 		if harmless {
 			return nil
 		}
@@ -45,15 +47,15 @@ func (i *Inspector) CheckCreation(ctx context.Context, t kafkawire.KeyType, keys
 			}
 			absent = absence != nil
 		}
-		if pause(ctx, aheadTimeout/2) != nil { // the creation may only be slow
+		if pause(ctx, trialKeyTimeout/2) != nil { // keep trying until the deadline, because the creation may just be slow
 			return cause
 		}
 	}
 }
 
-// checkLostLookup ends the pool's wait for a key that went ahead, if the broker that received it shows the topic. That
-// broker isn't waiting for ZooKeeper, so its response was lost. Another broker's Metadata would prove nothing, because
-// this broker may have missed the creation.
+// checkLostLookup tells the pool to stop waiting for an unanswered trial lookup, if the broker that received it now lists
+// the topic. That broker can't be waiting for ZooKeeper, so its response must have been lost. Another broker's Metadata
+// would prove nothing, because the broker that received the lookup may have missed the topic's creation.
 func (i *Inspector) checkLostLookup(ctx context.Context) {
 	lookup := i.cluster.UnansweredLookup()
 	if lookup == nil {
@@ -72,16 +74,19 @@ func (i *Inspector) checkLostLookup(ctx context.Context) {
 	}
 }
 
-// tryAhead looks up one key, unless that is no longer needed. It reports whether the other keys may follow, and if
-// not, why. It takes half of the remaining time at most.
-func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
+// lookUpTrialKey looks up the first key, unless the cluster turns out to use KRaft or the topic is known to exist. It
+// reports whether it is harmless to look up the other keys, and if not, err says why. It takes at most half of the
+// remaining time.
+func (i *Inspector) lookUpTrialKey(ctx context.Context, t kafkawire.KeyType, keys []string, lookUp LookUp) (harmless bool, err error) {
 	ctx, cancel := halfOf(ctx)
 	defer cancel()
+
 	lease, err := i.cluster.AcquireFor(ctx, pool.Want{})
 	if err != nil {
 		return !i.cluster.WaitsForZooKeeper(), err
 	}
 	defer lease.Release()
+
 	if !lease.UsesZooKeeper() {
 		i.learned().kraft.Store(true)
 		return true, nil
@@ -89,16 +94,18 @@ func (i *Inspector) tryAhead(ctx context.Context, t kafkawire.KeyType, keys []st
 	if !i.MayCreateTopic(t) {
 		return true, nil
 	}
-	ctx, cancelSoon := context.WithTimeout(ctx, aheadTimeout)
+
+	ctx, cancelSoon := context.WithTimeout(ctx, trialKeyTimeout)
 	defer cancelSoon()
 	lease.ExpectZooKeeper()
 	found, err := lookUp(ctx, lease, t, keys[:1])
-	if err == nil && denied(found[0].ErrorCode) && len(keys) > 1 { // only a key that Kafka allows creates the topic
+	if err == nil && denied(found[0].ErrorCode) && len(keys) > 1 { // a denied key doesn't create the topic, so it proves nothing
 		found, err = lookUp(ctx, lease, t, keys)
 	}
 	if err != nil {
 		return !timedOut(err) && !i.cluster.WaitsForZooKeeper(), err
 	}
+
 	if slices.ContainsFunc(found, func(f Found) bool { return f.Err == nil }) {
 		i.learned().seen[t].Store(true)
 	}

@@ -15,23 +15,24 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// seen remembers which internal topics exist, by key type. Kafka never deletes them. If
-// somebody deletes one by hand, the next lookup creates it again.
-type seen [kafkawire.KeyTypeShare + 1]atomic.Bool
+// seenTopics remembers which internal topics are known to exist, by key type. That is safe to cache, because Kafka never
+// deletes them. If somebody deletes one by hand, the next lookup creates it again.
+type seenTopics [kafkawire.KeyTypeShare + 1]atomic.Bool
 
 // An Absence says why coordsvc must not look up keys: a lookup might create their internal topic.
 type Absence struct {
-	// Hidden means that the topic may exist, although coordsvc can neither see it nor find a coordinator.
+	// Hidden means that coordsvc can't tell whether the topic exists: it can't see the topic, and it found no
+	// coordinator.
 	Hidden bool
-	// Denied has the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
+	// Denied holds the keys that coordsvc is not authorized to describe. It is filled only if Hidden is true.
 	Denied map[string]kafkawire.ErrorCode
 }
 
 // TopicAbsent returns nil if the internal topic for keys of type t exists. It never creates the topic.
 // The error wraps [kafkawire.ErrKeyType] if the brokers do not support the key type.
 //
-// Once a topic exists, TopicAbsent returns nil without a request, because a response for
-// all topics of a large cluster has megabytes.
+// Once it has seen the topic, TopicAbsent returns nil without a request. That matters with old brokers, which must be
+// asked for all topics, and may return megabytes.
 func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	known := i.learned()
 	if known.seen[t].Load() {
@@ -53,7 +54,8 @@ func (i *Inspector) TopicAbsent(ctx context.Context, t kafkawire.KeyType, keys [
 }
 
 // AwaitTopicAbsent is like TopicAbsent, but while no broker can be reached, it retries until ctx ends, as a lookup does.
-// It fails at once if no broker has ever responded, so that watch and the console show a wrong address without delay.
+// It fails at once if no broker has ever responded, so that "coordsvc watch" and the console show a wrong address without
+// delay.
 func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, keys []string) (*Absence, error) {
 	const retryAfter = 250 * time.Millisecond
 
@@ -65,7 +67,7 @@ func (i *Inspector) AwaitTopicAbsent(ctx context.Context, t kafkawire.KeyType, k
 		case pool.KindOf(err) == pool.Unreachable, pool.IsLoginOutage(err), errors.Is(err, errStarting):
 			outage = err
 		case isPlainTimeout(err):
-			outage = cmp.Or(outage, err) // an earlier error says more than that the time ran out
+			outage = cmp.Or(outage, err) // an earlier error is more informative than the timeout
 		default:
 			return absence, err
 		}
@@ -117,15 +119,15 @@ func (i *Inspector) confirmMissing(ctx context.Context, view *View) {
 	view.correctMissing(i.checkMissing(ctx, view))
 }
 
-// minConfirmWait is how long checkMissing waits for late brokers on a fast link.
+// minConfirmWait is the shortest time that checkMissing waits for the remaining brokers after the first has answered.
 const minConfirmWait = 500 * time.Millisecond
 
 // checkMissing finds out whether the brokers serve keys of a topic that Metadata reports as unknown, as the servers of
-// some vendors do. Every cluster that has never used transactions gets this check, so a late broker must not hold it up:
-// after the first answer, the others get only a few round trips.
+// some vendors do. This check is common, because it runs on every cluster that has never used transactions, so a slow
+// broker must not delay it: after the first answer, the others get only a few round trips.
 func (i *Inspector) checkMissing(ctx context.Context, view *View) []keySearch {
-	nodes := view.quickerThan(max(minConfirmWait, 3*view.pace().request))
-	wait := max(minConfirmWait, 6*view.pace().request) // a probe may have to wait for the call's other requests
+	nodes := view.quickerThan(max(minConfirmWait, 3*view.latency().request))
+	wait := max(minConfirmWait, 6*view.latency().request) // a probe may have to wait for the call's other requests
 	unknown := slices.DeleteFunc(view.topics(), func(t *Topic) bool { return t.State != Missing })
 
 	return each(unknown, func(topic *Topic) keySearch {
@@ -174,8 +176,9 @@ const probesPerRound = 100
 // anyServes finds out whether one of the nodes serves or is loading one of the keys, or lists any key. It probes every key
 // rather than a sample, because ACLs and leaders differ by key.
 //
-// It calls the function answered once it has a served key, one broker's list, or a refusal from all nodes. A single refusal
-// is no answer, because every broker but the coordinator refuses a key.
+// It calls the function answered as soon as the result is good enough: a broker serves a key, a broker has returned its
+// list of keys, or all nodes have refused the keys. A single refusal proves nothing, because every broker but the
+// coordinator refuses a key.
 func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nodes []int32, keys []string, answered func()) keySearch {
 	search := keySearch{topic: topic, denied: map[string]kafkawire.ErrorCode{}}
 	if !Listable(topic.KeyType) {
@@ -187,7 +190,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	var probed atomic.Int32
 	var mu sync.Mutex
 	failures := each(nodes, func(node int32) error {
-		denials, err := askBehind(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
+		denials, err := askNodeOrAddress(ctx, i.cluster, view, node, probeUntil(topic.KeyType, keys, &serves))
 		mu.Lock()
 		maps.Copy(search.denied, denials)
 		mu.Unlock()
@@ -203,7 +206,7 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 			listed := i.Keys(ctx, view, topic, []int32{node})[0]
 			if len(listed.List) > 0 {
 				serves.Store(true)
-			} else if !listed.cut() || listed.Incomplete.unlisted {
+			} else if !listed.isCutShort() || listed.Incomplete.cannotList {
 				hasList.Store(true)
 			}
 		}
@@ -222,8 +225,8 @@ func (i *Inspector) anyServes(ctx context.Context, view *View, topic *Topic, nod
 	return search
 }
 
-// probeUntil returns a request that probes keys until the flag serves shows that some broker serves a key. Its result has
-// the denied keys.
+// probeUntil returns a request that probes the keys in rounds. It sets the shared flag serves if the broker serves or is
+// loading a key, and stops once any broker has set that flag. The request returns the keys that Kafka denied.
 func probeUntil(t kafkawire.KeyType, keys []string, serves *atomic.Bool) request[map[string]kafkawire.ErrorCode] {
 	return func(ctx context.Context, lease *pool.Lease) (map[string]kafkawire.ErrorCode, error) {
 		denials := map[string]kafkawire.ErrorCode{}

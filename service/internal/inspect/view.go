@@ -23,31 +23,31 @@ type View struct {
 	ClusterID string
 	// Mixed is set if the bootstrap addresses lead to different clusters, so the view may describe the wrong cluster.
 	Mixed *AddressProblem
-	// Gaps are the facts that the view lacks. They keep a verdict from being SAFE.
+	// Gaps are the facts that coordsvc could not check for this view. Any of them keeps a verdict from being SAFE.
 	Gaps []Gap
 	// SeesAllGroups reports that no ACL hides a group from coordsvc.
 	SeesAllGroups bool
-	// ZooKeeper is not zero if a request failed because it needs ZooKeeper.
+	// ZooKeeper is the cause of a request that failed while it waited for ZooKeeper. It is zero if no request did.
 	ZooKeeper Cause
 	// Redpanda reports that the cluster is Redpanda, which assigns keys to partitions by
 	// rules of its own.
 	Redpanda bool
-	// Evidence has the state of each broker. The topics point to it, too.
+	// Evidence holds the state of each broker. Each of the Topics points to the same Evidence.
 	Evidence *partitions.Evidence
 	// Quorum is nil if coordsvc did not ask for it, because Kafka would deny the request.
 	Quorum *Quorum
 
-	roll       *rollCall // nil if the view came from bareView alone
-	noted      *notedFailures
-	version    kafkawire.Version // the API version of the Metadata response
-	began      time.Time         // when the call for this view began
-	restarting partitions.Nodes  // brokers that did not confirm a failed disk; see view_disks.go
-	lostDisks  partitions.Nodes  // brokers that did
-	addresses  []kafkawire.MetadataBroker
-	controller int32 // with KRaft, Metadata names an arbitrary broker
-	noConfigs  Cause // why the request for topic configs failed
-	unclear    bool  // the Hidden topics may be Missing, and only DescribeConfigs can tell
-	unknowable bool  // the Hidden topics may be Missing, and no request can tell
+	roll                *rollCall // nil if the view came from bareView alone
+	noted               *notedFailures
+	version             kafkawire.Version // the API version of the Metadata response
+	began               time.Time         // when the call for this view began
+	restarting          partitions.Nodes  // brokers with offline replicas that did not confirm a failed disk; see findRestarting
+	lostDisks           partitions.Nodes  // brokers that confirmed a failed disk
+	addresses           []kafkawire.MetadataBroker
+	controller          int32 // the controller according to Metadata; with KRaft, that is an arbitrary broker
+	configsFailure      Cause // why the request for topic configs failed
+	needsExistenceCheck bool  // Hidden topics may really be Missing, and only DescribeConfigs can tell
+	existenceUnknowable bool  // Hidden topics may really be Missing, and no request can tell
 	// unrestricted reports that the brokers have no ACLs, or allow coordsvc everything on the cluster.
 	unrestricted bool
 }
@@ -63,17 +63,18 @@ type Topic struct {
 	MinInSync int32
 	// SeveralBrokers reports that the cluster has more than one broker, so a partition could have several replicas.
 	SeveralBrokers bool
-	// Responses has what the leaders said about their partitions, and Evidence has the broker states. Health uses both.
+	// Responses records what the leaders said about their partitions, and Evidence holds the broker states.
+	// [Topic.Health] uses both.
 	Responses Responses
 	Evidence  *partitions.Evidence
 
 	id             [16]byte
-	moves          map[int32]kafkawire.Reassignment // by partition, as far as the call has read them
+	moves          map[int32]kafkawire.Reassignment // reassignments by partition, if the call has read them
 	inFirstEpoch   []int32                          // partitions that still have their first leader
 	clusterAction  bool                             // coordsvc has CLUSTER_ACTION on CLUSTER
 	noMinInSync    Cause                            // why MinInSync is 0
 	inherited      bool                             // MinInSync is the default of a broker
-	unconfirmed    error                            // why no broker confirmed that the topic is missing
+	unconfirmed    error                            // the error that kept coordsvc from confirming that the topic is missing
 	settingsDenied bool                             // Kafka recently denied the configs, so a Watch skips them
 }
 
@@ -87,7 +88,7 @@ func (t *Topic) LacksReplicas(p *partitions.Partition) bool {
 	return len(p.Replicas)-len(copying) == 1 && t.SeveralBrokers
 }
 
-// Of returns the partition of a key, or nil.
+// Of returns the partition that a key hashes to, or nil if the view doesn't have that partition.
 func (t *Topic) Of(key string) *partitions.Partition {
 	n := partitions.Of(t.KeyType, key, t.Size())
 	i, found := slices.BinarySearchFunc(t.Partitions, n, func(p partitions.Partition, n int32) int { return int(p.Index) - int(n) })
@@ -114,14 +115,15 @@ const (
 	Present TopicState = iota
 	// Missing means that the topic does not exist.
 	Missing
-	// Hidden means that coordsvc may not describe the topic, or that this Kafka version reports a denied topic and a
-	// missing topic in the same way, or that no broker confirmed that it is missing. In all cases, the topic may not exist.
+	// Hidden means that coordsvc can't tell whether the topic exists. Either coordsvc isn't authorized to describe it, or
+	// this Kafka version reports denied and missing topics in the same way, or no broker confirmed that it is missing.
 	Hidden
 	// Unlisted means that Metadata does not know the topic, although the brokers serve its keys.
 	Unlisted
 )
 
-// bareView returns only what Metadata of one broker shows. It never needs ZooKeeper.
+// bareView reads a view from one broker, without a roll call, the quorum or the topic configs. Its requests never wait
+// for ZooKeeper.
 func (i *Inspector) bareView(ctx context.Context, sources []int32, types []kafkawire.KeyType) (*View, error) {
 	began := time.Now()
 	view, err := askAny(ctx, i.cluster, sources, func(ctx context.Context, lease *pool.Lease) (*View, error) {
@@ -176,6 +178,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		Redpanda:      strings.HasPrefix(m.ClusterID, "redpanda."),
 		ClusterID:     m.ClusterID, Brokers: partitions.NodesOf(m.running), addresses: m.Brokers, controller: m.ControllerID, version: v,
 	}
+
 	if m.ControllerID == kafkawire.NoNode && v >= 1 {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapNextLeaders, Fact: "which replicas would become leaders", Cause: Cause{Text: "the cluster has no active controller, so Kafka can't elect leaders"}})
 	}
@@ -183,6 +186,7 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the coordinator partitions",
 			Cause: Cause{Text: "this cluster is Redpanda, which chooses coordinators differently from Kafka"}})
 	}
+
 	for _, t := range types {
 		topic := Topic{KeyType: t, Name: partitions.Topic(t)}
 		topic.clusterAction = m.ClusterOperations&kafkawire.ACLOperationClusterAction != 0
@@ -190,24 +194,27 @@ func newView(m *metadata, types []kafkawire.KeyType) *View {
 		var code kafkawire.ErrorCode
 		topic.Partitions, code = partitions.Read(&m.MetadataResponse, m.release, topic.Name)
 		topic.SeveralBrokers = partitions.SeveralBrokers(view.Brokers, topic.Partitions)
+
 		switch {
 		case len(topic.Partitions) > 0:
 			topic.State = Present
-		case v >= namesTopics && code != kafkawire.ErrTopicAuthorizationFailed:
+		case v >= internalTopicsByName && code != kafkawire.ErrTopicAuthorizationFailed:
 			topic.State = Missing
-		case v < namesTopics && t == kafkawire.KeyTypeShare: // these releases have no share groups
+		case v < internalTopicsByName && t == kafkawire.KeyTypeShare: // these Kafka versions have no share groups
 			topic.State = Missing
 		case v < sinceKafka011 && t == kafkawire.KeyTypeTransaction:
 			topic.State = Missing
 		default:
 			topic.State = Hidden
 		}
+
 		if view.Redpanda {
 			topic.Partitions = nil
 		}
 		view.Topics = append(view.Topics, topic)
 	}
-	view.forgetEvidence()
+
+	view.resetEvidence()
 	return view
 }
 
@@ -225,8 +232,8 @@ func (t *Topic) readIdentity(m *metadata) {
 	}
 }
 
-// forgetEvidence resets the broker states and the leaders' responses, so that a cloned view doesn't share them.
-func (view *View) forgetEvidence() {
+// resetEvidence resets the broker states and the leaders' responses, so that a cloned view doesn't share them.
+func (view *View) resetEvidence() {
 	view.Evidence = new(partitions.Evidence)
 	view.noted = new(notedFailures)
 	for n := range view.Topics {
@@ -236,26 +243,29 @@ func (view *View) forgetEvidence() {
 	}
 }
 
-// checkAuthorizer finds out whether ACLs can hide anything, if Metadata has not shown it.
+// checkAuthorizer asks the broker whether it has an authorizer, if its Metadata is too old to show what ACLs may hide.
+// Without an authorizer nothing is hidden, so the Hidden topics become Missing.
 func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error {
 	const withPermissions kafkawire.Version = 8
-	unclear := view.version < namesTopics && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
-	if view.Redpanda || !unclear && view.version >= withPermissions {
+	mayBeMissing := view.version < internalTopicsByName && slices.ContainsFunc(view.Topics, func(t Topic) bool { return t.State == Hidden })
+	if view.Redpanda || !mayBeMissing && view.version >= withPermissions {
 		return nil
 	}
+
 	var acls kafkawire.DescribeACLsResponse
 	err := lease.Do(ctx, new(kafkawire.DescribeACLsRequest), &acls)
 	if pool.KindOf(err) == pool.Unsupported {
-		view.unknowable = unclear
+		view.existenceUnknowable = mayBeMissing
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	if acls.ErrorCode != kafkawire.ErrSecurityDisabled {
-		view.unclear = unclear
+		view.needsExistenceCheck = mayBeMissing
 		return nil
 	}
+
 	view.SeesAllGroups = true
 	view.unrestricted = true
 	for i := range view.Topics {
@@ -269,7 +279,7 @@ func (view *View) checkAuthorizer(ctx context.Context, lease *pool.Lease) error 
 // findMissing finds out which Hidden topics are really Missing, if Metadata could not show that. It uses
 // DescribeConfigs, which checks the permission before it reports a topic as unknown, and never creates a topic.
 func (i *Inspector) findMissing(ctx context.Context, view *View) error {
-	if !view.unclear {
+	if !view.needsExistenceCheck {
 		return nil
 	}
 	settings, err := i.describeAtAny(ctx, view.sources(), view.names(Hidden))
@@ -278,13 +288,13 @@ func (i *Inspector) findMissing(ctx context.Context, view *View) error {
 			view.Topics[n].State = Missing
 		}
 	}
-	return view.noteNoConfigs(err)
+	return view.noteConfigsFailure(err)
 }
 
-// noteNoConfigs handles the error of a request for topic configs. If the request is overdue, usually because
-// ZooKeeper is down, or if a proxy may have blocked it, noteNoConfigs records that and returns nil, so the call goes on
-// without the configs. It returns other errors unchanged.
-func (view *View) noteNoConfigs(err error) error {
+// noteConfigsFailure handles the error of a request for topic configs. The call can go on without the configs if the request
+// is overdue, usually because ZooKeeper is down, or if a proxy may have blocked it. In these cases, noteConfigsFailure
+// records the cause and returns nil. It returns other errors unchanged.
+func (view *View) noteConfigsFailure(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -294,15 +304,15 @@ func (view *View) noteNoConfigs(err error) error {
 		return err
 	}
 
-	view.noConfigs = cause
-	if view.noConfigs.ZooKeeper {
-		view.freezeBy(view.noConfigs)
+	view.configsFailure = cause
+	if view.configsFailure.ZooKeeper {
+		view.markZooKeeperDown(view.configsFailure)
 	}
 	return nil
 }
 
-// freezeBy records that ZooKeeper is down.
-func (view *View) freezeBy(cause Cause) {
+// markZooKeeperDown records that ZooKeeper is down, which means that leaders and ISRs can't change.
+func (view *View) markZooKeeperDown(cause Cause) {
 	view.ZooKeeper = cause
 	view.Evidence.Frozen = true
 	view.Evidence.ZooKeeperDown = true
@@ -317,7 +327,8 @@ func (view *View) topics() []*Topic {
 	return list
 }
 
-// names returns the names of the topics in a state, except those whose configs Kafka has recently denied.
+// names returns the names of the topics that are in the given state, except those whose configs Kafka has recently
+// denied.
 func (view *View) names(state TopicState) (names []string) {
 	for i := range view.Topics {
 		if t := &view.Topics[i]; t.State == state && !t.settingsDenied {
@@ -340,6 +351,7 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	if err := i.findMissing(ctx, view); err != nil {
 		return err
 	}
+
 	var settings map[string]Settings
 	var err error
 	var wait sync.WaitGroup
@@ -347,18 +359,20 @@ func (i *Inspector) addSettings(ctx context.Context, view *View, meanwhile func(
 	wait.Go(func() { settings, err = i.describeAtAny(ctx, view.sources(), present) })
 	meanwhile()
 	wait.Wait()
-	if err := view.noteNoConfigs(err); err != nil {
+	if err := view.noteConfigsFailure(err); err != nil {
 		return err
 	}
+
 	for n := range view.Topics {
 		t := &view.Topics[n]
 		s := settings[t.Name]
-		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.noConfigs, *cmp.Or(s.NotSeen, notReturned))
+		t.MinInSync, t.noMinInSync = s.MinInSync, cmp.Or(view.configsFailure, *cmp.Or(s.NotSeen, notReturned))
 		t.inherited = s.inherited
 		if s.NotSeen == settingsDenied {
 			t.noMinInSync = missing(ACL{"DESCRIBE_CONFIGS", "TOPIC", t.Name})
 		}
 	}
+
 	view.reportHidden()
 	return nil
 }
@@ -370,10 +384,10 @@ func (view *View) reportHidden() {
 		switch {
 		case t.State == Hidden && t.unconfirmed == nil:
 			cause := missing(ACL{"DESCRIBE", "TOPIC", t.Name})
-			if view.unclear && view.noConfigs.Failed { // the topic may only be missing
-				cause = view.noConfigs
+			if view.needsExistenceCheck && view.configsFailure.Failed { // the topic may simply not exist, so don't blame an ACL
+				cause = view.configsFailure
 			}
-			if view.unknowable {
+			if view.existenceUnknowable {
 				cause = Cause{Text: "the brokers do not list it, and do not show whether it is missing or hidden"}
 			}
 			view.Gaps = append(view.Gaps, Gap{Kind: GapPartitions, Fact: "the partitions of " + t.Name + ", if it exists", Cause: cause, Topic: t})

@@ -33,19 +33,20 @@ func (i *Inspector) confirmCluster(ctx context.Context, view *View) {
 	}
 }
 
-// MayBeDown reports whether the brokers of a problem may have the right address, and be down instead. The pool blames
-// the address of a broker that Kafka keeps listing. But without a quorum, Kafka keeps listing dead brokers too.
+// MayBeDown reports whether the brokers in an address problem may simply be down, and their addresses correct. The pool
+// blames the address if it can't reach a broker that Kafka keeps listing. But without a controller quorum, Kafka keeps
+// listing dead brokers too.
 func (view *View) MayBeDown(p *AddressProblem) bool {
 	othersWereReached := len(p.Nodes) < len(view.Brokers)
 	return p.Kind == pool.AdvertisedUnreachable && othersWereReached && view.Quorum.NotSeen.Failed
 }
 
-// askBehind is like askNode, but has a fallback for an [AddressProblem]. It then asks whichever broker responds at the
+// askNodeOrAddress is like askNode, but has a fallback for an [AddressProblem]. It then asks whichever broker responds at the
 // node's advertised address, or any broker if that address is unreachable.
-func askBehind[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
+func askNodeOrAddress[T any](ctx context.Context, cluster *pool.Cluster, view *View, node int32, ask request[T]) (T, error) {
 	value, err := askNode(ctx, cluster, node, ask)
-	p, misled := errors.AsType[*AddressProblem](err)
-	if !misled {
+	p, isAddressProblem := errors.AsType[*AddressProblem](err)
+	if !isAddressProblem {
 		return value, err
 	}
 	var want pool.Want
@@ -76,10 +77,11 @@ func (i *Inspector) Unidentified(ctx context.Context, nodes ...int32) []Gap {
 
 var errNotIdentified = errors.New("coordsvc could not check which broker responds at its address, because the request for its id failed")
 
-// doubtUnidentified withdraws what the brokers have said whose addresses the pool has just failed to check. Some servers
-// always close the connection on that request. So if no broker has told its id, only those that refuse their partitions
-// are in doubt.
-func (i *Inspector) doubtUnidentified(view *View) {
+// distrustUnidentified handles the brokers whose id the pool has just failed to verify, because their addresses may lead
+// to other brokers. It marks them as not checked, and discards their refusals of partitions. Some servers always close
+// the connection on the request for the id. So if no broker at all was identified, it distrusts only the brokers that
+// refuse their partitions.
+func (i *Inspector) distrustUnidentified(view *View) {
 	if !i.cluster.IDsPaused() {
 		return
 	}
@@ -94,13 +96,13 @@ func (i *Inspector) doubtUnidentified(view *View) {
 		}
 
 		if inDoubt && view.Evidence.Broker(node).Responds() {
-			i.note(view, node, errNotIdentified)
+			i.noteResult(view, node, errNotIdentified)
 		}
 	}
 }
 
-// sample returns a few key names, spread evenly over the list.
-func sample(list []Key) (ids []string) {
+// someKeyIDs returns a few key names, spread evenly over the list.
+func someKeyIDs(list []Key) (ids []string) {
 	const size = 7
 	for n := 0; n < len(list); n += (len(list) + size - 1) / size {
 		ids = append(ids, list[n].ID)
@@ -109,22 +111,23 @@ func sample(list []Key) (ids []string) {
 }
 
 // ownedBy reports whether a list of keys seems to come from the given broker: the list is empty, or the broker leads the
-// partition of at least one sampled key.
+// partition of at least one of a few keys from the list.
 func (t *Topic) ownedBy(node int32, list []Key) bool {
-	return len(list) == 0 || slices.ContainsFunc(sample(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
+	return len(list) == 0 || slices.ContainsFunc(someKeyIDs(list), func(id string) bool { p := t.Of(id); return p != nil && p.Leader == node })
 }
 
-// mayMislead reports whether the broker's address is still unverified, and the keys listed there could reveal that it
-// leads to another broker. They can't with Redpanda or an Unlisted topic, because other vendors assign keys differently.
-func (i *Inspector) mayMislead(view *View, topic *Topic, node int32) bool {
+// canCheckAddress reports whether the broker's address is still unverified, and the keys that it lists could reveal
+// whether the address leads to another broker. Keys reveal nothing with Redpanda or an Unlisted topic, because other
+// vendors assign keys to partitions differently.
+func (i *Inspector) canCheckAddress(view *View, topic *Topic, node int32) bool {
 	assignsLikeKafka := (topic.State == Present || topic.State == Hidden) && !view.Redpanda
 	return assignsLikeKafka && Listable(topic.KeyType) && !i.cluster.Identified(node)
 }
 
-// misleads returns a problem if a list of keys shows that the node's address leads to another broker.
-func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
+// findAddressProblem returns a problem if a list of keys shows that the node's address leads to another broker.
+func (i *Inspector) findAddressProblem(ctx context.Context, t kafkawire.KeyType, node int32, list []Key) (p *AddressProblem) {
 	_, err := askNode(ctx, i.cluster, node, func(ctx context.Context, lease *pool.Lease) (any, error) {
-		return nil, lease.Identify(ctx, t, sample(list))
+		return nil, lease.Identify(ctx, t, someKeyIDs(list))
 	})
 	errors.As(err, &p)
 	return p
@@ -132,23 +135,23 @@ func (i *Inspector) misleads(ctx context.Context, t kafkawire.KeyType, node int3
 
 // checkList discards a broker's list of keys if it really came from another broker, because of a wrong address.
 func (i *Inspector) checkList(ctx context.Context, view *View, topic *Topic, keys *Keys) {
-	// An unserved list is checked too, because a wrong broker would refuse this node's partitions.
-	mayBeWhole := keys.Incomplete == Cause{} || keys.Incomplete.unserved
-	if !mayBeWhole || topic.ownedBy(keys.Node, keys.List) || !i.mayMislead(view, topic, keys.Node) {
+	// Also check the list of a broker that refuses some partitions, because that is just what the wrong broker would do.
+	mayBeComplete := keys.Incomplete == Cause{} || keys.Incomplete.unserved
+	if !mayBeComplete || topic.ownedBy(keys.Node, keys.List) || !i.canCheckAddress(view, topic, keys.Node) {
 		return
 	}
-	if p := i.misleads(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
+	if p := i.findAddressProblem(ctx, topic.KeyType, keys.Node, keys.List); p != nil {
 		keys.List, keys.Incomplete = nil, Cause{Text: p.Error()}
 		topic.Responses.set(topic.ledWith(keys.Node, partitions.Refuses), partitions.NotReached)
 	} else {
-		keys.doubts = i.Unidentified(ctx, keys.Node)
+		keys.addressGaps = i.Unidentified(ctx, keys.Node)
 	}
 }
 
 // checkRefusals finds out whether a coordinator refuses its keys because its address leads to another broker.
 func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, refused []*Explanation) {
 	topic := &view.Topics[0]
-	if len(refused) == 0 || !i.mayMislead(view, topic, node) {
+	if len(refused) == 0 || !i.canCheckAddress(view, topic, node) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(reads.WithoutLinger(ctx), searchTimeout)
@@ -156,12 +159,12 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	var p *AddressProblem
 	l, err := i.list(ctx, topic.KeyType, node, view.began)
 	if !errors.As(err, &p) && err == nil && !l.loading {
-		p = i.misleads(ctx, topic.KeyType, node, l.keys)
+		p = i.findAddressProblem(ctx, topic.KeyType, node, l.keys)
 	}
 	gaps := i.Unidentified(ctx, node)
 	for _, e := range refused {
 		if p != nil {
-			e.Finding, e.Coordinator = Unreachable, i.note(view, node, p)
+			e.Finding, e.Coordinator = Unreachable, i.noteResult(view, node, p)
 			e.response = partitions.NotReached
 		} else if gaps != nil {
 			e.AddressNotSeen = &gaps[0]
@@ -169,10 +172,10 @@ func (i *Inspector) checkRefusals(ctx context.Context, view *View, node int32, r
 	}
 }
 
-// dropCopies discards a broker's list, and marks it as incomplete, if another broker returned the same keys and this one
-// doesn't lead the first key's partition. Both addresses then lead to the same broker, which checkList cannot detect if
-// coordsvc may not describe the keys.
-func (t *Topic) dropCopies(all []Keys) {
+// dropDuplicateLists detects two addresses that lead to the same broker, which checkList can't do if coordsvc isn't
+// authorized to describe the keys. If two brokers returned the same keys, it discards the list of the broker that doesn't
+// lead the first key's partition, and marks that list as incomplete.
+func (t *Topic) dropDuplicateLists(all []Keys) {
 	for n := range all {
 		list := all[n].List
 		if len(list) == 0 || all[n].Incomplete != (Cause{}) {

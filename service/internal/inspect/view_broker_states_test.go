@@ -15,20 +15,20 @@ import (
 func TestSilenceIsMeasuredAgainstThePaceOfTheLink(t *testing.T) {
 	const silence = 2 * time.Second
 	for name, c := range map[string]struct {
-		pace pace
+		pace latency
 		want partitions.BrokerState
 	}{
-		"a fast link":                {pace{}, partitions.BrokerSilent},
-		"a slightly slow link":       {pace{dial: 900 * time.Millisecond, ask: 600 * time.Millisecond, request: 300 * time.Millisecond}, partitions.BrokerSilent},
-		"slow dials":                 {pace{dial: 1100 * time.Millisecond}, partitions.BrokerNotChecked},
-		"long waits for connections": {pace{ask: 700 * time.Millisecond}, partitions.BrokerNotChecked},
-		"slow requests":              {pace{request: 400 * time.Millisecond}, partitions.BrokerNotChecked},
+		"a fast link":                {latency{}, partitions.BrokerSilent},
+		"a slightly slow link":       {latency{dial: 900 * time.Millisecond, total: 600 * time.Millisecond, request: 300 * time.Millisecond}, partitions.BrokerSilent},
+		"slow dials":                 {latency{dial: 1100 * time.Millisecond}, partitions.BrokerNotChecked},
+		"long waits for connections": {latency{total: 700 * time.Millisecond}, partitions.BrokerNotChecked},
+		"slow requests":              {latency{request: 400 * time.Millisecond}, partitions.BrokerNotChecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				s := newScript(t)
 				i, view := s.view(t)
-				view.roll.pace = c.pace
+				view.roll.latency = c.pace
 				s.stubs[2].Pause()
 				ctx, cancel := context.WithTimeout(t.Context(), silence)
 				defer cancel()
@@ -47,7 +47,7 @@ func TestBrokerThatThePoolHasTakenBackIsVisited(t *testing.T) {
 		simulate(t, func(t *testing.T) {
 			s := newScript(t)
 			i, view := s.view(t)
-			i.note(view, 3, &pool.Error{Kind: pool.Unreachable, Op: "acquire", Err: pool.ErrDropped})
+			i.noteResult(view, 3, &pool.Error{Kind: pool.Unreachable, Op: "acquire", Err: pool.ErrDropped})
 			if isDead {
 				s.stubs[2].Down()
 			}

@@ -11,8 +11,8 @@ import (
 // A viewPlan lets a caller of currentView customize its steps. Only the fields types and complete are required.
 type viewPlan struct {
 	types []kafkawire.KeyType
-	// afterFirst runs after the first response, and afterRoll after the roll call. They start requests that don't need the
-	// finished view, which saves round trips.
+	// afterFirst runs after the first Metadata response, and afterRoll runs after the roll call. Callers use them to save
+	// round trips, by starting requests that don't need the finished view.
 	afterFirst func(firstResponse)
 	afterRoll  func(*rollCall)
 	// The function read is called instead of bareView when the view from the first response is missing or can't be trusted.
@@ -20,17 +20,17 @@ type viewPlan struct {
 	// The function complete adds more facts to the view, while the request for the quorum is in flight.
 	complete func(context.Context, *View) error
 	quorum   quorumUse
-	// askAll makes the roll call ask every broker. Otherwise it asks a few random brokers, plus those that the function
-	// concerned selects.
+	// askAll makes the roll call ask every broker. Otherwise it asks only the witnesses: a few random brokers, plus the
+	// brokers that the function concerned returns.
 	askAll    bool
 	concerned func(*View) partitions.Nodes
-	// rollWait replaces the time that the roll call waits for a silent broker, unless it is 0.
+	// rollWait is the minimum time that the roll call waits for a silent broker. Zero means minSilence.
 	rollWait time.Duration
-	// mayAsk limits the roll call to some brokers, unless it is nil.
+	// mayAsk reports whether the roll call may ask a broker. Nil allows all brokers.
 	mayAsk func(node int32) bool
 }
 
-// A quorumUse says how much a caller depends on the quorum.
+// A quorumUse says whether currentView asks for the state of the controller quorum, and how long it waits for it.
 type quorumUse int
 
 const (
@@ -39,12 +39,14 @@ const (
 	quorumAlways                     // ask even if Kafka will deny it, because a verdict must name the permission
 )
 
-// currentView gives every answer its view. It takes no facts from a broker that is cut off or lags the quorum:
+// currentView builds the view that an inspection starts from. It avoids taking facts from a broker that is cut off or
+// lags behind the controller quorum, in these steps:
 //
-//  1. Any broker names the brokers.
-//  2. A roll call shows which of them respond and list each other. These are the sources. view_witnesses.go says whom it asks.
-//  3. A source returns the view, while another returns the quorum.
-//  4. If the quorum shows that a source is behind, the view is read again without that source.
+//  1. It asks any broker for the list of brokers.
+//  2. A roll call shows which brokers respond and list each other. These are the sources. view_witnesses.go chooses
+//     the brokers to ask.
+//  3. It reads the view from one source, and the state of the quorum from another, in parallel.
+//  4. If the quorum shows that a source is behind, it drops that source and reads the view again.
 func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, error) {
 	began := time.Now()
 	first, err := i.askFirst(ctx, plan.types)
@@ -54,21 +56,25 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 	if plan.afterFirst != nil {
 		plan.afterFirst(first)
 	}
-	roll := i.callRoll(ctx, plan, first)
+
+	roll := i.runRollCall(ctx, plan, first)
 	if plan.afterRoll != nil {
 		plan.afterRoll(roll)
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	quorums := make(chan *Quorum, 1)
 	go func() { quorums <- i.quorumFor(ctx, plan.quorum, first, roll, began) }()
+
 	view, err := i.readPlanned(ctx, plan, roll, began)
 	if err != nil {
 		return nil, err
 	}
+
 	quorum := <-quorums
 	trusted := partitions.NodesOf(roll.sources)
-	i.widenRoll(ctx, roll, laterWitnesses(plan, view, quorum))
+	i.extendRollCall(ctx, roll, laterWitnesses(plan, view, quorum))
 	roll.dropBehind(quorum)
 	if trusted.Without(roll.sources) != nil && len(roll.sources) > 0 {
 		roll.view = nil
@@ -76,6 +82,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 			return nil, err
 		}
 	}
+
 	i.addQuorum(view, quorum)
 	i.addRollCall(view)
 	i.confirmDisks(ctx, view)
@@ -83,7 +90,7 @@ func (i *Inspector) currentView(ctx context.Context, plan viewPlan) (*View, erro
 }
 
 // readPlanned reads a view from a source, or reuses the view of the first response, and passes it to plan.complete. The
-// view comes from a request that was sent after the given time.
+// view comes from a request that was sent after the time began.
 func (i *Inspector) readPlanned(ctx context.Context, plan viewPlan, roll *rollCall, began time.Time) (view *View, err error) {
 	switch {
 	case roll.view != nil:
@@ -114,7 +121,8 @@ func (i *Inspector) viewWithMoves(ctx context.Context, plan viewPlan) (*View, er
 	return view, err
 }
 
-// completeView adds the topic configs to a view, and meanwhile confirms its cluster and its missing topics.
+// completeView adds the topic configs to a view. While it waits for them, it checks that the bootstrap addresses lead to
+// one cluster, and that the missing internal topics really are missing.
 func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
@@ -124,14 +132,16 @@ func (i *Inspector) completeView(ctx context.Context, view *View) error {
 	})
 }
 
-// completeForVerdict leaves the missing topics to [Inspector.Complete], where their check costs no extra round trips.
+// completeForVerdict is like completeView, but doesn't check the missing internal topics. [Inspector.Complete] does that
+// later, in parallel with its other requests, which saves round trips.
 func (i *Inspector) completeForVerdict(ctx context.Context, view *View) error {
 	i.allowProbes(view)
 
 	return i.addSettings(ctx, view, func() { i.confirmCluster(ctx, view) })
 }
 
-// allowProbes skips the trial with one key if Kafka is unlikely to deny and log made-up keys.
+// allowProbes lets probes send all of their made-up keys at once if the view shows that ACLs don't restrict coordsvc.
+// Otherwise a probe tries a single key first, because Kafka logs every key that it denies.
 func (i *Inspector) allowProbes(view *View) {
 	if view.unrestricted {
 		known := i.learned()

@@ -10,10 +10,10 @@ import (
 )
 
 // This file keeps a restart from looking like a failed disk. With ZooKeeper, Metadata lists a broker together with its
-// offline replicas while it shuts down, and again for a moment when it starts. So if a broker is in sync nowhere, its
-// disk counts as failed only if the broker says so itself.
+// offline replicas while it shuts down, and again for a moment when it starts. So if a broker has no in-sync replica at
+// all, its disk counts as failed only if its own Metadata confirms the offline replicas.
 
-// confirmDisks takes back the failed disks of the view's partitions whose brokers seem to be restarting.
+// confirmDisks removes the brokers that seem to be restarting from OnFailedDisk in the view's partitions.
 func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	i.findRestarting(ctx, view, view.internalHosts())
 	if view.restarting == nil {
@@ -29,7 +29,8 @@ func (i *Inspector) confirmDisks(ctx context.Context, view *View) {
 	}
 }
 
-// findRestarting adds the hosts that don't confirm their failed disks to view.restarting. It asks no broker twice.
+// findRestarting checks the brokers that seem to have a failed disk and have no working replica. It adds each to
+// view.lostDisks if the broker confirms the failure, and to view.restarting otherwise. It asks no broker twice.
 func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts) {
 	suspects := hosts.FailedDisks.Without(slices.Concat(hosts.Working, view.restarting, view.lostDisks))
 	if suspects == nil || i.learned().kraft.Load() {
@@ -41,7 +42,7 @@ func (i *Inspector) findRestarting(ctx context.Context, view *View, hosts Hosts)
 
 	responded := view.roll.responded()
 	confirmed := each(suspects, func(node int32) bool {
-		// Without a response, the replicas still count as offline, so no verdict gets better.
+		// Ignoring an error is safe: the replicas still count as offline, so the verdict can't become more optimistic.
 		return responded.Has(node) && orZero(askNode(ctx, i.cluster, node, readOffline)).Has(node)
 	})
 

@@ -53,7 +53,7 @@ func TestLateProbesCountIfTheLinkWorkedBetweenThem(t *testing.T) {
 
 				require.Error(t, err)
 				require.Equal(t, 2, probes)
-				require.GreaterOrEqual(t, cluster.Contact(2).Silence, 2*view.pace().enoughForRequest())
+				require.GreaterOrEqual(t, cluster.Contact(2).Silence, 2*view.latency().enoughForRequest())
 				require.Equal(t, linkWorks, errors.Is(err, errUnanswered), err)
 			})
 		})

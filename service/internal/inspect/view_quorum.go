@@ -17,7 +17,7 @@ import (
 // A Quorum is the state of the KRaft controller quorum. Voters is nil with ZooKeeper, or if NotSeen is set.
 type Quorum struct {
 	Leader int32
-	// Voters are sorted. Lagging are those that are down or behind their leader.
+	// Voters are the ids of the voters, sorted. Lagging are the voters that are down or behind the leader.
 	Voters, Lagging []int32
 	// ByOffsets reports that lag was judged by offsets, because this Kafka version doesn't report timestamps. A dead voter
 	// in an idle cluster then looks up to date.
@@ -32,17 +32,18 @@ type Quorum struct {
 	Replaced []int32
 
 	current, behind partitions.Nodes // the voters and observers that keep up with the leader, and those that don't
-	fetching        partitions.Nodes // those that are behind, but have just fetched
+	fetching        partitions.Nodes // the nodes that are behind, but have fetched recently
 	observers       []int32          // observers that keep up: brokers and non-voting controllers
 	addresses       []kafkawire.MetadataBroker
-	listedMoves     partitions.Nodes // with ZooKeeper, the broker that answered checkMigration as only a controller can
+	listedMoves     partitions.Nodes // with ZooKeeper, the broker that listed reassignments in checkMigration
 }
 
 const (
-	// controllerTimeout bounds a request that a broker forwards. Without a quorum, the broker would
-	// respond after a minute.
+	// controllerTimeout limits a request that a broker forwards to the controller. Without a quorum, the broker would
+	// take a minute to respond.
 	controllerTimeout = 5 * time.Second
-	// maxVoterLag is the default of controller.quorum.fetch.timeout.ms.
+	// maxVoterLag is how far a node may be behind the quorum leader and still count as up to date. It is the default of
+	// controller.quorum.fetch.timeout.ms.
 	maxVoterLag = 2 * time.Second
 )
 
@@ -53,7 +54,8 @@ func (q *Quorum) Works() (works, known bool) {
 	return hasMajority, q.Silent || q.Voters != nil
 }
 
-// addQuorum adds a quorum to the view and its evidence. q may be nil.
+// addQuorum stores the state of the quorum in the view, and copies what it shows about the nodes to view.Evidence. q may
+// be nil.
 func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Quorum = q
 	if q == nil {
@@ -78,8 +80,8 @@ func (i *Inspector) addQuorum(view *View, q *Quorum) {
 	view.Evidence.Behind = q.behind
 }
 
-// hearing returns what the quorum knows about a broker.
-func (view *View) hearing(node int32) partitions.Hearing {
+// statusInQuorum returns whether a broker keeps up with the metadata log, according to the controller quorum.
+func (view *View) statusInQuorum(node int32) partitions.Hearing {
 	q, e := cmp.Or(view.Quorum, new(Quorum)), view.Evidence
 	switch {
 	case e.Frozen, q.NotSeen.late:
@@ -97,11 +99,12 @@ func (view *View) hearing(node int32) partitions.Hearing {
 	}
 }
 
-// quickQuorum is how long ListKeys waits for the quorum, on top of twice the time that its first request took.
+// quickQuorum is how long quorumIfQuick waits for the quorum, on top of twice the time that the call's first request
+// took.
 const quickQuorum = 200 * time.Millisecond
 
-// quorumFor reads the quorum, and waits for at most half of the remaining time. It returns nil without asking if Kafka
-// would deny the request, unless the argument use is quorumAlways.
+// quorumFor reads the state of the quorum, in at most half of the remaining time. If Kafka would deny the request, it
+// returns nil without asking, except with quorumAlways.
 func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstResponse, roll *rollCall, began time.Time) *Quorum {
 	// Seeing all groups and describing the quorum both need DESCRIBE on CLUSTER, so the first predicts the second.
 	wouldBeDenied := first.view != nil && (!first.view.SeesAllGroups || first.view.Redpanda)
@@ -117,10 +120,13 @@ func (i *Inspector) quorumFor(ctx context.Context, use quorumUse, first firstRes
 	return i.sharedQuorum(ctx, roll, began)
 }
 
-// sharedQuorum returns the quorum from a request that was sent after the given time.
+// sharedQuorum returns the state of the quorum, from a request that was sent after the time began. Concurrent calls share
+// that request.
 func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time.Time) *Quorum {
-	sources := rotate(roll.sources, 1)                                       // the view uses the first source, so starting at the next saves a connection
-	if first := roll.first.view; first != nil && !i.learned().kraft.Load() { // only another broker's response shows a migration
+	// Start at the second source. The view is being read from the first, which would need another connection.
+	sources := rotate(roll.sources, 1)
+	// With ZooKeeper, ask the controller last, because only a response from another broker reveals a migration to KRaft.
+	if first := roll.first.view; first != nil && !i.learned().kraft.Load() {
 		sources = rotate(sources, slices.Index(sources, first.controller)+1)
 	}
 
@@ -129,12 +135,13 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 		sources = slices.DeleteFunc(sources, func(node int32) bool { return !offering.Has(node) })
 	}
 
-	enough := roll.pace.enoughForRequest()
+	enough := roll.latency.enoughForRequest()
 	q, err := i.quorums.Get(reads.WithoutLinger(ctx), struct{}{}, began, func(ctx context.Context, _ *reads.Account) (*Quorum, error) {
 		ctx, cancel := context.WithTimeout(ctx, controllerTimeout)
 		defer cancel()
-		// One request alone proves little, because its broker may be cut off or a proxy may lose the response. So send
-		// more, early enough that they also have time. Two per broker leave a connection for other requests.
+		// A single unanswered request doesn't prove that the quorum is down, because its broker may be cut off, or a
+		// proxy may have lost the response. So send several, early enough that each has time to complete. At most two go
+		// to each broker, which leaves a connection for other requests.
 		const maxRequests, perBroker = 4, 2
 		requests := min(maxRequests, perBroker*max(1, len(sources)))
 		return askHedged(ctx, i.cluster, sources, requests, enough/maxRequests, i.quorumWait.timed(readQuorum))
@@ -142,6 +149,7 @@ func (i *Inspector) sharedQuorum(ctx context.Context, roll *rollCall, began time
 	if err == nil {
 		return q
 	}
+
 	err = i.cluster.NameQuota(err, pool.Want{})
 	if refusal := i.quorumWait.refusalSince(began); refusal != nil && timedOut(err) { // the time ran out during the retries
 		err = refusal
@@ -159,8 +167,9 @@ func (i *Inspector) quorumDescribers() partitions.Nodes {
 
 var noQuorumAPI = Cause{Text: "the brokers don't support DescribeQuorum"}
 
-// requireQuorum keeps a verdict from skipping the quorum because the brokers that can describe it were not among the
-// sources. Call it last, because the pool may have reached them only after the roll call.
+// requireQuorum marks the quorum as not checked if the brokers that were asked don't support DescribeQuorum but another
+// broker does. Otherwise the verdict would wrongly ignore the quorum. Call it last, because the pool may have reached
+// that other broker only after the roll call.
 func (i *Inspector) requireQuorum(view *View) {
 	wasSkipped := view.Quorum.ZooKeeper || view.Quorum.NotSeen == noQuorumAPI
 	if wasSkipped && i.quorumDescribers() != nil {
@@ -168,8 +177,8 @@ func (i *Inspector) requireQuorum(view *View) {
 	}
 }
 
-// showsNoLeader reports whether a broker has responded that it got no answer from a quorum leader. Any other error code
-// is a refusal, which some managed services return although their quorum works.
+// showsNoLeader reports whether err means that the broker could not reach a quorum leader. Other error codes count as a
+// refusal of the request, because some managed services return them although their quorum works.
 func showsNoLeader(err error) bool {
 	code, _ := errors.AsType[codeError](err)
 	return errors.Is(err, errNoLeader) || slices.Contains(noLeaderCodes, kafkawire.ErrorCode(code))
@@ -183,7 +192,7 @@ var noLeaderCodes = []kafkawire.ErrorCode{
 // connection. It adds up consecutive requests, because calls share their reads and one call may wait for several.
 type quorumWait struct {
 	mu           sync.Mutex
-	open         int
+	inFlight     int
 	since, ended time.Time
 	refusal      error // the error of the last response, if it shows that the quorum has no leader
 	refusedAt    time.Time
@@ -196,12 +205,14 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 		if w.isIdle() {
 			w.since = time.Now()
 		}
-		w.open++
+		w.inFlight++
 		w.mu.Unlock()
+
 		q, err := ask(ctx, lease)
+
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.open--
+		w.inFlight--
 		w.ended = time.Now()
 		if !timedOut(err) {
 			w.since = w.ended
@@ -211,6 +222,7 @@ func (w *quorumWait) timed(ask request[*Quorum]) request[*Quorum] {
 			w.refusal = err
 			w.refusedAt = w.ended
 		}
+
 		return q, err
 	}
 }
@@ -236,7 +248,7 @@ func (w *quorumWait) refusalSince(began time.Time) error {
 
 // isIdle reports whether no request is in flight, and none has timed out recently. The caller holds w.mu.
 func (w *quorumWait) isIdle() bool {
-	return w.open == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
+	return w.inFlight == 0 && (w.since.Equal(w.ended) || time.Since(w.ended) > minSilence)
 }
 
 var errNoLeader = errors.New("it has no leader")
@@ -301,7 +313,8 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 	if leader < 0 {
 		return nil, errNoLeader
 	}
-	now := p.Voters[leader].LastCaughtUpMillis // our clock may differ from the leader's
+
+	now := p.Voters[leader].LastCaughtUpMillis // use the leader's clock, because ours may differ
 	q := &Quorum{Leader: p.Leader, ByOffsets: now < 0}
 	isRecent := func(millis int64) bool { return millis >= 0 && now-millis <= maxVoterLag.Milliseconds() }
 	current := func(r kafkawire.QuorumReplica) bool {
@@ -310,6 +323,7 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 		}
 		return isRecent(r.LastCaughtUpMillis)
 	}
+
 	for _, voter := range p.Voters {
 		q.Voters = append(q.Voters, voter.NodeID)
 		if voter.NodeID != p.Leader && !current(voter) {
@@ -326,11 +340,13 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 			q.addresses = append(q.addresses, kafkawire.MetadataBroker{NodeID: node.NodeID, Host: l.Host, Port: int32(l.Port)})
 		}
 	}
+
 	slices.Sort(q.Voters)
 	slices.Sort(q.Lagging)
 	if q.ByOffsets {
 		return q, nil
 	}
+
 	q.Replaced = partitions.NodesOf(q.Lagging).Where(partitions.NodesOf(q.observers).Has)
 	for _, r := range slices.Concat(p.Voters, p.Observers) {
 		if current(r) {
@@ -342,7 +358,8 @@ func NewQuorum(resp *kafkawire.DescribeQuorumResponse) (*Quorum, error) {
 			q.fetching = q.fetching.With(r.NodeID)
 		}
 	}
+
 	q.current = partitions.NodesOf(q.current)
-	q.behind = partitions.NodesOf(q.behind).Without(q.current) // a node with a new disk is in both lists
+	q.behind = partitions.NodesOf(q.behind).Without(q.current) // a node with a new disk appears as both voter and observer
 	return q, nil
 }

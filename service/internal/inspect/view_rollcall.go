@@ -13,16 +13,17 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A broker that is cut off from the controllers goes on answering from old Metadata, in which it still leads and is in
-// sync. Nothing in its own response shows this. But the other brokers stop listing it, and the quorum sees it lag.
+// This file implements the roll call, which detects brokers with stale metadata. A broker that is cut off from the
+// controllers keeps returning its old Metadata, in which it still leads partitions and is in sync. Nothing in its own
+// response shows the problem, but the other brokers stop listing it, and the controller quorum reports that it lags.
 
-// A rollCall has what the brokers said when coordsvc asked them for the list of brokers.
+// A rollCall holds what each broker replied when coordsvc asked it for its list of brokers.
 type rollCall struct {
 	first   firstResponse
-	replies map[int32]rollReply // of the brokers that were asked
-	mayAsk  func(int32) bool    // see viewPlan.mayAsk
-	minWait time.Duration       // for a broker's reply, on a fast link
-	pace    pace
+	replies map[int32]rollReply // by node id, for the brokers that were asked
+	mayAsk  func(int32) bool    // which brokers may be asked; nil allows all
+	minWait time.Duration       // how long to wait for a reply on a fast link; see rollWait
+	latency latency
 	// sources are the brokers that are up to date: they have responded, and all other brokers list them. The order is
 	// random, except that the broker of the first response comes last, because it may still be busy.
 	sources []int32
@@ -35,17 +36,19 @@ type rollReply struct {
 	listed []int32
 	addr   string
 	err    error
-	// The field ask is the total time until the reply. The field request leaves out the wait for a connection.
-	ask, request time.Duration
+	// The field total is the time until the reply, including the wait for a connection. The field request excludes that
+	// wait.
+	total, request time.Duration
 }
 
 // isLate reports whether the roll call ended before the broker could reply.
 func (r rollReply) isLate() bool { return timedOut(r.err) || lackedConnection(r.err) }
 
-// A firstResponse names the brokers for a roll call.
+// A firstResponse is the first Metadata response of an inspection, from any broker. It tells the roll call which brokers
+// exist.
 type firstResponse struct {
 	nodes partitions.Nodes
-	view  *View // nil if the broker would have to list all topics
+	view  *View // nil if the broker is too old to be asked for the internal topics by name
 	// node and addr identify the broker that responded. node may be NoNode.
 	node int32
 	addr string
@@ -57,14 +60,14 @@ type firstResponse struct {
 func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (firstResponse, error) {
 	began := time.Now()
 	first, err := askAny(ctx, i.cluster, nil, func(ctx context.Context, lease *pool.Lease) (first firstResponse, err error) {
-		// Record KRaft now, so that lookups can skip CheckCreation. Otherwise a lookup could wait behind this call twice:
-		// once for that check, and once for its keys.
+		// Remember that the cluster uses KRaft, so that lookups can skip CheckCreation. Otherwise a lookup might have to
+		// wait for this call's connection twice: once for that check, and once for its keys.
 		if !lease.UsesZooKeeper() {
 			i.learned().kraft.Store(true)
 		}
 		first.node = lease.Node()
 		first.addr = lease.Addr()
-		if !speaks(lease, kafkawire.APIKeyMetadata, namesTopics) {
+		if !speaks(lease, kafkawire.APIKeyMetadata, internalTopicsByName) {
 			first.nodes, err = listBrokers(ctx, lease)
 		} else if first.view, err = readView(ctx, lease, types); err == nil {
 			first.nodes = first.view.Brokers
@@ -75,24 +78,25 @@ func (i *Inspector) askFirst(ctx context.Context, types []kafkawire.KeyType) (fi
 	return first, err
 }
 
-// callRoll asks the witnesses for their broker lists. If a witness fails or disagrees with the first response, it asks
+// runRollCall asks the witnesses for their broker lists. If a witness fails or disagrees with the first response, it asks
 // all brokers.
-func (i *Inspector) callRoll(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
+func (i *Inspector) runRollCall(ctx context.Context, plan viewPlan, first firstResponse) *rollCall {
 	r := &rollCall{first: first, mayAsk: plan.mayAsk, minWait: cmp.Or(plan.rollWait, minSilence), replies: map[int32]rollReply{}}
-	i.widenRoll(ctx, r, i.witnesses(plan, first))
+	i.extendRollCall(ctx, r, i.witnesses(plan, first))
 	return r
 }
 
-// widenRoll is like callRoll, but adds to a roll call. It asks no broker twice.
-func (i *Inspector) widenRoll(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
+// extendRollCall is like runRollCall, but adds more witnesses to an existing roll call. It asks no broker twice.
+func (i *Inspector) extendRollCall(ctx context.Context, r *rollCall, witnesses partitions.Nodes) {
 	i.askForLists(ctx, r, witnesses)
 	if !r.isUnanimous() {
 		i.askForLists(ctx, r, r.first.nodes)
 	}
 }
 
-// askForLists asks the nodes that r has no reply from for their broker lists, and waits only briefly for silent ones.
-// Before Kafka 0.10 it only connects to them, because each response would include all topics.
+// askForLists asks the nodes for their broker lists, and records the replies in r. It skips the nodes that were already
+// asked, and waits only briefly for silent ones. Before Kafka 0.10 it only connects, because each response would include
+// all topics.
 func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitions.Nodes) {
 	nodes = nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
@@ -108,7 +112,7 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 
 	ask := func(node int32) rollReply {
 		reply := i.askForList(brief, node)
-		if reply.isLate() && i.awaitName(ctx, node) {
+		if reply.isLate() && i.awaitDNS(ctx, node) {
 			again, cancel := context.WithTimeout(ctx, i.rollWait(ctx, r))
 			defer cancel()
 
@@ -120,13 +124,14 @@ func (i *Inspector) askForLists(ctx context.Context, r *rollCall, nodes partitio
 	for n, reply := range each(nodes, ask) {
 		r.replies[nodes[n]] = reply
 	}
-	r.pace = paceOf(slices.Collect(maps.Values(r.replies)), i.cluster.DialTime())
+	r.latency = medianLatency(slices.Collect(maps.Values(r.replies)), i.cluster.DialTime())
 	r.chooseSources()
 }
 
-// awaitName reports whether the dial to a broker was waiting for DNS, and no longer is. It waits for at most half of
-// the call's remaining time. Without it, no timeout would help against a slow name, because the roll call is brief.
-func (i *Inspector) awaitName(ctx context.Context, node int32) bool {
+// awaitDNS waits while the dial to a broker is held up by a DNS lookup, for at most half of the call's remaining time. It
+// reports whether there was such a lookup and it has ended. The roll call itself waits only briefly, so without this
+// extra wait, even a long timeout would not help with slow DNS.
+func (i *Inspector) awaitDNS(ctx context.Context, node int32) bool {
 	const poll = 100 * time.Millisecond
 
 	isResolving := func() bool {
@@ -184,7 +189,7 @@ func (r *rollCall) chooseSources() {
 	r.sources = rotate(sources, slices.Index(sources, r.first.node)+1)
 }
 
-// listedByAll returns those of the nodes that are in every reply's list.
+// listedByAll returns the nodes that appear in the broker list of every reply. Replies without a list are ignored.
 func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	for _, reply := range r.replies {
 		if !slices.Equal(reply.listed, r.first.nodes) {
@@ -194,10 +199,10 @@ func (r *rollCall) listedByAll(nodes partitions.Nodes) partitions.Nodes {
 	return nodes
 }
 
-// quickestFirst returns the sources in the order of their replies. A broker that has just woken up from a pause comes
-// last, which matters because its metadata is still old.
+// quickestFirst returns the sources, sorted by how quickly they replied. A broker that has just woken up from a pause
+// therefore comes last, which matters because its metadata is still stale.
 func (r *rollCall) quickestFirst() []int32 {
-	return slices.SortedFunc(slices.Values(r.sources), func(a, b int32) int { return cmp.Compare(r.replies[a].ask, r.replies[b].ask) })
+	return slices.SortedFunc(slices.Values(r.sources), func(a, b int32) int { return cmp.Compare(r.replies[a].total, r.replies[b].total) })
 }
 
 func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {
@@ -208,27 +213,27 @@ func (i *Inspector) askForList(ctx context.Context, node int32) rollReply {
 		return rollReply{listed: listed, addr: lease.Addr(), request: time.Since(sent)}, err
 	})
 	reply.err = err
-	reply.ask = time.Since(began)
+	reply.total = time.Since(began)
 	return reply
 }
 
-// paceOf returns the median times of the brokers that responded, so that one slow broker does not raise the timeouts for
-// all others.
-func paceOf(replies []rollReply, dial time.Duration) pace {
+// medianLatency returns the median response times of the brokers that replied. It uses the median so that one slow broker
+// does not raise the timeouts for all others.
+func medianLatency(replies []rollReply, dial time.Duration) latency {
 	var asks, requests []time.Duration
 	for _, reply := range replies {
 		if reply.err == nil {
-			asks = append(asks, reply.ask)
+			asks = append(asks, reply.total)
 			requests = append(requests, reply.request)
 		}
 	}
 	if asks == nil {
-		return pace{dial: dial}
+		return latency{dial: dial}
 	}
 	slices.Sort(asks)
 	slices.Sort(requests)
 	middle := (len(asks) - 1) / 2
-	return pace{dial: dial, ask: asks[middle], request: requests[middle]}
+	return latency{dial: dial, total: asks[middle], request: requests[middle]}
 }
 
 // responded returns the brokers that have responded.
@@ -266,7 +271,7 @@ func (r *rollCall) isSource(addr string) bool {
 	return slices.ContainsFunc(r.sources, func(node int32) bool { return r.replies[node].addr == addr })
 }
 
-// rotate returns the nodes, beginning with the one at index n.
+// rotate returns a copy of the nodes that starts at index n and wraps around.
 func rotate(nodes []int32, n int) []int32 {
 	n = min(max(n, 0), len(nodes))
 	return slices.Concat(nodes[n:], nodes[:n])
@@ -286,7 +291,8 @@ func (i *Inspector) addRollCall(view *View) {
 	}
 }
 
-// sources returns the brokers that further requests about the view may go to. Nil means any broker.
+// sources returns the brokers with up-to-date metadata, to which further requests about the cluster should go. Nil means
+// any broker.
 func (view *View) sources() []int32 {
 	if view.roll == nil {
 		return nil
@@ -294,7 +300,8 @@ func (view *View) sources() []int32 {
 	return view.roll.sources
 }
 
-// quickerThan returns the brokers, without those that were slower than d in the roll call, unless that leaves no source.
+// quickerThan returns the view's brokers, except those that took d or longer to reply to the roll call. If that would
+// leave no source, it returns all brokers.
 func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	isQuick := func(node int32) bool {
 		reply := view.roll.replies[node]
@@ -307,8 +314,8 @@ func (view *View) quickerThan(d time.Duration) partitions.Nodes {
 	return view.Brokers.Where(isQuick)
 }
 
-// pace returns the typical response times from the roll call, or zero if the view had no roll call.
-func (view *View) pace() pace { return cmp.Or(view.roll, new(rollCall)).pace }
+// latency returns the typical response times from the roll call, or zero if the view had no roll call.
+func (view *View) latency() latency { return cmp.Or(view.roll, new(rollCall)).latency }
 
 // Doubted reports whether the view may be stale, or may describe another cluster.
 func (view *View) Doubted() bool { return view.Mixed != nil || view.gap(GapMetadata) != nil }

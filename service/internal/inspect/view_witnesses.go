@@ -12,8 +12,8 @@ import (
 // cluster size. A verdict accepts that, because it needs the state of each broker anyway. Other calls ask only a few
 // brokers, the witnesses, and ask the rest only if they see a sign of a fault.
 
-// fewWitnesses is the number of brokers that a small roll call asks, in addition to those that viewPlan.concerned
-// selects.
+// fewWitnesses is the number of brokers that a roll call asks if it doesn't ask them all. The brokers that
+// viewPlan.concerned selects come on top of this number.
 const fewWitnesses = 5
 
 // witnesses returns the brokers for the first round of a roll call.
@@ -29,7 +29,8 @@ func (i *Inspector) witnesses(plan viewPlan, first firstResponse) partitions.Nod
 	return partitions.NodesOf(chosen, others[:min(len(others), wanted-len(chosen))])
 }
 
-// laterWitnesses returns the brokers that a roll call needs, now that the view and the quorum are known.
+// laterWitnesses returns the brokers for the second round of a roll call, once the view and the quorum are known. If
+// either shows a fault, it returns all brokers.
 func laterWitnesses(plan viewPlan, view *View, quorum *Quorum) partitions.Nodes {
 	quorumShowsFault := quorum != nil && (quorum.NotSeen.Failed || quorum.Lagging != nil || slices.ContainsFunc(quorum.behind, view.Brokers.Has))
 	if quorumShowsFault || view.showsFault() {
@@ -46,24 +47,26 @@ func (plan viewPlan) concernedIn(view *View) partitions.Nodes {
 	return plan.concerned(view)
 }
 
-// showsFault reports whether ZooKeeper has failed, or a partition of the view has no leader or is under-replicated.
+// showsFault reports whether the request for topic configs has failed, or a partition of the view is leaderless or
+// under-replicated.
 func (view *View) showsFault() bool {
-	isSick := func(p partitions.Partition) bool { return p.Leader < 0 || len(p.InSync) < len(p.Replicas) }
-	return view.noConfigs.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isSick) })
+	isUnhealthy := func(p partitions.Partition) bool { return p.Leader < 0 || len(p.InSync) < len(p.Replicas) }
+	return view.configsFailure.Failed || slices.ContainsFunc(view.Topics, func(t Topic) bool { return slices.ContainsFunc(t.Partitions, isUnhealthy) })
 }
 
-// askEverybody gives a state to the brokers that a small roll call has left out. Call it when an answer has found a
-// fault, so that it can name every broker that is down.
-func (i *Inspector) askEverybody(ctx context.Context, view *View) {
+// askRemainingBrokers asks the brokers that the roll call left out, and records their states. Call it after finding a
+// fault, so that the result can name every broker that is down.
+func (i *Inspector) askRemainingBrokers(ctx context.Context, view *View) {
 	r := view.roll
 	left := r.first.nodes.Where(func(node int32) bool {
 		_, asked := r.replies[node]
 		return !asked
 	})
-	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}} // other requests still use the sources of r
+	// Use a separate roll call, because other requests are still reading r.sources.
+	rest := &rollCall{first: r.first, minWait: r.minWait, replies: map[int32]rollReply{}}
 	i.askForLists(ctx, rest, left)
 	for node, reply := range rest.replies {
-		i.note(view, node, reply.err)
+		i.noteResult(view, node, reply.err)
 	}
 }
 
