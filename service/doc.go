@@ -10,15 +10,28 @@
 //
 // Each [Result] has a coordinator or an error. To serve the gRPC API, add a [CoordinatorService] for each Kafka cluster
 // to [Clusters], and register that with your server.
+//
+// This package uses these terms:
+//
+//   - A key is what FindCoordinator looks up: a group id, a transactional id or a share partition.
+//   - The internal topic of a key type stores the state of its keys, as __consumer_offsets does for groups. The leader
+//     of a key's partition in that topic is the key's coordinator.
+//   - A batch is a set of keys, from any number of calls, that the Finder sends to one broker on one connection.
+//   - A batch lingers when it waits up to 0.5 ms for more keys, which it does only if the Finder is busy.
+//   - To hedge a batch is to send its keys again, to another broker if possible, while the first request is still in flight.
+//   - A suspect is a key whose requests got no valid response twice in a row, so the key itself may be the cause.
+//   - A sample is a few keys of each partition, which the Finder looks up in place of all the keys of a large call.
+//   - Overtime is the time that a verdict may take after the timeout of its call, for computing and for the second look.
 package service
 
-// The files rpc_*.go implement the RPCs, and reasons.go has the contract of their errors. To follow a lookup, start with
-// rpc_lookup.go. The files finder*.go are the Finder, which imports neither gRPC nor protobuf. A key takes this path
-// from Find to its result:
+// The files rpc_*.go implement the RPCs, and reasons.go defines their errors. To follow a lookup, start with
+// rpc_lookup.go. The files finder*.go are the Finder, which imports neither gRPC nor protobuf. Inside the Finder, a
+// lookup is one attempt to find the coordinator of one key, and a line is a queue of lookups that are waiting for a
+// batch. A key takes this path from Find to its result:
 //
 //  1. Find makes a lookup for each key. If two calls want the same key at the same time, the second call joins the
 //     lookup of the first, unless that lookup was already sent (finder_pending.go).
-//  2. The first pending key starts a batch. If the Finder is busy, the batch waits up to 0.5 ms for more keys.
+//  2. The first pending key starts a batch. If the Finder is busy, the batch lingers.
 //  3. The batch waits for a connection, and only then takes keys. From here on no call can join them, so no result is
 //     older than its call (finder_batch.go).
 //  4. The broker answers, and each row of the response is matched to its key (finder_response.go).
@@ -26,10 +39,10 @@ package service
 //     the brokers that it has tried. finder_retry.go has the table of which errors are final.
 //  6. Find returns when all of its keys have a final result, or at its deadline (finder_deadline.go).
 //
-// Three situations take a detour:
+// There are three special cases:
 //
 //   - If a broker is slow, its keys also go to another broker, and the first final result counts (finder_hedge.go).
-//   - If requests keep getting lost, their keys are sent in smaller and smaller batches, to find the key that breaks
-//     them (finder_isolate.go).
-//   - A call with 200 or more groups or transactional ids first sends a few keys of each partition. If the brokers have
-//     no authorizer, the other keys get the result of their partition (finder_by_partition.go).
+//   - If requests keep getting lost, their keys become suspects and are sent in smaller and smaller batches, to find
+//     the key that breaks the requests (finder_isolate.go).
+//   - A call with 200 or more groups or transactional ids first sends a sample. If the brokers have no authorizer, the
+//     other keys get the result of their partition (finder_by_partition.go).

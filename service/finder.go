@@ -31,7 +31,7 @@ type Finder struct {
 	cfg     FinderConfig
 	verbose bool // the Logger is at debug level
 
-	// pending has the keys of each type that no batch has taken yet. The map itself never changes.
+	// pending holds the keys of each type that no batch has taken yet. The map itself never changes.
 	pending map[kafkawire.KeyType]*pending
 	// byPartition answers a call with many keys from a sample of them.
 	byPartition *byPartition

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// finish ends a batch. err is why the keys without a response got none, or nil.
+// finish releases the batch's connection, and delivers or retries its keys. err says why some keys got no response, and
+// is nil if all did.
 func (b *batch) finish(err error) {
 	if err != nil {
 		b.failUnanswered(err)
@@ -14,7 +15,7 @@ func (b *batch) finish(err error) {
 	b.endTrace(b.results)
 	if b.lease != nil {
 		dropLostSession(b.lease, b.results)
-		b.compareBrokers()
+		b.reportFound()
 		b.lease.Release()
 	}
 	b.settle(b.p.f.cluster.Known())
@@ -36,9 +37,9 @@ func (b *batch) failUnanswered(err error) {
 	}
 }
 
-// compareBrokers tells the pool if this broker has found a coordinator. If other brokers have failed on the same key
-// before, they are the ones at fault, so the pool avoids them for a while.
-func (b *batch) compareBrokers() {
+// reportFound tells the pool if the batch's broker has found a coordinator. If that key has failed on other brokers
+// before, those brokers are at fault, so reportFound also makes the pool avoid them for a while.
+func (b *batch) reportFound() {
 	reported := false
 	for i := range b.results {
 		if b.results[i].Err != nil {
@@ -57,17 +58,17 @@ func (b *batch) compareBrokers() {
 	}
 }
 
-// settle delivers the remaining results, queues the retries, and makes way for the next batch. brokers is the number
-// of brokers that the pool knows.
+// settle delivers the remaining results, queues the retries, and starts the next batch if keys are waiting. brokers is
+// the number of brokers that the pool knows.
 func (b *batch) settle(brokers int) {
 	p := b.p
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
-	b.over = true
+	b.finished = true
 	if b.hedge != nil {
 		b.hedge.Stop()
 	}
-	b.judge()
+	b.updateSuspicions()
 	b.deliver(brokers)
 
 	p.batches--
@@ -86,7 +87,7 @@ func (b *batch) settle(brokers int) {
 	p.dispatch()
 }
 
-// deliver passes the new results on to the calls. The caller holds Finder.mu.
+// deliver passes the results that have arrived since its last run on to the calls. The caller holds Finder.mu.
 func (b *batch) deliver(brokers int) {
 	for ; b.delivered < len(b.results); b.delivered++ {
 		i := b.delivered
@@ -95,8 +96,8 @@ func (b *batch) deliver(brokers int) {
 		switch {
 		case b.decide(i, brokers) == final:
 			l.deliver(r)
-		case !b.hedged || r.Err.Kafka: // after a hedge, the other batch has the more recent news of a connection
-			l.note(r)
+		case !b.hedged || r.Err.Kafka: // after a hedge, a connection error here must not replace the newer batch's error
+			l.noteError(r)
 		}
 		if b.hedged && i < b.answered {
 			b.p.clearSuspect(l.key)
@@ -108,7 +109,7 @@ func (b *batch) deliver(brokers int) {
 func (b *batch) decide(i, brokers int) decision {
 	l := b.lookups[i]
 	e := b.results[i].Err
-	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, opinions: l.opinions}
+	a := attempt{connected: b.lease != nil, brokers: brokers, retries: l.retries, rechecks: l.rechecks}
 	if unanswered := i >= b.answered; unanswered {
 		// With one key per request, the broker stopped at the first unanswered key, and never read the later ones.
 		ownRequestFailed := len(b.lookups) == 1 || b.single && i == b.answered
@@ -116,14 +117,14 @@ func (b *batch) decide(i, brokers int) decision {
 		a.suspect = l.suspect()
 	}
 	if e != nil && brokerFailed(e) {
-		a.failed = len(with(l.failed, b.addr()))
+		a.failed = len(withAddr(l.failed, b.addr()))
 	}
 	return decide(e, a)
 }
 
-// retry queues the keys again that calls are still waiting for. The caller holds Finder.mu.
+// retry queues each key of the batch again if a call is still waiting for it. The caller holds Finder.mu.
 func (b *batch) retry(brokers int) {
-	later := map[int][]*lookup{} // by the number of earlier retries, which determines the pause
+	later := map[int][]*lookup{} // the key is the number of earlier retries, which determines the pause
 	retried := 0
 	for i, l := range b.lookups {
 		wanted := l.wanted()
@@ -141,6 +142,7 @@ func (b *batch) retry(brokers int) {
 			later[l.retries] = append(later[l.retries], next)
 		}
 	}
+
 	for earlier, lookups := range later {
 		b.p.addLater(backoff(earlier), lookups)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// FinderConfig has the limits of a Finder. A zero field takes its default.
+// FinderConfig holds the limits of a Finder. A zero field takes its default.
 type FinderConfig struct {
 	// ChunkKeys is the maximum number of keys per request, from FindCoordinator v4 on. The default is 500. A larger
 	// request saves the broker no work per key, and makes its other clients wait longer.

@@ -8,8 +8,8 @@ import "time"
 //
 // A batch is hedged once, at the earlier of two times:
 //
-//   - If there is another broker, and this one has been silent on all connections: after half of the shortest timeout
-//     among the waiting calls, but after at least 0.25 s and at most 1 s.
+//   - If there is another broker, and the batch's broker has been silent on all connections: after half of the shortest
+//     timeout among the waiting calls, but after at least 0.25 s and at most 1 s.
 //   - In any case: after half of the longest timeout, but after at least 1 s.
 //
 // The first request stays in flight until the longest timeout ends, but no longer than RequestTimeout.
@@ -71,12 +71,13 @@ func (b *batch) armHedge() {
 	}
 }
 
-// hedgeIfDue runs when the timer fires. A broker that is answering other requests gets until the later time.
+// hedgeIfDue hedges the batch when its timer fires. If the broker is answering other requests, it is slow and not
+// frozen, so the hedge is postponed until b.times.hedge.
 func (b *batch) hedgeIfDue() {
 	f := b.p.f
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if b.over || f.closed {
+	if b.finished || f.closed {
 		return
 	}
 	now := time.Now()
@@ -87,12 +88,12 @@ func (b *batch) hedgeIfDue() {
 	}
 	b.hedged = true
 	b.p.hedged++
-	b.loseRequest(b.lookups[b.delivered:], now)
+	b.countLostRequest(b.lookups[b.delivered:], now)
 	b.sendElsewhere()
 }
 
-// sendElsewhere queues the unanswered keys for another broker. A call that joins them later waits only for that broker,
-// because the first request is older than the call. The caller holds Finder.mu.
+// sendElsewhere queues the unanswered keys for another broker. A call that joins these keys later gets only the result
+// of the new request, because the first request was sent before the call began. The caller holds Finder.mu.
 func (b *batch) sendElsewhere() {
 	p := b.p
 	brokers := p.f.cluster.Known()

@@ -5,64 +5,68 @@ import (
 	"time"
 )
 
-// A broker or a proxy may choke on one key, and then close the connection, send nonsense,
-// or fall silent. The request is then lost for all of its keys. The Finder isolates such a
-// key, so that the other keys get their results.
+// One bad key can make a broker or a proxy close the connection, send an invalid response, or go silent. The request is
+// then lost for all of its keys. The Finder isolates such a key, so that the other keys get their results.
 //
-// A key whose requests were lost twice in a row is a suspect. One loss is not enough,
-// because every restart of a broker closes connections. Suspects are looked up apart
-// from other keys, one batch at a time, so that they never hold more than one
-// connection. Each time a suspect is lost again, it shares its next request with an
-// eighth of the keys, until it is alone. A response clears all keys in it, even if it comes
-// so late that the Finder has counted its request as lost.
+// A key becomes a suspect when its requests are lost twice in a row. One loss is not enough, because every restart of a
+// broker closes connections. Suspects are sent separately from other keys, one batch at a time, so that they never
+// occupy more than one connection. After each further loss, a suspect's next batch has at most an eighth as many keys,
+// until the suspect is alone. A key stops being a suspect as soon as a broker answers for it, even if the response is
+// so late that the Finder has already counted the request as lost.
 //
-// While a suspect is in flight, new calls for it wait for its next batch. So calls that
-// repeat a bad key do not spread it among other keys.
+// While a suspect is in flight, new calls for that key are held back until its next batch. That way, calls that repeat
+// a bad key don't put it into batches with good keys.
 
 const (
+	// suspectAfter is the number of lost requests in a row that makes a key a suspect.
 	suspectAfter = 2
-	divisor      = 8
-	// A batch of suspects waits for a response for minSilence at first, doubling to
-	// maxSilence while brokers are silent: they may be slow. Then the other suspects have their turn.
-	minSilence, maxSilence = 250 * time.Millisecond, 3 * time.Second
-	// freeFailures is how many batches of suspects may fail in a row without a pause.
-	freeFailures = 3
+	// splitFactor is how many times smaller a suspect's next batch is than the batch that was lost.
+	splitFactor = 8
+	// A batch of suspects waits minSuspectTimeout for a response at first, and then gives way to the other suspects.
+	// Each timeout doubles the wait, up to maxSuspectTimeout, because the brokers may just be slow.
+	minSuspectTimeout, maxSuspectTimeout = 250 * time.Millisecond, 3 * time.Second
+	// failuresBeforePause is the number of failed batches of suspects in a row after which the next batch must pause.
+	failuresBeforePause = 3
 )
 
 // suspicion is a lookup's history of lost requests.
 type suspicion struct {
-	lost   int       // requests in a row
-	since  time.Time // the first of them
-	atMost int       // keys in its next batch; 0 is any number
+	lost   int       // how many requests in a row were lost
+	since  time.Time // when the first of those requests was lost
+	atMost int       // the maximum number of keys in the lookup's next batch; 0 means no limit
 }
 
-// lose counts a lost request, which had this number of keys.
-func (s *suspicion) lose(keys int, now time.Time) {
+// countLoss records a lost request. keys is the number of keys that the request carried.
+func (s *suspicion) countLoss(keys int, now time.Time) {
 	if s.lost == 0 {
 		s.since = now
 	}
 	s.lost++
 	if s.lost >= suspectAfter {
-		s.atMost = (keys + divisor - 1) / divisor
+		s.atMost = (keys + splitFactor - 1) / splitFactor
 	}
 }
 
 func (s *suspicion) suspect() bool { return s.lost >= suspectAfter }
 
-// isolation paces the batches of suspects.
+// isolation holds the state that determines the timeout of a batch of suspects, and the pause before it.
 type isolation struct {
-	timeout  time.Duration // for a response
-	failures int           // batches in a row that were lost
-	// lateAt is when a broker last reacted to a request that was hedged, and lateTook is how long it had needed.
+	timeout  time.Duration // how long the next batch waits for a response
+	failures int           // how many batches in a row were lost
+	// lateAt is when a hedged batch last ended without a timeout, which shows that its broker was only slow. lateTook
+	// is how long that batch took.
 	lateAt   time.Time
 	lateTook time.Duration
 }
 
-// timeoutAfter is the timeout that leaves ample time to a broker that took so long.
-func timeoutAfter(took time.Duration) time.Duration { return min(maxSilence, minSilence+4*took) }
+// timeoutAfter returns a timeout that leaves ample time to a broker whose last response took the given time.
+func timeoutAfter(took time.Duration) time.Duration {
+	return min(maxSuspectTimeout, minSuspectTimeout+4*took)
+}
 
-// timeoutFor is how long a batch of these suspects waits for a response. If a broker has proved to be slow since they
-// were first lost, a shorter wait would close its connection in vain, and the pool would then avoid a good broker.
+// timeoutFor returns how long a batch of these suspects waits for a response. The wait is longer if a broker has proved
+// to be slow since their first lost request. Otherwise the timeout would close a working connection, and the pool would
+// avoid a healthy broker.
 func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	if slices.ContainsFunc(suspects, func(l *lookup) bool { return s.lateAt.After(l.since) }) {
 		return max(s.timeout, timeoutAfter(s.lateTook))
@@ -70,25 +74,29 @@ func (s *isolation) timeoutFor(suspects []*lookup) time.Duration {
 	return s.timeout
 }
 
-// pause is how long the next batch waits: it may be the brokers that fail, not the keys.
+// pause returns how long the next batch of suspects waits before it starts. It backs off after repeated failures,
+// because the brokers may be at fault instead of the keys.
 func (s *isolation) pause() time.Duration {
-	if s.failures < freeFailures {
+	if s.failures < failuresBeforePause {
 		return 0
 	}
-	return backoff(min(s.failures-freeFailures, 2))
+	return backoff(min(s.failures-failuresBeforePause, 2))
 }
 
-// isolate prepares a batch of suspects. The caller holds Finder.mu.
+// isolate gives a batch of suspects its short timeout, and holds back new calls for its keys while it is in flight. The
+// caller holds Finder.mu.
 func (p *pending) isolate(b *batch) {
 	b.times.deadline = b.times.began.Add(min(p.isolation.timeoutFor(b.lookups), b.times.deadline.Sub(b.times.began)))
 	for _, l := range b.lookups {
 		l.held = true
-		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion} // for new calls
+		// New calls join this placeholder, which is not queued, so no batch takes it.
+		p.suspects.keys[l.key] = &lookup{key: l.key, long: l.long, suspicion: l.suspicion}
 	}
 }
 
-// release merges a suspect that is back from its batch with the calls that it has held back. The caller holds Finder.mu.
-func (p *pending) release(l *lookup) {
+// mergeHeldCalls makes the calls that were held back while the suspect l was in flight join l. The caller holds
+// Finder.mu.
+func (p *pending) mergeHeldCalls(l *lookup) {
 	if !l.held {
 		return
 	}
@@ -99,7 +107,8 @@ func (p *pending) release(l *lookup) {
 	}
 }
 
-// stopHolding lets the calls that a suspect has held back go ahead without it. The caller holds Finder.mu.
+// stopHolding queues the calls that were held back while l was in flight, under a new lookup that is not a suspect. The
+// caller holds Finder.mu.
 func (p *pending) stopHolding(l *lookup) {
 	if l.held {
 		l.held = false
@@ -107,9 +116,9 @@ func (p *pending) stopHolding(l *lookup) {
 	}
 }
 
-// clearSuspect clears a key that a broker has answered after its batch was hedged. The hedge counted the request as
-// lost, so the key may be a suspect by now, and new calls for it would wait for other suspects and get their short
-// timeout. The caller holds Finder.mu.
+// clearSuspect ends the suspicion against a key that a broker has answered after its batch was hedged. The hedge
+// counted the request as lost, so the key may be a suspect by now. If it stayed one, new calls for it would wait behind
+// other suspects and get their short timeout. The caller holds Finder.mu.
 func (p *pending) clearSuspect(key string) {
 	suspect := p.suspects.keys[key]
 	if suspect == nil {
@@ -122,8 +131,9 @@ func (p *pending) clearSuspect(key string) {
 	p.dispatch()
 }
 
-// judge updates the suspicion against each key of a finished batch. The caller holds Finder.mu.
-func (b *batch) judge() {
+// updateSuspicions clears the keys of a finished batch that got a response, and counts a lost request against the keys
+// that got none. The caller holds Finder.mu.
+func (b *batch) updateSuspicions() {
 	if b.lease == nil {
 		return
 	}
@@ -137,24 +147,25 @@ func (b *batch) judge() {
 	var loss *LookupError
 	if b.answered < len(b.results) && breaksRequests(b.results[b.answered].Err) {
 		loss = b.results[b.answered].Err
-		b.blame(b.loseRequest(b.lookups[b.answered:], now))
+		b.blame(b.countLostRequest(b.lookups[b.answered:], now))
 	}
 	b.p.isolation.adapt(b, loss, now)
 }
 
-// loseRequest counts a lost request against its keys, and returns them. If each key had its own request, only the first
-// one counts, because the broker never got to the others.
-func (b *batch) loseRequest(unanswered []*lookup, now time.Time) []*lookup {
+// countLostRequest counts a lost request against its keys, and returns their lookups. If each key had its own request,
+// only the first unanswered key counts, because the broker never got to the later requests.
+func (b *batch) countLostRequest(unanswered []*lookup, now time.Time) []*lookup {
 	if b.single {
 		unanswered = unanswered[:min(1, len(unanswered))]
 	}
 	for _, l := range unanswered {
-		l.lose(len(unanswered), now)
+		l.countLoss(len(unanswered), now)
 	}
 	return unanswered
 }
 
-// blame says in the error of a suspect that it fails on its own, while the brokers answer other keys.
+// blame adds a note to the error of a suspect if its request was lost although it carried no other key, and the brokers
+// are answering for other keys.
 func (b *batch) blame(lost []*lookup) {
 	l := lost[0]
 	isolated := len(lost) == 1 && l.suspect() && b.p.f.answeredAt.After(l.since)
@@ -165,7 +176,8 @@ func (b *batch) blame(lost []*lookup) {
 	}
 }
 
-// adapt sets the pace of the next batch of suspects. loss is the error with which b has lost a request, or nil.
+// adapt updates the timeout and the pause for the next batch of suspects, after the batch b has finished. loss is the
+// error of b's lost request, or nil if it lost none.
 func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	took := now.Sub(b.times.began)
 	timedOut := loss != nil && loss.Reason == ReasonDeadlineExceeded
@@ -183,11 +195,11 @@ func (s *isolation) adapt(b *batch, loss *LookupError, now time.Time) {
 	}
 	s.failures++
 	if timedOut {
-		s.timeout = min(maxSilence, 2*s.timeout)
+		s.timeout = min(maxSuspectTimeout, 2*s.timeout)
 	}
 }
 
-// breaksRequests reports whether the error could come from a broker that chokes on a key.
+// breaksRequests reports whether one bad key could have caused this error for a whole request.
 func breaksRequests(e *LookupError) bool {
 	switch e.Reason {
 	case ReasonBrokerUnreachable, ReasonInvalidAnswer, ReasonNotAKafkaBroker, ReasonDeadlineExceeded:

@@ -2,12 +2,13 @@ package service
 
 import "slices"
 
-// A line has the lookups of one key type that are waiting for a batch. Short and long calls have a queue each, and the
-// queues take turns, so that a single key never waits behind 10,000 keys of another call. Finder.mu guards all fields.
+// A line holds the lookups of one key type that are waiting for a batch. It has one queue for short calls and one for
+// long calls (see longCall). The queues take turns, so that a single key never waits behind 10,000 keys of another
+// call. Finder.mu guards all fields.
 type line struct {
 	keys map[string]*lookup // the lookups that a new call can join
-	// queues has the lookups in the order of their arrival. Removing one from the middle would be slow, so it stays
-	// there until the queue reaches it. See waitsIn.
+	// queues holds the lookups in the order of their arrival. Deleting an entry from the middle would be slow, so a
+	// removed lookup stays in its queue, and is skipped when it reaches the front. See waitsIn.
 	queues [2][]*lookup
 	turn   int // the queue that the next batch takes its keys from
 	queued int // the number of lookups that are waiting in both queues
@@ -30,7 +31,8 @@ func (l *lookup) queue() int {
 	return shortQueue
 }
 
-// waitsIn reports whether an entry of a queue still counts. It doesn't if the lookup was removed, or has advanced.
+// waitsIn reports whether the lookup's entry in a queue is still valid. The entry is obsolete if the lookup has been
+// removed from the line, or has moved to the short queue.
 func (l *lookup) waitsIn(queue int) bool { return l.queued && l.queue() == queue }
 
 func (n *line) enqueue(l *lookup) {
@@ -40,8 +42,8 @@ func (n *line) enqueue(l *lookup) {
 	n.queues[l.queue()] = append(n.queues[l.queue()], l)
 }
 
-// advance moves a lookup to the short queue, because a short call has joined it.
-func (n *line) advance(l *lookup) {
+// moveToShortQueue moves a lookup to the short queue, because a short call has joined it.
+func (n *line) moveToShortQueue(l *lookup) {
 	l.long = false
 	if l.queued {
 		n.queues[shortQueue] = append(n.queues[shortQueue], l)
@@ -57,11 +59,12 @@ func (n *line) remove(l *lookup) {
 		n.queued--
 	}
 	if n.queued == 0 {
-		n.queues = [2][]*lookup{} // frees the entries that no longer count
+		n.queues = [2][]*lookup{} // frees the obsolete entries
 	}
 }
 
-// leave takes the results of a call that has left, and removes the lookups that no other call is waiting for.
+// leave removes the lookups that only a departed call was waiting for. results are that call's results, which name its
+// keys.
 func (n *line) leave(results []Result) {
 	for i := range results {
 		if results[i].final {
@@ -77,7 +80,8 @@ func (n *line) leave(results []Result) {
 	}
 }
 
-// first returns the lookup that the next batch begins with, or nil. An empty queue loses its turn.
+// first returns the lookup that the next batch begins with, or nil if the line is empty. If the queue whose turn it is
+// has no lookup, the turn passes to the other queue.
 func (n *line) first() *lookup {
 	for range n.queues {
 		queue := n.queues[n.turn]
@@ -99,6 +103,7 @@ func (n *line) take(limit int, broker string) []*lookup {
 	if n.first() == nil {
 		return nil
 	}
+
 	queue := n.queues[n.turn]
 	taken := make([]*lookup, 0, min(limit, n.queued))
 	var skipped []*lookup
@@ -119,6 +124,7 @@ func (n *line) take(limit int, broker string) []*lookup {
 			limit = min(limit, l.atMost)
 		}
 	}
+
 	n.queues[n.turn] = replaceFront(queue, read, skipped)
 	n.turn = otherQueue(n.turn)
 	for _, l := range taken {

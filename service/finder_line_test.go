@@ -43,7 +43,7 @@ func TestShortAndLongCallsTakeTurns(t *testing.T) {
 
 func TestKeyOfALongCallAdvancesWithAShortOne(t *testing.T) {
 	n := newLine(1, 4)
-	n.advance(n.keys["long-3"])
+	n.moveToShortQueue(n.keys["long-3"])
 	require.Equal(t, []string{"short-0", "long-3"}, n.takeKeys(10, ""))
 	require.Equal(t, []string{"long-0", "long-1", "long-2"}, n.takeKeys(10, ""), "once")
 	require.Zero(t, n.queued)

@@ -8,13 +8,12 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// An Observer turns what the Finder does into metrics. The Finder calls its methods from
-// many goroutines, and some of them under its lock. So they must be quick, and must not
-// keep their arguments.
+// An Observer turns what the Finder does into metrics. The Finder calls its methods from many goroutines, sometimes
+// while it holds its lock. So the methods must be quick, and must not keep their arguments.
 type Observer interface {
 	// Acquired reports how long a batch waited for a connection, and whether it got one.
 	Acquired(waited time.Duration, got bool)
-	// Exchanged reports requests to a broker, also if they failed.
+	// Exchanged reports the requests that a batch has sent to a broker, whether or not they succeeded.
 	Exchanged(e Exchange)
 	// Retried reports how many keys are sent again.
 	Retried(t kafkawire.KeyType, keys int)
@@ -24,24 +23,24 @@ type Observer interface {
 
 // A Tracer makes spans for the traced calls.
 type Tracer interface {
-	// Traced reports whether the call with this context is traced. Only then the Finder
-	// keeps the context, for Batch.
+	// Traced reports whether the call with this context is traced. The Finder keeps only the contexts of traced calls,
+	// and passes them to Batch.
 	Traced(ctx context.Context) bool
-	// Batch begins the span of a batch for the traced calls with these contexts, at least
-	// one. The context that it returns comes from ctx; done ends the span.
+	// Batch begins the span of a batch. calls holds the contexts of the traced calls that are waiting for the batch,
+	// and is never empty. The returned context is derived from ctx, and done ends the span.
 	Batch(ctx context.Context, calls []context.Context, t kafkawire.KeyType, keys int) (batch context.Context, done func([]Result))
-	// Exchange begins the span of an exchange with a broker, in a batch; done ends it.
+	// Exchange begins a span within a batch for one exchange with a broker. done ends the span.
 	Exchange(batch context.Context) (done func(Exchange))
 }
 
 // Exchange describes the requests of a batch to a broker, and their result.
 type Exchange struct {
 	KeyType kafkawire.KeyType
-	Version kafkawire.Version // of FindCoordinator
+	Version kafkawire.Version // the FindCoordinator version
 	Broker  string            // host:port
-	Node    int32             // -1: not known
-	// Keys were sent in so many Requests: one for all keys, or one per key. Answered is the
-	// number of requests that got a response.
+	Node    int32             // the broker's node id, or -1 if it is not known
+	// Keys is the number of keys. Requests is the number of requests that carried them: either one for all keys, or one
+	// per key. Answered is the number of requests that got a response.
 	Keys, Requests, Answered int
 	Took                     time.Duration
 	Err                      error
@@ -58,8 +57,8 @@ func (f *Finder) traced(ctx context.Context) context.Context {
 	return ctx
 }
 
-// traceBatch begins the span of a batch for the traced calls that wait for its keys. If
-// there are none, or no broker is asked, the batch has no span. The caller holds Finder.mu.
+// traceBatch begins the span of a batch for the traced calls that are waiting for its keys. A batch gets no span if
+// none of its calls is traced, or if it has no connection. The caller holds Finder.mu.
 func (f *Finder) traceBatch(b *batch) (trace context.Context, end func([]Result)) {
 	if calls := f.tracedCalls(b.lookups); len(calls) > 0 && b.lease != nil {
 		return f.cfg.Tracer.Batch(f.stop, calls, b.p.keyType, len(b.lookups))
@@ -101,17 +100,20 @@ func (f *Finder) acquire(version kafkawire.Version, avoid []string) (*pool.Lease
 	return lease, err
 }
 
-// observe begins an exchange. The function that it returns ends it.
+// observe starts timing an exchange with the broker. Call the returned function when the exchange ends, to report it to
+// the Observer, the Tracer and the debug log.
 func (b *batch) observe(requests int, v kafkawire.Version) (exchanged func(answered int, err error)) {
 	cfg := &b.p.f.cfg
 	verbose := b.p.f.verbose
 	if cfg.Observer == nil && cfg.Tracer == nil && !verbose {
 		return func(int, error) {}
 	}
+
 	var trace func(Exchange)
 	if cfg.Tracer != nil && cfg.Tracer.Traced(b.trace) {
 		trace = cfg.Tracer.Exchange(b.trace)
 	}
+
 	start := time.Now()
 	return func(answered int, err error) {
 		e := Exchange{
@@ -150,16 +152,16 @@ func (f *Finder) answered(t kafkawire.KeyType, results []Result) {
 	}
 }
 
-// FinderStats describes the present load of a Finder.
+// FinderStats describes the current load of a Finder.
 type FinderStats struct {
-	// WaitingKeys is the number of keys that calls wait for, of at most MaxWaitingKeys.
-	// UnsentKeys counts each key that no batch has taken yet, once.
+	// WaitingKeys is the number of keys that calls are waiting for, and MaxWaitingKeys is its limit. UnsentKeys is the
+	// number of distinct keys that no batch has taken yet.
 	WaitingKeys, MaxWaitingKeys, UnsentKeys int
 	// Batches is the number of batches that wait for a connection or a response.
 	Batches int
 }
 
-// Stats is cheap enough for every scrape.
+// Stats returns the current load. It is cheap enough to call for every metrics scrape.
 func (f *Finder) Stats() FinderStats {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -30,7 +30,7 @@ func (f *Finder) findOnce(ctx context.Context, lease *pool.Lease, t kafkawire.Ke
 	return found, nil
 }
 
-// splitKeys returns the keys of each request, with the same limits as a batch.
+// splitKeys divides the keys into requests. Like a batch, a request ends after perRequest keys or maxBatchBytes.
 func splitKeys(keys []string, perRequest int) (requests [][]string) {
 	start, bytes := 0, 0
 	for i, key := range keys {
@@ -42,7 +42,8 @@ func splitKeys(keys []string, perRequest int) (requests [][]string) {
 	return requests
 }
 
-// exchangeOnce returns the results of all requests, in the order of their keys.
+// exchangeOnce sends the requests, and returns their results in the order of the keys. If one bad key may have failed a
+// whole request, it asks again for each key of that request separately.
 func (f *Finder) exchangeOnce(ctx context.Context, lease *pool.Lease, t kafkawire.KeyType, requests [][]string) ([]Result, error) {
 	var byRequest [][]Result
 	x := lookupExchange{lease: lease, keyType: t, received: func(results []Result) { byRequest = append(byRequest, results) }}
@@ -70,6 +71,6 @@ func foundOf(r *Result, brokers int) inspect.Found {
 		return found
 	}
 	found.NodeID, found.ErrorCode, found.Err = kafkawire.NoNode, r.Err.Code, r.Err
-	found.Doubtful = !r.Err.Kafka || secondOpinions(r.Err, brokers) > 0
+	found.Doubtful = !r.Err.Kafka || maxRechecks(r.Err, brokers) > 0
 	return found
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// pending has the keys of one type that no batch has taken yet, and starts the batches for them.
+// pending holds the keys of one type that no batch has taken yet, and starts the batches for them.
 //
 // Only one batch at a time waits for a connection, and it takes its keys only once it has one. So while all
 // connections are busy, the keys gather into a larger batch, and the pool's own queue stays short.
@@ -18,22 +18,22 @@ type pending struct {
 
 	// Finder.mu guards the fields below.
 	fresh     line
-	suspects  line // keys that may have broken a request; see finder_isolate.go
+	suspects  line // the keys that may have broken a request; see finder_isolate.go
 	isolation isolation
-	taking    bool          // a batch is about to take keys from fresh
+	taking    bool          // a batch has started, and has yet to take its keys from p.fresh
 	isolating bool          // a batch of suspects is under way
-	batches   int           // the batches that are waiting for a connection or a response
-	hedged    int           // those of the batches whose keys were also sent to another broker
+	batches   int           // the number of batches that are waiting for a connection or a response
+	hedged    int           // how many of those batches have been hedged
 	inFlight  int           // the number of keys in all batches
-	gathered  chan struct{} // closing it ends a linger; nil if no batch is lingering
+	gathered  chan struct{} // closing this channel wakes the lingering batch; nil if no batch is lingering
 	single    bool          // the broker of the last batch takes only one key per request
 }
 
 const (
 	// linger is how long a batch waits for more keys if the Finder is busy. See shouldLinger.
 	linger      = 500 * time.Microsecond
-	lingerAbove = 16  // waiting keys; up to this number, the Finder is not busy
-	lingerBelow = 100 // pending keys; from this number on, the batch is large enough
+	lingerAbove = 16  // the Finder is busy only if calls are waiting for more keys than this
+	lingerBelow = 100 // with this many pending keys, a batch is large enough and doesn't linger
 
 	// maxBatchBytes limits the total length of the keys in a batch. A group id can have 32,767 bytes, and a broker closes
 	// the connection if a request exceeds its socket.request.max.bytes.
@@ -48,7 +48,7 @@ func newPending(f *Finder, t kafkawire.KeyType) *pending {
 		minVersion: minVersion,
 		fresh:      line{keys: map[string]*lookup{}},
 		suspects:   line{keys: map[string]*lookup{}},
-		isolation:  isolation{timeout: minSilence},
+		isolation:  isolation{timeout: minSuspectTimeout},
 	}
 }
 
@@ -68,9 +68,9 @@ func (p *pending) add(c *call) {
 		}
 		l.join(slot{c, i})
 		l.sample = l.sample || c.sample
-		l.opinions = 0 // the new call is entitled to its own second opinions
+		l.rechecks = 0 // a final error must be confirmed again for the new call
 		if l.long && !long {
-			in.advance(l)
+			in.moveToShortQueue(l)
 		}
 	}
 	p.dispatch()
@@ -87,7 +87,7 @@ func (p *pending) joinable(key string) (*lookup, *line) {
 // addAgain queues a retry, and merges it with the calls that have asked for the same key in the meantime. The caller
 // holds Finder.mu.
 func (p *pending) addAgain(l *lookup) {
-	p.release(l)
+	p.mergeHeldCalls(l)
 	if p.f.closed {
 		l.deliver(Result{Err: failure(ReasonShuttingDown, "")})
 		return
@@ -95,6 +95,7 @@ func (p *pending) addAgain(l *lookup) {
 	if !l.wanted() {
 		return
 	}
+
 	to := &p.fresh
 	if l.suspect() {
 		to = &p.suspects
@@ -104,14 +105,15 @@ func (p *pending) addAgain(l *lookup) {
 		to.enqueue(l)
 	case same.queued:
 		same.join(l.slots...)
-	default: // same holds calls back while another batch with this key is in flight
+	default: // same is the placeholder for the calls that another batch with this key is holding back
 		l.join(same.slots...)
 		to.remove(same)
 		to.enqueue(l)
 	}
 }
 
-// addLater queues retries after a pause. New calls don't join them until then, so they don't have to sit out the pause.
+// addLater queues retries after a pause. New calls don't join these retries during the pause, so they aren't delayed by
+// it.
 func (p *pending) addLater(pause time.Duration, lookups []*lookup) {
 	p.f.work.Go(func() {
 		p.f.sleep(pause, nil)
@@ -147,8 +149,8 @@ func (p *pending) startBatch(from *line) {
 	p.f.work.Go(func() { p.send(from) })
 }
 
-// gather waits until a new batch should ask for a connection. It returns the brokers that the batch should avoid,
-// which are those that its first key has already tried.
+// gather delays a new batch before it asks for a connection: a batch of suspects may have to pause, and any other batch
+// may linger. It returns the brokers that the batch's first key has already tried, which the batch should avoid.
 func (p *pending) gather(from *line) (avoid []string) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -181,7 +183,7 @@ func (p *pending) shouldLinger() bool {
 	return busy && hasRoom
 }
 
-// activeBatches leaves out the hedged batches, whose broker may never respond.
+// activeBatches returns the number of batches that are not hedged. The broker of a hedged batch may never respond.
 func (p *pending) activeBatches() int { return p.batches - p.hedged }
 
 func (p *pending) endLinger() {
@@ -191,8 +193,9 @@ func (p *pending) endLinger() {
 	}
 }
 
-// capacity returns how many keys a batch on this connection should take. An old broker answers the requests of one
-// connection one after the other, so their keys are spread over all connections. The caller holds Finder.mu.
+// capacity returns how many keys a batch on this connection should take. A broker before FindCoordinator v4 needs a
+// request for each key, and handles the requests of a connection one at a time. For such a broker, the keys are spread
+// over all connections. The caller holds Finder.mu.
 func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	if !takesOneKey(lease) {
 		return p.f.cfg.ChunkKeys
@@ -204,12 +207,11 @@ func (p *pending) capacity(from *line, lease *pool.Lease) int {
 	return min(p.f.cfg.PipelineWindow, max(minKeys, evenShare))
 }
 
-// keysToSpread returns the number of keys of which a batch on this connection takes its share. The caller holds
-// Finder.mu.
+// keysToSpread returns the number of keys that capacity divides among the connections. The caller holds Finder.mu.
 //
-// If only the queued keys count, each batch is smaller than the one before, and the last keys go to whichever connection
-// is free first. That keeps them away from a slow broker, but it costs extra round trips. So the keys in flight count
-// too, unless this broker is the slow one, or a round trip costs next to nothing.
+// If only the queued keys count, each batch is smaller than the one before, and the last keys go to whichever
+// connection is free first. That keeps them away from a slow broker, but it costs extra round trips. So the keys in
+// flight count too, unless this connection's broker is slower than the others, or a round trip costs next to nothing.
 func (p *pending) keysToSpread(from *line, lease *pool.Lease) int {
 	const fastLink = 2 * time.Millisecond
 	if lease.Latency() < fastLink || lease.IsSlower() {

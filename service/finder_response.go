@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A lookupExchange has the FindCoordinator requests for one connection, and turns their responses into results.
+// A lookupExchange holds the FindCoordinator requests for one connection, and turns their responses into results.
 type lookupExchange struct {
 	lease   *pool.Lease
 	keyType kafkawire.KeyType
@@ -54,8 +54,10 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 	if v < kafkawire.FirstBatched {
 		return []Result{resultOf(&rows[0], v, lease)}
 	}
+
 	results := make([]Result, len(keys))
-	// misplaced has the index of each key whose row is elsewhere. A map of the rows would let the broker choose its size.
+	// misplaced maps each key whose row is not at the expected position to the key's index. Indexing the rows instead
+	// would let a broker decide how much memory the map takes.
 	var misplaced map[string]int
 	for i, key := range keys {
 		if i < len(rows) && rows[i].Key == key {
@@ -68,6 +70,7 @@ func match(keys []string, rows []kafkawire.Coordinator, v kafkawire.Version, lea
 		misplaced[key] = i
 		results[i] = Result{Err: failure(ReasonNotInAnswer, ""), APIVersion: v, AnsweredBy: lease.Addr()}
 	}
+
 	for j := range rows {
 		if len(misplaced) == 0 {
 			break
@@ -126,7 +129,7 @@ func oneKeyMayHaveFailedAll(results []Result) bool {
 	return c == kafkawire.ErrUnknownServerError || c == kafkawire.ErrInvalidRequest
 }
 
-// acquireFailure returns the error of the pending keys if the pool has no connection.
+// acquireFailure returns the error for the keys of a batch that got no connection from the pool.
 func acquireFailure(err error) *LookupError {
 	var e *pool.Error
 	switch {

@@ -20,7 +20,7 @@ type Result struct {
 	APIVersion kafkawire.Version
 	AnsweredBy string
 
-	final        bool // a later result does not replace it
+	final        bool // no later result replaces this result
 	forPartition bool // the broker has no authorizer, so all keys of the partition have this result
 }
 
@@ -31,13 +31,15 @@ type Coordinator struct {
 	Port   int32
 }
 
-// LookupError says why a key has no coordinator. The results of many keys can share one value, so only
-// [LookupError.Message] names the key. Compare Result.Err with nil before you assign it to a variable of type error.
+// LookupError says why a key has no coordinator. Many keys can share one LookupError, so it doesn't store the key, and
+// [LookupError.Message] takes it as an argument. Compare Result.Err with nil before you assign it to a variable of type
+// error, because a nil pointer would make a non-nil error.
 type LookupError struct {
 	Contract
-	// Detail has the error of the connection, or the broker's own error message if it sent one.
+	// Detail is the text of the connection error, or the broker's own error message if it sent one.
 	Detail string
-	// doubted means that the broker may have refused the session, not the key; see doubtRefusals.
+	// doubted means that the broker may have denied the key only because the SASL session is expiring; see
+	// doubtRefusals.
 	doubted bool
 }
 
@@ -79,11 +81,12 @@ func (e *LookupError) Message(t kafkawire.KeyType, key, answeredBy string) strin
 	var b strings.Builder
 	b.WriteString(partitions.NameKey(t, key))
 	b.WriteString(": ")
-	if e.Happened == "" { // see contractOf
+	if e.Happened == "" { // Detail already has the cause and the advice; see contractOf
 		b.WriteString(e.Detail)
 		b.WriteString(" (" + string(e.Reason) + ")")
 		return b.String()
 	}
+
 	b.WriteString(fill(e.Happened, t, key))
 	b.WriteString(" (")
 	b.WriteString(string(e.Reason))
@@ -92,6 +95,7 @@ func (e *LookupError) Message(t kafkawire.KeyType, key, answeredBy string) strin
 		b.WriteString(answeredBy)
 	}
 	b.WriteString(")")
+
 	if e.Detail != "" {
 		b.WriteString(": ")
 		b.WriteString(e.Detail)

@@ -16,15 +16,15 @@ import (
 //	no connection: the pool has tried every broker      deliver a final error, retry a retriable one later
 //	retriable, such as COORDINATOR_NOT_AVAILABLE        retry until the call's deadline
 //	final, but other keys were in the request           retry: another key may be the reason
-//	a broker that has stopped speaking Kafka, TLS or    retry until every known broker has failed,
-//	  SASL on an open connection                          and at least twice
-//	a refusal near the end of a SASL session            retry up to 4 times: the session may be what is refused
+//	a protocol, TLS or SASL error on a connection       retry until every known broker has failed,
+//	  that used to work                                   and at least twice
+//	a denial near the end of a SASL session             retry up to 4 times: the session may have expired
 //	a lost SASL session                                 retry once
 //	UNKNOWN_SERVER_ERROR, and there are other brokers   retry once
 //	any other, such as GROUP_AUTHORIZATION_FAILED       deliver it
 //
 // A retry goes to another broker if there is one. The first retry is immediate if
-// another broker or a new connection may help. The next ones wait 0.1 to 1 s.
+// another broker or a new connection may help. Later retries wait 0.1 to 1 s.
 
 // A decision is what happens to a key.
 type decision uint8
@@ -38,12 +38,12 @@ const (
 // An attempt describes how a key got its error.
 type attempt struct {
 	retries   int  // the number of attempts before this one
-	opinions  int  // how many of those were repeated only to confirm a final error
+	rechecks  int  // how many of those attempts were repeated only to confirm a final error
 	connected bool // the pool had a connection, so a broker was asked
 	shared    bool // the request that failed may have failed because of another key
-	suspect   bool // the key is in the line of suspects, which has its own pace
+	suspect   bool // the key is a suspect, and batches of suspects have their own pauses
 	brokers   int  // the number of brokers that the pool knows
-	failed    int  // how many of those have stopped speaking Kafka, TLS or SASL, including this one
+	failed    int  // how many brokers have given a protocol, TLS or SASL error for the key, including this attempt
 }
 
 // decide implements the table above.
@@ -66,27 +66,29 @@ func decide(e *LookupError, a attempt) decision {
 		if a.failed >= a.brokers && a.retries >= 2 {
 			return final
 		}
-	case a.opinions >= secondOpinions(e, a.brokers):
+	case a.rechecks >= maxRechecks(e, a.brokers):
 		return final
 	}
+
 	if a.retries == 0 {
 		return retryNow
 	}
 	return retryLater
 }
 
-// brokerFailed reports whether a broker has stopped speaking Kafka, TLS or SASL on a connection that used to work.
+// brokerFailed reports whether e is a protocol, TLS or SASL error. On a connection that used to work, such an error
+// points to the broker and not to the key.
 func brokerFailed(e *LookupError) bool {
 	return e.Reason == ReasonNotAKafkaBroker || e.Reason == ReasonTLSFailed || e.Reason == ReasonSASLFailed
 }
 
-// secondOpinions returns how often to ask again after a final error, because the broker or the connection may have
-// caused it instead of the key.
-func secondOpinions(e *LookupError, brokers int) int {
+// maxRechecks returns how many times to ask again after a final error, in case the broker or the connection caused the
+// error instead of the key.
+func maxRechecks(e *LookupError, brokers int) int {
 	unknownError := e.Kafka && e.Code == kafkawire.ErrUnknownServerError
 	switch {
 	case e.doubted:
-		return 4 // the sessions of the other connections may be just as old
+		return 4 // the SASL sessions of the other connections may be about to expire too
 	case sessionLost(e), unknownError && brokers > 1:
 		return 1
 	default:
@@ -94,17 +96,17 @@ func secondOpinions(e *LookupError, brokers int) int {
 	}
 }
 
-// afterError returns the lookup that retries an error from the broker at addr.
+// afterError returns the lookup for the next attempt, after l got the error e from the broker at addr.
 func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 	next := l.again(addr, brokers)
 	next.retries++
 	switch {
 	case brokerFailed(e):
-		next.failed = with(l.failed, addr)
+		next.failed = withAddr(l.failed, addr)
 	case e.Kafka:
 		next.failed = nil
 		if !e.Retriable {
-			next.opinions++
+			next.rechecks++
 		}
 	}
 	return next
@@ -115,13 +117,13 @@ func (l *lookup) afterError(e *LookupError, addr string, brokers int) *lookup {
 func (l *lookup) again(addr string, brokers int) *lookup {
 	next := *l
 	next.slots = nil
-	next.left = 0
+	next.departures = 0
 	next.queued = false
 	if l.wanted() {
 		next.join(l.slots...)
 	}
 	if addr != "" {
-		next.tried = with(l.tried, addr)
+		next.tried = withAddr(l.tried, addr)
 		if len(next.tried) >= brokers {
 			next.tried = []string{addr}
 		}
@@ -129,8 +131,8 @@ func (l *lookup) again(addr string, brokers int) *lookup {
 	return &next
 }
 
-// with returns a list that contains addr. It never changes the given list, because lookups share it.
-func with(list []string, addr string) []string {
+// withAddr returns a list that contains addr. It never changes the given list, because lookups share it.
+func withAddr(list []string, addr string) []string {
 	if slices.Contains(list, addr) {
 		return list
 	}

@@ -54,11 +54,11 @@ func TestDecisions(t *testing.T) {
 
 		{"denied", code(kafkawire.ErrGroupAuthorizationFailed), asked, final},
 		{"denied near the end of a session", doubted, asked, retryNow},
-		{"denied on the fifth connection", doubted, with(func(a *attempt) { a.opinions, a.retries = 4, 4 }), final},
+		{"denied on the fifth connection", doubted, with(func(a *attempt) { a.rechecks, a.retries = 4, 4 }), final},
 		{"lost session", code(kafkawire.ErrIllegalSaslState), asked, retryNow},
-		{"lost session on a new connection", code(kafkawire.ErrIllegalSaslState), with(func(a *attempt) { a.opinions, a.retries = 1, 1 }), final},
+		{"lost session on a new connection", code(kafkawire.ErrIllegalSaslState), with(func(a *attempt) { a.rechecks, a.retries = 1, 1 }), final},
 		{"unknown error", code(kafkawire.ErrUnknownServerError), asked, retryNow},
-		{"unknown error of two brokers", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.opinions, a.retries = 1, 1 }), final},
+		{"unknown error of two brokers", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.rechecks, a.retries = 1, 1 }), final},
 		{"unknown error of the only broker", code(kafkawire.ErrUnknownServerError), with(func(a *attempt) { a.brokers = 1 }), final},
 	} {
 		require.Equal(t, c.want, decide(c.err, c.attempt), c.what)

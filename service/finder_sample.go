@@ -7,46 +7,47 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// A sample is the keys of a call that stand for all of them: at least two of each partition. It
-// expects that the leader of a key's partition coordinates the key.
+// A sample is the subset of a call's keys that is looked up in place of all keys. It takes two or more keys from each
+// partition, if the call has that many. It relies on the leader of a key's partition being the key's coordinator.
 type sample struct {
-	topic      []partitions.Partition // as Metadata lists them
-	partitions []int32                // of each key of the call
-	chosen     []int                  // the keys of the sample, as indexes of the call's keys
+	topic      []partitions.Partition // the partitions of the internal topic, as Metadata lists them
+	partitions []int32                // the partition of each key of the call
+	chosen     []int                  // the keys of the sample, as indexes into the call's keys
 }
 
-// maxChance is the highest chance that we accept for brokers which assign keys to partitions by
-// another rule than ours to confirm a sample.
+// maxChance is the highest acceptable probability that a sample gets the expected coordinators by coincidence, from
+// brokers that assign keys to partitions differently than coordsvc does.
 const maxChance = 1e-9
 
-// newSample chooses the keys. It returns nil if they would not save half of the requests.
+// newSample chooses enough keys for the sample to be conclusive (see proves). It returns nil if that takes more than
+// half of the keys, or is not possible at all.
 func newSample(t kafkawire.KeyType, keys []string, topic []partitions.Partition) *sample {
 	s := &sample{topic: topic, partitions: make([]int32, len(keys))}
 	for i, key := range keys {
 		s.partitions[i] = partitions.Of(t, key, int32(len(topic)))
 	}
-	for each := 2; 2*len(s.chosen) <= len(keys); each *= 2 {
+	for perPartition := 2; 2*len(s.chosen) <= len(keys); perPartition *= 2 {
 		before := len(s.chosen)
-		s.choose(t, keys, each)
+		s.choose(t, keys, perPartition)
 		if s.proves(s.chosen) && 2*len(s.chosen) <= len(keys) {
 			return s
 		}
 		if len(s.chosen) == before {
-			break // there are no more keys that differ
+			break // the call has no more distinct keys
 		}
 	}
 	return nil
 }
 
-// choose takes up to so many different keys from each partition. It prefers keys that would be in
-// different partitions if the topic had twice as many, because a broker may count new ones.
-func (s *sample) choose(t kafkawire.KeyType, keys []string, each int) {
+// choose takes up to perPartition distinct keys from each partition. It prefers keys that would be in different
+// partitions if the topic had twice as many. Such keys reveal a broker that is already using a higher partition count.
+func (s *sample) choose(t kafkawire.KeyType, keys []string, perPartition int) {
 	chosen := make([][]int, len(s.topic)) // by partition
 	s.chosen = nil
 	for _, apart := range []bool{true, false} {
 		for i, key := range keys {
 			have := chosen[s.partitions[i]]
-			if len(have) >= each || slices.ContainsFunc(have, func(j int) bool { return keys[j] == key }) {
+			if len(have) >= perPartition || slices.ContainsFunc(have, func(j int) bool { return keys[j] == key }) {
 				continue
 			}
 			if apart && len(have) > 0 {
@@ -61,9 +62,10 @@ func (s *sample) choose(t kafkawire.KeyType, keys []string, each int) {
 	}
 }
 
-// proves reports whether our rule is right if each of these keys has the coordinator that we expect.
-// By another rule, a key would have it with the share of partitions that this broker leads. So a
-// broker that leads few partitions proves much, and one that leads all proves nothing.
+// proves reports whether these keys, if each has the expected coordinator, show that the brokers assign keys to
+// partitions as coordsvc does. With any other assignment, a key would get the expected broker only by chance, with a
+// probability equal to that broker's share of the partitions. So a broker that leads few partitions is strong evidence,
+// and a broker that leads all of them is none.
 func (s *sample) proves(confirmed []int) bool {
 	led := map[int32]int{}
 	for i := range s.topic {
@@ -76,5 +78,5 @@ func (s *sample) proves(confirmed []int) bool {
 	return chance <= maxChance
 }
 
-// leader returns the expected coordinator of a key of the call.
+// leader returns the expected coordinator of the call's key with this index.
 func (s *sample) leader(key int) int32 { return s.topic[s.partitions[key]].Leader }

@@ -29,7 +29,8 @@ func isRefusal(code kafkawire.ErrorCode) bool {
 	}
 }
 
-// dropLostSession closes the connection if the broker has forgotten its login.
+// dropLostSession makes the pool close the connection if a result shows that the broker no longer considers it
+// authenticated.
 func dropLostSession(lease *pool.Lease, results []Result) {
 	for i := range results {
 		if sessionLost(results[i].Err) {
@@ -39,8 +40,8 @@ func dropLostSession(lease *pool.Lease, results []Result) {
 	}
 }
 
-// sessionLost recognizes the response to a connection that is not, or no longer,
-// authenticated (seen on Amazon MSK).
+// sessionLost reports whether e is the error that a broker returns on a connection that is not, or no longer,
+// authenticated. Amazon MSK is known to send it.
 func sessionLost(e *LookupError) bool {
 	return e != nil && e.Kafka && e.Code == kafkawire.ErrIllegalSaslState
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// A Reason says why a key has no coordinator. It is Kafka's name of an error code,
-// KAFKA_<code> for a code that coordsvc does not know, or one of the reasons below.
-// Programs depend on reasons, so a reason never changes its meaning.
+// A Reason says why a key has no coordinator. It is Kafka's name for an error code, KAFKA_<code> for a code that
+// coordsvc does not know, or one of the constants below. Programs depend on reasons, so a reason never changes its
+// meaning.
 type Reason string
 
 // The reasons that coordsvc adds to Kafka's names.
@@ -31,28 +31,27 @@ const (
 	ReasonInternal           Reason = "INTERNAL"
 )
 
-// Contract is one row of the error contract: the meaning of a reason in Kafka, gRPC
-// and HTTP, and for people.
+// Contract describes one reason: its Kafka error code, its gRPC and HTTP statuses, and its text for people. Together,
+// these rows form the error contract that clients can rely on.
 type Contract struct {
 	Reason Reason
 	// Kafka is true if the row stands for a Kafka error code, which is then in Code.
 	Kafka bool
 	Code  kafkawire.ErrorCode
-	// Retriable says that the same lookup may succeed later without a change. The
-	// Finder itself retries it until the caller's timeout.
+	// Retriable means that the same lookup may succeed later without any change. The Finder retries such an error
+	// itself until the caller's timeout.
 	Retriable bool
-	// GRPC and HTTP are the statuses of a GetCoordinator that fails with the reason.
+	// GRPC and HTTP are the statuses of a GetCoordinator call that fails with this reason.
 	GRPC codes.Code
 	HTTP int
-	// Happened says what failed, and Do how to fix it. They are parts of one sentence:
-	// lower case, without a period. %[1]s stands for Kafka's internal topic, and %[2]s
-	// for the quoted key.
+	// Happened says what failed, and Do says how to fix it. Both become parts of one sentence, so they are in lower
+	// case and have no period. %[1]s stands for Kafka's internal topic, and %[2]s for the quoted key.
 	Happened string
 	Do       string
 }
 
-// own has the rows of the reasons that are not Kafka error codes.
-var own = []Contract{
+// ownRows describes coordsvc's own reasons, which are not Kafka error codes.
+var ownRows = []Contract{
 	{Reason: ReasonUnsupportedKeyType, GRPC: codes.Unimplemented, HTTP: http.StatusNotImplemented,
 		Happened: "the brokers' FindCoordinator versions do not support this key type",
 		Do:       "use brokers that support FindCoordinator v1 for TRANSACTION (as Kafka 0.11 does), or v6 for SHARE (as Kafka 4.1 does); look up a share group with key type GROUP"},
@@ -91,9 +90,8 @@ var own = []Contract{
 		Do:       "report it as a bug, and include coordsvc's log from that time"},
 }
 
-// kafkaRows has the rows of the Kafka codes with a text or status of their own. Every
-// other code takes its name and retriability from Kafka's table, and fails with
-// UNKNOWN or HTTP 500.
+// kafkaRows describes the Kafka error codes that have their own text or status. Any other code takes its name and
+// retriability from Kafka's table of errors, and fails with gRPC status UNKNOWN or HTTP 500.
 var kafkaRows = []Contract{
 	{Code: kafkawire.ErrCoordinatorLoadInProgress, GRPC: codes.Unavailable, HTTP: http.StatusServiceUnavailable,
 		Happened: "the coordinator is still loading its partition",
@@ -127,7 +125,7 @@ var (
 )
 
 func init() {
-	for _, c := range own {
+	for _, c := range ownRows {
 		byReason[c.Reason] = c
 	}
 	for _, c := range kafkaRows {
@@ -141,14 +139,14 @@ func init() {
 // Contracts returns all rows of the error contract: Kafka's codes first, then
 // coordsvc's reasons.
 func Contracts() []Contract {
-	rows := make([]Contract, 0, len(kafkaRows)+len(own))
+	rows := make([]Contract, 0, len(kafkaRows)+len(ownRows))
 	for _, row := range kafkaRows {
 		rows = append(rows, byCode[row.Code])
 	}
-	return append(rows, own...)
+	return append(rows, ownRows...)
 }
 
-// ContractOfReason returns the row of one of coordsvc's own reasons.
+// ContractOfReason returns the row of one of coordsvc's own reasons. It panics for any other reason.
 func ContractOfReason(r Reason) Contract {
 	c, ok := byReason[r]
 	if !ok {
@@ -157,7 +155,7 @@ func ContractOfReason(r Reason) Contract {
 	return c
 }
 
-// ContractOfCode returns the row of a Kafka error code, of any number.
+// ContractOfCode returns the row of a Kafka error code, even if coordsvc does not know the code.
 func ContractOfCode(code kafkawire.ErrorCode) Contract {
 	if c, ok := byCode[code]; ok {
 		return c
@@ -177,8 +175,8 @@ func meaning(code kafkawire.ErrorCode) string {
 	return ", which coordsvc does not know"
 }
 
-// contractOf translates the pool's errors. If the error names its cause and says what to do, the general texts would
-// only distract, so they are empty.
+// contractOf returns the row for an error from the pool. If the error already names its cause and says what to do,
+// Happened and Do are empty, because the general texts would only distract.
 func contractOf(e *pool.Error) Contract {
 	c := generalContractOf(e)
 	c.Do = pool.WithSettingNames(e, c.Do)
@@ -199,20 +197,22 @@ func generalContractOf(e *pool.Error) Contract {
 	}
 	ours := kafkawire.Supported(kafkawire.APIKeyFindCoordinator)
 	if _, err := kafkawire.Negotiate(ours, e.Have); err != nil {
-		return noVersion()
+		return noCommonVersion()
 	}
-	return ContractOfReason(ReasonUnsupportedKeyType) // there is a version, but not for this type
+	return ContractOfReason(ReasonUnsupportedKeyType) // the common version is too old for this key type
 }
 
-// noVersion is the row of UNSUPPORTED_VERSION where no broker has answered that code.
-func noVersion() Contract {
+// noCommonVersion returns the UNSUPPORTED_VERSION row for a server that has no FindCoordinator version in common with
+// coordsvc. The row has no Kafka code, because no broker has returned one.
+func noCommonVersion() Contract {
 	c := ContractOfCode(kafkawire.ErrUnsupportedVersion)
 	c.Kafka, c.Code = false, kafkawire.ErrNone
 	c.Do = "check the host and the port in kafka.brokers: they must point to a broker"
 	return c
 }
 
-// reasonOfError is like reasonOf, but makes the outage of a token endpoint, a KDC or AWS retriable.
+// reasonOfError is like reasonOf, but returns a retriable reason if a login failed only because a token endpoint, a KDC
+// or AWS is down.
 func reasonOfError(k pool.ErrorKind, err error) Reason {
 	if k == pool.SASLFailed && pool.IsLoginOutage(err) {
 		return ReasonBrokerUnreachable
@@ -220,7 +220,7 @@ func reasonOfError(k pool.ErrorKind, err error) Reason {
 	return reasonOf(k)
 }
 
-// reasonOf translates the kinds of the pool's errors.
+// reasonOf returns the reason for a kind of pool error.
 func reasonOf(k pool.ErrorKind) Reason {
 	switch k {
 	case pool.TLSFailed:
@@ -232,7 +232,7 @@ func reasonOf(k pool.ErrorKind) Reason {
 	case pool.Timeout:
 		return ReasonDeadlineExceeded
 	case pool.Unsupported:
-		return noVersion().Reason
+		return noCommonVersion().Reason
 	case pool.Exhausted:
 		return ReasonOverloaded
 	case pool.InvalidAnswer:

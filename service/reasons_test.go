@@ -76,7 +76,7 @@ func TestContractOfOwnReasons(t *testing.T) {
 		ReasonShuttingDown:       {true, codes.Unavailable, http.StatusServiceUnavailable},
 		ReasonInternal:           {false, codes.Internal, http.StatusInternalServerError},
 	}
-	require.Len(t, own, len(want))
+	require.Len(t, ownRows, len(want))
 	for reason, w := range want {
 		c := ContractOfReason(reason)
 		require.Equal(t, w.retriable, c.Retriable, reason)

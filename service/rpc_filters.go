@@ -8,8 +8,8 @@ type (
 	clusterFilterKey struct{}
 )
 
-// WithKeyFilter returns a context for a caller who may see only some keys of the type in its request.
-// No response names another key, unless the request does.
+// WithKeyFilter returns a context for a caller who may see only some keys of the key type that it asks about. A
+// response then mentions a key that maySee rejects only if the request itself names that key.
 func WithKeyFilter(ctx context.Context, maySee func(key string) bool) context.Context {
 	return context.WithValue(ctx, keyFilterKey{}, maySee)
 }
@@ -20,9 +20,9 @@ func keyFilter(ctx context.Context) func(key string) bool {
 	return maySee
 }
 
-// WithCallerID returns a context whose calls may reuse the suggestions for earlier calls with the same id.
-// Callers with different key filters need different ids. Without an id, each call with a key filter
-// lists all keys again for its suggestions.
+// WithCallerID returns a context that identifies the caller. For a key that doesn't exist, explain suggests a similar
+// name, and calls with the same id may reuse each other's suggestions. Callers with different key filters therefore
+// need different ids. Without an id, each call that has a key filter lists all keys again to make its suggestions.
 func WithCallerID(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, callerIDKey{}, id)
 }

@@ -11,59 +11,63 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/partitions"
 )
 
-// KeyPartitions counts the partitions behind the keys of one type, by their health.
+// KeyPartitions counts the partitions of one key type's internal topic, by their health.
 type KeyPartitions struct {
 	KeyType                             kafkawire.KeyType
 	Healthy, CommitsFail, NoCoordinator int
-	// NotServed have a leader that is silent, is loading or refuses their keys. NotChecked may be unable to commit.
+	// NotServed counts the partitions whose leader is silent, is still loading them, or refuses their keys. NotChecked
+	// counts the partitions for which coordsvc could not check whether commits work.
 	NotServed, NotChecked int
-	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. Healthy means nothing then, and CommitsFail may be too low.
+	// CommitsKnown is false if coordsvc cannot read min.insync.replicas. In that case Healthy is meaningless, and
+	// CommitsFail may be too low.
 	CommitsKnown bool
-	// Led has the number of partitions that each running broker leads, by node id.
+	// Led maps the node id of each running broker to the number of partitions that it leads.
 	Led map[int32]int
 }
 
-// ClusterHealth is what WatchKeyPartitions knows besides the partitions.
+// ClusterHealth is the state of the controller quorum and of the brokers' disks, as WatchKeyPartitions last read it.
 type ClusterHealth struct {
-	// QuorumUp reports that the KRaft quorum or ZooKeeper works. It means nothing unless QuorumKnown is true.
+	// QuorumUp reports that the controller quorum or ZooKeeper works. It is meaningless unless QuorumKnown is true.
 	QuorumUp, QuorumKnown bool
 	// DiskFailed says for each running broker whether one of its log directories has failed, by node id.
 	DiskFailed map[int32]bool
 }
 
-// watched is the result of one read of WatchKeyPartitions. It is zero if the read failed.
-type watched struct {
+// A healthSnapshot is the result of one read by WatchKeyPartitions. It is zero if the read failed.
+type healthSnapshot struct {
 	partitions []KeyPartitions
 	health     ClusterHealth
 }
 
-// KeyPartitions returns the last read of WatchKeyPartitions, or nothing if it failed. It omits a key type if its topic
-// is missing or hidden. The caller must not change the result.
-func (s *CoordinatorService) KeyPartitions() []KeyPartitions { return s.lastWatched().partitions }
+// KeyPartitions returns the counts from the last read by WatchKeyPartitions, or nil if that read failed. It omits a key
+// type whose internal topic is missing or hidden from coordsvc. The caller must not change the result.
+func (s *CoordinatorService) KeyPartitions() []KeyPartitions { return s.lastHealth().partitions }
 
-// ClusterHealth returns the rest of that read.
-func (s *CoordinatorService) ClusterHealth() ClusterHealth { return s.lastWatched().health }
+// ClusterHealth returns the state of the quorum and the disks from the last read by WatchKeyPartitions.
+func (s *CoordinatorService) ClusterHealth() ClusterHealth { return s.lastHealth().health }
 
-func (s *CoordinatorService) lastWatched() *watched { return cmp.Or(s.watched.Load(), new(watched)) }
+func (s *CoordinatorService) lastHealth() *healthSnapshot {
+	return cmp.Or(s.health.Load(), new(healthSnapshot))
+}
 
 const (
-	// deniedFor is the minimum time before the watch repeats a denied request.
-	deniedFor = 15 * time.Minute
-	// watchTimeout limits one read, and so the age of the counts.
+	// retryDeniedAfter is the minimum time before WatchKeyPartitions repeats a request that Kafka has denied.
+	retryDeniedAfter = 15 * time.Minute
+	// watchTimeout limits one read, so that a slow read can't leave outdated counts in place for long.
 	watchTimeout = 10 * time.Second
 )
 
 // WatchKeyPartitions reads the health of the cluster at an interval, until ctx ends. It lists no keys and creates no topic.
 func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval time.Duration) {
-	watch := s.inspector.NewWatch(max(deniedFor, 10*interval))
+	watch := s.inspector.NewWatch(max(retryDeniedAfter, 10*interval))
 	for {
-		last := new(watched)
+		last := new(healthSnapshot)
 		next := min(interval, time.Second)
 		if s.cluster.Ready() {
 			last = s.readHealth(ctx, watch)
 			next = interval
 		}
-		s.watched.Store(last)
+		s.health.Store(last)
 		select {
 		case <-time.After(next):
 		case <-ctx.Done():
@@ -72,18 +76,21 @@ func (s *CoordinatorService) WatchKeyPartitions(ctx context.Context, interval ti
 	}
 }
 
-func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watch) *watched {
+func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watch) *healthSnapshot {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
 	ctx, end := s.memory.BeginCall(ctx)
 	defer end() //nolint:errcheck // a read without memory counts nothing
-	w := new(watched)
+
+	w := new(healthSnapshot)
 	view, err := watch.Read(ctx)
 	if err != nil || view.Doubted() {
 		return w
 	}
+
 	w.health.QuorumUp = !view.Evidence.Frozen
-	w.health.QuorumKnown = view.Evidence.Frozen || showsQuorum(view)
+	w.health.QuorumKnown = view.Evidence.Frozen || wouldShowOutage(view)
+
 	s.roster.Refresh(ctx)
 	disks := s.roster.FailedDisks()
 	for n := range view.Topics {
@@ -92,6 +99,7 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 			disks = append(disks, t.FailedDisks()...)
 		}
 	}
+
 	w.health.DiskFailed = map[int32]bool{}
 	for _, node := range view.Brokers {
 		w.health.DiskFailed[node] = slices.Contains(disks, node)
@@ -99,8 +107,9 @@ func (s *CoordinatorService) readHealth(ctx context.Context, watch *inspect.Watc
 	return w
 }
 
-// showsQuorum reports whether a read would have noticed an outage. Only the settings of topics need ZooKeeper.
-func showsQuorum(view *inspect.View) bool {
+// wouldShowOutage reports whether the view would reveal an outage of the controller quorum or ZooKeeper. With
+// ZooKeeper, that is so only if the topic configs were read, because no other request here needs ZooKeeper.
+func wouldShowOutage(view *inspect.View) bool {
 	q := view.Quorum
 	if q != nil && q.ZooKeeper {
 		return slices.ContainsFunc(view.Topics, func(t inspect.Topic) bool { return t.MinInSync > 0 })
@@ -113,6 +122,7 @@ func countPartitions(t *inspect.Topic, running []int32) KeyPartitions {
 	for _, node := range running {
 		k.Led[node] = 0
 	}
+
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		switch t.Health(p) {

@@ -7,19 +7,21 @@ import (
 	"github.com/coordsvc/coordsvc/api/coordsvcv1"
 )
 
-// This file has what a server must know to admit a call.
+// This file tells the server how large a request may be and what kind of call it is, so that the server can decide
+// whether to admit the call.
 
-// entryLimits has the maximum length of each repeated field of a request, except keys (Limits.MaxKeys).
+// entryLimits gives the maximum length of each repeated field of a request. The field keys is limited by Limits.MaxKeys
+// instead.
 var entryLimits = map[string]int{
 	"node_ids": maxEntries, "hosts": maxEntries, "racks": maxEntries, "ignore_topics": maxEntries, "ignore_brokers": maxEntries,
 	"states": maxEntries, "partitions": maxPartitions,
 }
 
-// maxPartitions is far above the number of partitions of an internal topic.
+// maxPartitions limits the field partitions. It is far above the number of partitions of an internal topic.
 const maxPartitions = 10_000
 
-// MaxEntries returns the maximum length of a repeated field of a request, by its name in the .proto. The
-// field keys has no fixed limit.
+// MaxEntries returns the maximum length of a repeated field of a request, given its name in the .proto. fixed is false
+// for a field without a fixed limit, such as keys.
 func MaxEntries(field string) (limit int, fixed bool) {
 	limit, fixed = entryLimits[field]
 	return limit, fixed
@@ -37,7 +39,7 @@ func IsLookup(req any) bool {
 	}
 }
 
-// IsList reports whether a request only lists or counts, so that no decision waits for it.
+// IsList reports whether a request only lists or counts. Such calls are less urgent than verdicts and explanations.
 func IsList(req any) bool {
 	switch req.(type) {
 	case *coordsvcv1.ListKeysRequest, *coordsvcv1.ListPartitionsRequest:
@@ -51,7 +53,7 @@ func IsList(req any) bool {
 const (
 	defaultPageSize = 1_000
 	maxPageSize     = 10_000
-	// maxPageBytes ends a page of long names early.
+	// maxPageBytes limits the total length of the keys on a page, so a page of long names has fewer keys.
 	maxPageBytes = 1 << 20
 )
 
@@ -60,13 +62,14 @@ func PageSize(req *coordsvcv1.ListKeysRequest) int {
 	return int(min(max(cmp.Or(req.GetPageSize(), defaultPageSize), 1), maxPageSize))
 }
 
-// A Reserve reserves memory that outlasts a call. It returns nil if the memory is not free.
+// A Reserve reserves memory that stays in use after a call has returned. It returns a function that releases the
+// memory, or nil if not enough memory is free.
 type Reserve func(bytes int64) (release func())
 
 type reserveKey struct{}
 
-// WithReserve returns a context whose calls keep a list for its later pages only if reserve has room for it.
-// Without one, the service keeps up to 16 lists of any size.
+// WithReserve returns a context in which ListKeys keeps a list for its later pages only if reserve grants the memory.
+// Without a Reserve, the service keeps up to 16 lists of any size.
 func WithReserve(ctx context.Context, reserve Reserve) context.Context {
 	return context.WithValue(ctx, reserveKey{}, reserve)
 }

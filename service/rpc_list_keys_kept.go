@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// keepListingFor is how long later pages may come from one read.
+	// keepListingFor is how long a listing is kept for later pages.
 	keepListingFor  = 30 * time.Second
 	maxKeptListings = 16
 )
 
-// keptListings has listings for the later pages of ListKeys (docs/adr/0001-no-cache.md).
+// keptListings keeps listings for the later pages of ListKeys (docs/adr/0001-no-cache.md).
 //
-// A slot has the newest listing of one selection, so concurrent callers need the memory once. Its id is
-// random, and a page token gets it only from a call that has asked Kafka. So a token never leads to a
-// listing that is older than its first page.
+// A slot holds the newest listing of one selection (see keyQuery.selection), so that concurrent callers share its
+// memory. A slot's id is random, and gets into a page token only when that token's own call has asked Kafka. So a token
+// never leads to a listing that is older than its first page.
 type keptListings struct {
 	mu    sync.Mutex
 	slots []*listingSlot // oldest first
@@ -28,12 +28,12 @@ type keptListings struct {
 type listingSlot struct {
 	id        uint64
 	selection string
-	listing   *inspect.Listing // nil after its end
+	listing   *inspect.Listing // nil once the slot has been dropped
 	release   func()
 	expiry    *time.Timer
 }
 
-// find returns the listing in one of these slots, or nil.
+// find returns the listing of the selection if it is in a slot with one of these ids, and nil otherwise.
 func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -45,12 +45,13 @@ func (k *keptListings) find(selection string, ids []uint64) *inspect.Listing {
 	return nil
 }
 
-// keep returns the id of a slot with this listing or a newer one. It drops the oldest listings to make room.
-// An incomplete listing never replaces a complete one, because a short timeout of one caller must not
-// cut the lists of others.
+// keep stores the listing unless a newer one of the same selection is already there, and returns the id of the slot. It
+// drops the oldest listings to make room, and kept is false if there is still not enough memory. An incomplete listing
+// never replaces a complete one, because one caller's short timeout must not truncate the lists of other callers.
 func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve Reserve) (id uint64, kept bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+
 	id = rand.Uint64()
 	if i := slices.IndexFunc(k.slots, func(s *listingSlot) bool {
 		return s.selection == selection && s.listing.Incomplete == listing.Incomplete
@@ -61,6 +62,7 @@ func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve 
 		}
 		k.drop(k.slots[i])
 	}
+
 	if len(k.slots) == maxKeptListings {
 		k.drop(k.slots[0])
 	}
@@ -73,6 +75,7 @@ func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve 
 	if release == nil {
 		return 0, false
 	}
+
 	slot := &listingSlot{id: id, selection: selection, listing: listing, release: release}
 	slot.expiry = time.AfterFunc(keepListingFor, func() {
 		k.mu.Lock()
@@ -83,12 +86,12 @@ func (k *keptListings) keep(selection string, listing *inspect.Listing, reserve 
 	return id, true
 }
 
-// drop needs the lock.
+// drop removes a slot and releases its memory. The caller holds k.mu.
 func (k *keptListings) drop(slot *listingSlot) {
 	if i := slices.Index(k.slots, slot); i >= 0 {
 		k.slots = slices.Delete(k.slots, i, i+1)
 		slot.expiry.Stop()
-		slot.listing = nil // the runtime drops a stopped timer late
+		slot.listing = nil // the runtime may hold on to the stopped timer, and with it the slot, for a while
 		slot.release()
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/inspect"
 )
 
-// maxFullMessageBytes is how many bytes of full error messages a response may have.
+// maxFullMessageBytes is the total length of a response's error messages after which errorWriter shortens further
+// messages.
 const maxFullMessageBytes = 512 << 10
 
 // An errorWriter writes the error messages of one response.
@@ -23,7 +24,7 @@ type errorWriter struct {
 	short     map[errorOrigin]string
 }
 
-// An errorOrigin is all that a short message depends on.
+// An errorOrigin holds all that a short message depends on, so keys with the same origin can share the message.
 type errorOrigin struct {
 	reason     Reason
 	answeredBy string

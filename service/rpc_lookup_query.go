@@ -20,8 +20,9 @@ type query struct {
 	readOnly bool
 	began    time.Time
 	deadline time.Time
-	// staleSource is the result of cutOffSource for the final results. It is kept, because the pool may learn of a cut-off
-	// at any moment, and a lookup should get a warning only if asking again hasn't helped.
+	// staleSource is the address of a cut-off broker that returned one of the final results, or "". It is stored
+	// instead of computed for the warning, because the pool may learn at any moment that a broker is cut off, and a
+	// lookup should get the warning only if asking again hasn't helped.
 	staleSource string
 }
 
@@ -32,9 +33,11 @@ type lookupRequest interface {
 	GetReadOnly() bool
 }
 
-// newQuery checks a request, whose keys are in the named field. The error is a status that lists every invalid field.
+// newQuery validates a request. field is the name of the request field that holds the keys. The error is a gRPC status
+// that lists every invalid field.
 //
-// The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach it.
+// The Finder sends the keys of many callers in one request, so a key that Kafka can't accept must never reach the
+// Finder.
 func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, field string, keys []string) (*query, error) {
 	var bad violations
 	keyType, knownType := bad.checkKeyType(req.GetKeyType())
@@ -50,6 +53,7 @@ func (s *CoordinatorService) newQuery(ctx context.Context, req lookupRequest, fi
 	if err := bad.status(); err != nil {
 		return nil, err
 	}
+
 	now := time.Now()
 	return &query{
 		keyType:  keyType,

@@ -40,7 +40,7 @@ func resultsToProto(results []Result, errs *errorWriter) *coordsvcv1.FindCoordin
 }
 
 // coordinatorMessages lets all rows with the same coordinator share one message, which is safe because nobody changes
-// it. The key is the node id.
+// the message. It is indexed by node id.
 type coordinatorMessages map[int32]*coordsvcv1.CoordinatorResult_Coordinator
 
 func (known coordinatorMessages) messageFor(c Coordinator) *coordsvcv1.CoordinatorResult_Coordinator {

@@ -58,8 +58,8 @@ func (s *CoordinatorService) refuseIfCreationHangs(ctx context.Context, q *query
 	return s.refuse(q, hanging, nil), nil
 }
 
-// refuse gives all keys the same error, except that a key that Kafka has denied gets that denial. The keys count in
-// the metrics as if the Finder had looked them up.
+// refuse returns a result with the error e for each key, except that a key in denied gets the error code with which
+// Kafka denied it. The keys count in the metrics as if the Finder had looked them up.
 func (s *CoordinatorService) refuse(q *query, e *LookupError, denied map[string]kafkawire.ErrorCode) []Result {
 	results := make([]Result, len(q.keys))
 	for i, key := range q.keys {

@@ -13,8 +13,8 @@ import (
 	"github.com/coordsvc/coordsvc/service/internal/reads"
 )
 
-// LimitResponses limits the memory of what the lists, verdicts and explanations of all these services read from
-// Kafka. Call it before the first call arrives.
+// LimitResponses limits the total memory of the Kafka responses that lists, verdicts and explanations read. All the
+// given services share the limit. Call it before the first call arrives.
 func LimitResponses(bytes int64, services ...*CoordinatorService) {
 	memory := reads.NewMemory(bytes)
 	for _, s := range services {
@@ -28,8 +28,9 @@ func (s *CoordinatorService) readWithin(memory *reads.Memory) {
 	s.roster = inspect.NewRoster(s.cluster, memory)
 }
 
-// Call runs an RPC of s. Unless it is a lookup, its requests to Kafka yield to lookups, and it fails if their
-// responses exceed [LimitResponses]. [Clusters] runs every RPC in this way.
+// Call runs an RPC of s. Unless the RPC is a plain lookup, its requests to Kafka yield to lookups, and it fails if
+// their responses exceed the limit of [LimitResponses]. [Clusters] runs every RPC through Call, except ListBrokers and
+// ListClusters.
 func Call[Request, Response any](
 	ctx context.Context, s *CoordinatorService, req Request, method func(*CoordinatorService, context.Context, Request) (*Response, error),
 ) (resp *Response, err error) {
@@ -39,20 +40,20 @@ func Call[Request, Response any](
 	if IsList(req) {
 		ctx = reads.ForList(ctx)
 	}
-	if waits.Of(ctx) == nil { // a server brings its own record, for its log
+	if waits.Of(ctx) == nil { // the server has already added a record if it wants to log the waits
 		ctx = waits.With(ctx, new(waits.Record))
 	}
 	ctx, end := s.memory.BeginCall(ctx)
 	defer func() {
 		if refusal := end(); refusal != nil {
-			resp, err = nil, noMemory(refusal)
+			resp, err = nil, memoryFailure(refusal)
 		}
 	}()
 	resp, err = method(s, ctx, req)
 	return resp, withLongestWait(err, waits.Of(ctx).Longest())
 }
 
-// withLongestWait adds the longest wait to the status of a call that has run out of time.
+// withLongestWait adds what a call waited for the longest to its status, if the call has run out of time.
 func withLongestWait(err error, longest waits.Wait) error {
 	if status.Code(err) != codes.DeadlineExceeded || longest.Took == 0 {
 		return err
@@ -62,8 +63,9 @@ func withLongestWait(err error, longest waits.Wait) error {
 	return status.ErrorProto(late)
 }
 
-// noMemory returns OVERLOADED if the call may fit later, and REQUEST_TOO_LARGE if it does not even fit alone.
-func noMemory(e *reads.MemoryError) error {
+// memoryFailure returns the status of a call whose Kafka responses didn't fit into memory. That is OVERLOADED if the
+// call may fit later, and REQUEST_TOO_LARGE if it would not fit even without any other calls.
+func memoryFailure(e *reads.MemoryError) error {
 	const setting = "limits.max-calls-memory"
 	message, metadata := e.Error()+" (setting "+setting+"); ", map[string]string{"setting": setting, "limit": strconv.FormatInt(e.Max, 10)}
 	if e.Need <= e.Max {

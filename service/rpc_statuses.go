@@ -16,22 +16,21 @@ import (
 	"github.com/coordsvc/coordsvc/pool"
 )
 
-// Domain is the domain of every ErrorInfo that coordsvc gives.
+// Domain is the domain of every ErrorInfo that coordsvc returns.
 const Domain = "coordsvc"
 
-// retryAfter is what callers are told to wait before they repeat a call that
-// failed for a retriable reason.
+// retryAfter is how long callers are told to wait before they repeat a call that failed for a retriable reason.
 const retryAfter = time.Second
 
-// maxViolations is how many bad keys a status names.
+// maxViolations is the maximum number of violations that a status lists. Further violations are only counted.
 const maxViolations = 50
 
-// violations gathers what is wrong with a request.
+// violations collects the invalid fields of a request.
 type violations struct {
 	named     []*errdetails.BadRequest_FieldViolation
 	count     int
-	cause     string // for ErrorInfo, if programs must recognize the mistake
-	retriable bool   // the same request may be right later
+	cause     string // goes into the ErrorInfo, if programs need to recognize the mistake
+	retriable bool   // the same request may be valid later
 }
 
 func (v *violations) add(field, description string) {
@@ -75,7 +74,7 @@ func wholeFailure(results []Result) error {
 		if e == nil || results[i].AnsweredBy != "" || !wholeReasons[e.Reason] {
 			return nil
 		}
-		// Any other cause says more than that the time ran out.
+		// Prefer any other error to a timeout, because it says more about the cause.
 		if worst.Reason == ReasonDeadlineExceeded {
 			worst = e
 		}
@@ -83,7 +82,8 @@ func wholeFailure(results []Result) error {
 	return statusOf(worst)
 }
 
-// wholeReasons are the reasons that fail a call of many keys if all have one of them.
+// wholeReasons are the reasons that can fail a whole FindCoordinators call. They do so only if every key has one of
+// them.
 var wholeReasons = map[Reason]bool{
 	ReasonBrokerUnreachable: true, ReasonTLSFailed: true, ReasonSASLFailed: true, ReasonNotAKafkaBroker: true,
 	ReasonDeadlineExceeded: true, ReasonOverloaded: true, ReasonShuttingDown: true, ReasonInternal: true,
@@ -93,7 +93,7 @@ var wholeReasons = map[Reason]bool{
 func statusOf(e *LookupError) error { return errorStatus(e, wholeMessage(e), nil) }
 
 func wholeMessage(e *LookupError) string {
-	if e.Happened == "" { // see contractOf
+	if e.Happened == "" { // Detail already has the cause and the advice; see contractOf
 		return e.Detail
 	}
 	message := e.Happened
@@ -110,13 +110,14 @@ func tooManyWaiting(most int) error {
 	return errorStatus(e, wholeMessage(e), map[string]string{"cause": "WAITING_KEYS", "setting": setting, "limit": strconv.Itoa(most)})
 }
 
-// errorStatus returns the status of an error. Its ErrorInfo also gets the entries of more that are not empty.
+// errorStatus returns the gRPC status for e, with the given message. The non-empty entries of the map more are added to
+// the metadata of its ErrorInfo.
 func errorStatus(e *LookupError, message string, more map[string]string) error {
 	metadata := map[string]string{"retriable": strconv.FormatBool(e.Retriable)}
 	if e.Kafka {
 		metadata["kafka_code"] = strconv.Itoa(int(e.Code))
 	}
-	if e.Reason == ReasonOverloaded { // from pool.Exhausted, unless more has another cause
+	if e.Reason == ReasonOverloaded { // the default cause is an exhausted pool, and the caller's metadata can replace it
 		metadata["cause"] = "CONNECTIONS"
 	}
 	for name, value := range more {
@@ -146,8 +147,8 @@ func newStatus(code codes.Code, message string, details ...protoadapt.MessageV1)
 	return s.Err()
 }
 
-// inspectionFailure returns the status of a call for which no broker described the
-// partitions.
+// inspectionFailure returns the status of a call whose inspection failed as a whole, for example because no broker
+// returned metadata.
 func inspectionFailure(err error) error {
 	var e *pool.Error
 	switch {

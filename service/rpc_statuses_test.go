@@ -16,7 +16,7 @@ func TestCausesOfOverloaded(t *testing.T) {
 	for cause, err := range map[string]error{
 		"CLUSTER_CALLS":   tooManyCalls(1, 2),
 		"WAITING_KEYS":    tooManyWaiting(1),
-		"RESPONSE_MEMORY": noMemory(&reads.MemoryError{Need: 1, Max: 2}),
+		"RESPONSE_MEMORY": memoryFailure(&reads.MemoryError{Need: 1, Max: 2}),
 		"CONNECTIONS":     inspectionFailure(&pool.Error{Kind: pool.Exhausted, Err: errors.New("all connections are busy")}),
 	} {
 		info := status.Convert(err).Details()[0].(*errdetails.ErrorInfo)

@@ -8,8 +8,9 @@ import (
 
 const minOvertime = time.Second
 
-// overtime returns how long a verdict may go on after the timeout of its call, to compute and to look again. A silent
-// broker uses up the whole timeout, and the caller must still get the verdict. Package remote waits that much longer.
+// overtime returns how long a verdict may continue after the timeout of its call, to compute and to take the second
+// look. A silent broker uses up the whole timeout, and the caller must still get the verdict. The client in package
+// remote extends its own wait to match.
 func overtime(timeout time.Duration) time.Duration { return max(minOvertime, timeout/5) }
 
 // endOfOvertime returns when the overtime of a call that begins now is over.
@@ -17,8 +18,9 @@ func endOfOvertime(timeout time.Duration) time.Time {
 	return time.Now().Add(timeout + overtime(timeout))
 }
 
-// withOvertime returns the context for the second look, which lasts until the given time, or until shortly before the
-// caller's own deadline. Call it when the call begins: the second look then gets half of the margin that the first leaves.
+// withOvertime returns the context for the second look. It lasts until end, or until shortly before the caller's own
+// deadline if that is earlier. Call it when the call begins. The first reads stop a margin before the caller's deadline
+// (see withMargin), and the second look may then use half of that margin.
 func withOvertime(caller context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	limit := time.Until(end)
 	if deadline, ok := caller.Deadline(); ok {
@@ -30,8 +32,8 @@ func withOvertime(caller context.Context, end time.Time) (context.Context, conte
 	return context.WithTimeout(caller, limit)
 }
 
-// interruption returns a function for long computations. The function returns a status once the caller
-// has canceled ctx, or after the given time.
+// interruption returns a function that long computations call to find out whether they must stop. The function returns
+// a gRPC status once the caller has canceled ctx or the time end has passed, and nil until then.
 func interruption(ctx context.Context, end time.Time) func() error {
 	return func() error {
 		switch {
