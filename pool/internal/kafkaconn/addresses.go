@@ -10,11 +10,11 @@ import (
 	"github.com/coordsvc/coordsvc/internal/openfiles"
 )
 
-// A name may stand for several addresses, of which some drop packets or lead to a broker that hangs. So the Dialer
-// tries the next address while it still waits for the previous one, as in RFC 8305.
+// A host name may resolve to several addresses, and some of them may drop packets or lead to a broker that hangs. So
+// the Dialer tries the next address while it is still waiting for the previous one, as in RFC 8305 (Happy Eyeballs).
 
-// nextAddressAfter is how long the Dialer waits for an address before it also tries the next one. Twice the duration of
-// the last successful attempt is added to it.
+// nextAddressAfter is the minimum time that the Dialer waits for an address before it also tries the next one. The
+// Dialer adds twice the duration of its last successful attempt.
 const nextAddressAfter = 250 * time.Millisecond
 
 // resolve returns the addresses of the target as host:port, beginning with the preferred one.
@@ -28,7 +28,7 @@ func (d *Dialer) resolve(ctx context.Context) ([]string, error) {
 	if preferred := d.preferred.Load(); preferred != nil {
 		first = *preferred
 	}
-	slices.Sort(addresses) // DNS servers rotate them
+	slices.Sort(addresses) // a stable order, because DNS servers rotate the addresses
 	at := max(0, slices.Index(addresses, first))
 	return dns.AlternateFamilies(slices.Concat(addresses[at:], addresses[:at])), nil
 }
@@ -47,6 +47,7 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 	ended := make(chan attempt)
 	errs := make([]error, len(addresses))
 	var winner attempt
+
 	for begun, running := 0, 0; running > 0 || begun < len(addresses) && winner.conn == nil; {
 		var late <-chan time.Time
 		if begun < len(addresses) && winner.conn == nil {
@@ -70,6 +71,7 @@ func (d *Dialer) negotiateFirst(ctx context.Context, addresses []string) (*Conn,
 			}
 		}
 	}
+
 	if winner.conn == nil {
 		return nil, 0, d.allFailed(addresses, errs)
 	}
@@ -98,27 +100,28 @@ func (d *Dialer) allFailed(addresses []string, errs []error) error {
 	if len(errs) == 1 {
 		return errs[0]
 	}
-	if shortage := openfiles.Shortage(errors.Join(errs...)); shortage != nil { // the address that was left out may work
+	// If coordsvc ran out of file descriptors, report only that, because the address that it couldn't try may work.
+	if shortage := openfiles.Shortage(errors.Join(errs...)); shortage != nil {
 		return shortage
 	}
 
 	var causes Causes
-	var telling *Error
+	var mostSpecific *Error
 	for _, address := range slices.Sorted(slices.Values(addresses)) { // sorted, so that the same failures give the same text
 		err := errs[slices.Index(addresses, address)]
 		cause, _ := Parts(err)
 		causes = append(causes, &Error{Addr: address, Err: errors.New(cause)})
-		if e, ok := errors.AsType[*Error](err); ok && (telling == nil || telling.Op == opDial && e.Op != opDial) {
-			telling = e
+		if e, ok := errors.AsType[*Error](err); ok && (mostSpecific == nil || mostSpecific.Op == opDial && e.Op != opDial) {
+			mostSpecific = e
 		}
 	}
-	if telling == nil { // the caller has left
+	if mostSpecific == nil { // the caller has canceled the dial
 		return errs[0]
 	}
-	all := *telling
+	all := *mostSpecific
 	all.Op = ""
-	all.Err = &printableError{telling.Err, causes.Error()}
-	if _, advice := Parts(telling); Advised(telling) {
+	all.Err = &printableError{mostSpecific.Err, causes.Error()}
+	if _, advice := Parts(mostSpecific); Advised(mostSpecific) {
 		all.Err = Advise(all.Err, advice)
 	}
 	return &all

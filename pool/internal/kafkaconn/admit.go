@@ -6,11 +6,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Admit decides whether a connection reads a large response of so many bytes into resp. It may wait. The connection
-// calls decoded when it no longer needs the bytes, also after an error.
+// Admit decides whether a connection may read a large response into resp, given its size in bytes. It may block until
+// memory is free. The connection calls decoded when it no longer needs the bytes, even after an error.
 type Admit func(ctx context.Context, resp kafkawire.Response, bytes int) (decoded func(), err error)
 
-// largeResponse is the size above which a response needs admission, in bytes.
+// largeResponse is the size in bytes above which a connection asks [Admit] before it reads a response.
 const largeResponse = 64 << 10
 
 type admitKey struct{}
@@ -20,19 +20,19 @@ func WithAdmit(ctx context.Context, admit Admit) context.Context {
 	return context.WithValue(ctx, admitKey{}, admit)
 }
 
-// AdmitOf returns the function of WithAdmit, or nil.
+// AdmitOf returns the function that [WithAdmit] has stored in ctx, or nil.
 func AdmitOf(ctx context.Context) Admit {
 	admit, _ := ctx.Value(admitKey{}).(Admit)
 	return admit
 }
 
-// admit waits for the size of the next response, and makes room for it if the caller has the memory. It leaves a
-// size above limit to the frameReader.
+// admit reads the size of the next response. If the response is large, admit asks the context's [Admit] function for
+// the memory, and then allocates the buffer. It doesn't reject a size above limit, because the frameReader will.
 func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (decoded func(), err error) {
-	err = c.in.want(sizeLength)
+	err = c.in.fill(sizeLength)
 	c.unanswered = c.in.buffered() == 0
 	if err != nil {
-		return nil, c.lost(resp.APIKey(), v, err)
+		return nil, c.failIO(resp.APIKey(), v, err)
 	}
 	size, _ := c.in.announced()
 	if size <= largeResponse || size > limit || AdmitOf(c.ctx) == nil {
@@ -42,7 +42,7 @@ func (c *Conn) admit(resp kafkawire.Response, v kafkawire.Version, limit int) (d
 	if decoded, err = AdmitOf(c.ctx)(c.ctx, resp, size); err != nil {
 		return nil, c.fail(Exhausted, resp.APIKey(), v, err)
 	}
-	c.waiting = false // the time for the admission was not the broker's
+	c.waiting = false // restart the timeout, so that the wait for memory doesn't count against the broker
 	c.in.grow(sizeLength + size)
 	return decoded, nil
 }

@@ -9,29 +9,32 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file decides whether a server that has not responded to ApiVersions is older than Kafka 0.10. Lost connections,
-// a paused broker and a load balancer without a backend all look the same, so only a response can prove it.
+// This file decides whether a server that has not responded to ApiVersions is older than Kafka 0.10. A lost connection,
+// a paused broker and a load balancer without a backend all look just like such an old broker, so only a response can
+// prove its age.
 
-// GuessedFor is how long the Dialer remembers that it has guessed a server's age, and how long a connection with
-// [Versions.Guessed] may be used. A wrong guess therefore lasts twice this time at most.
+// GuessedFor is how long the Dialer remembers its guess that a server is older than Kafka 0.10, and also how long a
+// connection with [Versions.Guessed] may be used. A wrong guess therefore lasts at most twice this time.
 const GuessedFor = 20 * time.Second
 
 var (
-	// errAgeUnproven stays inside the negotiation, which continues with a guess on a new connection.
+	// errAgeUnproven makes the negotiation open a new connection, and guess that the server is old. Callers never see
+	// it.
 	errAgeUnproven = errors.New("the server responds only to Metadata v0")
 
 	errAPIVersionsLost = Advise(errors.New("the broker runs Kafka 0.10 or later, but ApiVersions requests get no response"),
 		"if this persists, check that any proxy in front of the broker forwards ApiVersions")
 )
 
-// proveAge finds the versions of a server that has not responded to ApiVersions, and returns the version to send first
-// from now on. It uses Metadata, which unlike a lookup creates no topic. It starts with v0, because a server that
-// closes the connection on v1 could otherwise not be told from a server that is down.
+// proveAge finds the versions of a server that has not responded to ApiVersions, and returns the ApiVersions version
+// that later connections should send first. It tests the server with Metadata, which unlike a lookup creates no topic.
+// It sends Metadata v0 before v1, because a server that closes the connection on v1 would otherwise look like a server
+// that is down.
 func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version, error) {
 	c.versions = &assumedVersions
 	c.maxFrame = maxFrame // Metadata v0 always lists all topics, so the response may be large
 	if _, err := c.Brokers(ctx); err != nil {
-		return 0, notKafkaAtAll(err)
+		return 0, asNotKafka(err)
 	}
 
 	for _, silent := range n.silent {
@@ -62,8 +65,9 @@ func (n *negotiation) proveAge(ctx context.Context, c *Conn) (kafkawire.Version,
 	return answered, err
 }
 
-// guess returns the pseudo-version for a server that responds only to Metadata v0. Checking a silent server takes
-// seconds, during which it serves no lookups, so it counts as old once two negotiations in a row have ended this way.
+// guess returns the pseudo-version for a server that responds only to Metadata v0. Normally that is
+// guessedNoAPIVersions, which is soon checked again. But checking a silent server takes seconds, during which it serves
+// no lookups. So a silent server gets noAPIVersions if the previous negotiation also found it to be old.
 func (n *negotiation) guess() kafkawire.Version {
 	if len(n.silent) > 0 && n.d.learned.wasOld() {
 		return noAPIVersions
@@ -71,8 +75,9 @@ func (n *negotiation) guess() kafkawire.Version {
 	return guessedNoAPIVersions
 }
 
-// An ageProof is the response to Metadata v1 without topics. That version came with ApiVersions, in Kafka 0.10. An older
-// broker ignores the version of this request, and responds in the layout of v0. No lost connection can imitate that.
+// An ageProof is the response to a Metadata v1 request without topics. Metadata v1 came together with ApiVersions, in
+// Kafka 0.10. An older broker ignores the version of the request and responds in the layout of v0. That proves its age,
+// which a lost connection cannot.
 type ageProof struct {
 	kafkawire.MetadataResponse
 
@@ -81,13 +86,13 @@ type ageProof struct {
 
 // Decode implements [kafkawire.Response].
 func (p *ageProof) Decode(src []byte, v kafkawire.Version) error {
-	hasTopics := false // checked first, because decoded topics take many times their bytes
+	hasTopics := false // checked before Decode, because decoded topics take many times their size in memory
 	err := p.DecodeEachTopic(src, v, func(*kafkawire.MetadataTopic) { hasTopics = true })
 	if err == nil && !hasTopics && p.MetadataResponse.Decode(src, v) == nil {
 		return nil
 	}
 
-	// Read the topics too, because a damaged response of v1 may begin like one of v0.
+	// Try the layout of v0. Read the topics too, because a damaged v1 response may begin like a v0 response.
 	p.isOld = p.DecodeEachTopic(src, 0, func(*kafkawire.MetadataTopic) {}) == nil
 	if p.isOld {
 		return nil

@@ -35,8 +35,8 @@ func markRejections(cfg *tls.Config) {
 	}
 }
 
-// nextExpiry returns when the first certificate of a handshake expires, or nil. It skips certificates that have expired
-// already, because the configuration has evidently accepted them.
+// nextExpiry returns the earliest time at which a certificate of the handshake expires, or nil. It skips certificates
+// that have already expired, because the TLS configuration has evidently accepted them.
 func nextExpiry(state tls.ConnectionState) (first *time.Time) {
 	for _, cert := range append(slices.Concat(state.VerifiedChains...), state.PeerCertificates...) {
 		isSooner := first == nil || cert.NotAfter.Before(*first)

@@ -10,11 +10,12 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Conn is one connection to a broker. One goroutine at a time may use it, except for Close and Abort. After an
-// error of the connection, Broken reports true: the stream may hold a response that no caller waits for,
-// so the connection can only be closed.
+// Conn is one connection to a broker. Only one goroutine at a time may use it, but any goroutine may call Close and
+// Abort. After an I/O or protocol error, Broken reports true and the connection can only be closed, because the stream
+// may still hold a response that nobody is waiting for.
 type Conn struct {
-	// Slow allows large responses, and hides their latency from the Observer. Set it between exchanges.
+	// Slow marks the next exchanges as ones that may take long. Their responses may be larger than usual, and their
+	// duration is not reported to the Observer. Set it only between exchanges.
 	Slow bool
 
 	raw      net.Conn // the socket
@@ -26,10 +27,10 @@ type Conn struct {
 	session  Session
 
 	tls    *handshake // nil without TLS
-	ready  bool       // Connect has returned it
-	served bool       // the broker has responded to more than ApiVersions
+	ready  bool       // Connect has completed all its steps
+	served bool       // the broker has responded to a request other than ApiVersions
 
-	throttledUntil time.Time // see [Conn.ThrottledUntil]
+	throttledUntil time.Time // when the broker's throttling ends; see [Conn.ThrottledUntil]
 
 	timeout  time.Duration // the maximum wait for each response
 	maxFrame int           // the maximum size of a response, in bytes
@@ -40,19 +41,19 @@ type Conn struct {
 	sizes  []int // a buffer that is reused for exchange.sizes
 	broken error
 
-	unanswered bool // see [Conn.Unanswered]
+	unanswered bool // the response to a request has not begun to arrive; see [Conn.Unanswered]
 
 	// These fields describe the exchange in progress.
-	ctx      context.Context
-	waiting  bool          // the wait for the next response has begun, so c.since and c.deadline are valid
-	since    time.Time     // when the wait for the next response began
-	deadline time.Time     // when the wait for the next response times out
-	byCtx    bool          // c.deadline comes from c.ctx, not from c.timeout
-	silence  time.Duration // how long the wait had lasted when the connection broke
+	ctx         context.Context
+	waiting     bool          // the wait for the next response has begun, so c.since and c.deadline are valid
+	since       time.Time     // when the wait for the next response began
+	deadline    time.Time     // when the wait for the next response times out
+	ctxDeadline bool          // c.deadline comes from c.ctx, not from c.timeout
+	silence     time.Duration // how long the wait had lasted when the connection broke
 
 	interrupt func() // c.expire, stored once so that exchanges don't allocate it
 	closeOnce sync.Once
-	aborted   atomic.Pointer[Error] // see [Conn.Abort]
+	aborted   atomic.Pointer[Error] // the reason that was given to [Conn.Abort], or nil
 	abort     chan struct{}         // closed when c.aborted is set
 	peeker    peeker
 }
@@ -62,17 +63,18 @@ func newConn(raw net.Conn, d *Dialer) *Conn {
 		raw: raw, nc: raw, addr: d.addr, cfg: d.cfg, observer: d.observer, versions: &Versions{},
 		timeout: d.cfg.DialTimeout, maxFrame: maxFrameUnproven, abort: make(chan struct{}),
 	}
-	c.in = frameReader{src: c, switchTLS: d.cfg.switchTLS(), source: d.source()}
+	c.in = frameReader{src: c, tlsAdvice: d.cfg.tlsAdvice(), addrSetting: d.addrSetting()}
 	c.interrupt = c.expire
 	c.peeker.init(raw)
 	return c
 }
 
-// Close never blocks: it closes the socket without TLS's closing message, which may take five seconds if
-// the peer does not read. Any goroutine may call it, also several times.
+// Close closes the connection without blocking. It skips TLS's close_notify alert, because sending that can take five
+// seconds if the peer isn't reading. Any goroutine may call Close, and may do so more than once.
 func (c *Conn) Close() { c.closeOnce.Do(func() { c.raw.Close() }) }
 
-// Abort interrupts the exchange in progress, and makes it and later exchanges fail with reason. It does not close the socket.
+// Abort interrupts the exchange in progress. That exchange and all later ones fail with reason. Abort does not close
+// the socket.
 func (c *Conn) Abort(kind ErrorKind, reason error) {
 	if c.aborted.CompareAndSwap(nil, &Error{Kind: kind, Err: reason}) {
 		close(c.abort)
@@ -92,11 +94,12 @@ func (c *Conn) Addr() string { return c.addr }
 // Versions returns the results of ApiVersions.
 func (c *Conn) Versions() *Versions { return c.versions }
 
-// Session returns the last authentication.
+// Session returns the connection's latest SASL session.
 func (c *Conn) Session() Session { return c.session }
 
-// Accepted reports whether the broker has authenticated us, or responded to more than ApiVersions. It is also true if
-// the broker does not offer Metadata, because then the pool has no request to test it with.
+// Accepted reports whether the broker has shown that it will serve this connection, by authenticating it or by
+// responding to a request other than ApiVersions. It is also true if the broker does not offer Metadata, because then
+// the pool has no request to test the connection with.
 func (c *Conn) Accepted() bool {
 	return c.served || c.session.Mechanism != "" || c.versions.metadata < 0
 }
@@ -123,11 +126,11 @@ func (c *Conn) Waited() (since time.Time, silence time.Duration) { return c.sinc
 // seconds by default.
 const maxThrottle = time.Minute
 
-// ThrottledUntil returns until when the broker reads no requests, because a quota throttles the client (KIP-219). It
-// returns the zero time if the connection has never been throttled.
+// ThrottledUntil returns the time at which the broker resumes reading requests, after a quota has throttled the client
+// (KIP-219). It returns the zero time if the connection has never been throttled.
 func (c *Conn) ThrottledUntil() time.Time { return c.throttledUntil }
 
-// noteThrottle reads the throttle time of a response.
+// noteThrottle records the throttle time of a response, and reports it to the Observer.
 func (c *Conn) noteThrottle(resp kafkawire.Response, v kafkawire.Version) {
 	if r, ok := resp.(kafkawire.ThrottledResponse); ok {
 		if millis := r.Throttle(v); millis > 0 {
@@ -138,8 +141,7 @@ func (c *Conn) noteThrottle(resp kafkawire.Response, v kafkawire.Version) {
 	}
 }
 
-// Redact removes the secret that the connection authenticated with from a broker's text: a broker that
-// received a password could repeat it.
+// Redact removes the connection's password or token from a broker's message, because the broker might repeat it.
 func (c *Conn) Redact(message string) string { return redact(c.in.secret, message) }
 
 // Brokers asks for the brokers of the cluster.
@@ -155,37 +157,39 @@ func (c *Conn) Brokers(ctx context.Context) (*kafkawire.MetadataResponse, error)
 	return &resp.MetadataResponse, nil
 }
 
-// BrokersOnly returns the smallest Metadata request of a version, and the response to fill. v0 always lists all topics.
+// BrokersOnly returns the Metadata request that asks for as few topics as version v allows, and a response to decode
+// into. v0 has no way to ask for none, so it lists all topics.
 func BrokersOnly(v kafkawire.Version) (*kafkawire.MetadataRequest, *BrokerList) {
 	return &kafkawire.MetadataRequest{AllTopics: v == 0}, new(BrokerList)
 }
 
-// A BrokerList is a Metadata response that skips its topics, which would take many times their bytes in memory.
+// A BrokerList is a Metadata response that skips the topics, because decoded topics take many times their size in
+// memory.
 type BrokerList struct{ kafkawire.MetadataResponse }
 
 // Decode implements [kafkawire.Response].
 func (r *BrokerList) Decode(src []byte, v kafkawire.Version) error { return r.DecodeBrokers(src, v) }
 
-// call exchanges one request.
+// call sends one request and reads its response.
 func (c *Conn) call(ctx context.Context, req kafkawire.Request, resp kafkawire.Response, v kafkawire.Version) error {
 	_, err := c.Exchange(ctx, []kafkawire.Request{req}, []kafkawire.Response{resp}, v, 1)
 	return err
 }
 
-// blindAfter is how long a connection must have been idle before Stale tests it with a real read. That is needed only
-// for transports that don't support peeking.
-const blindAfter = time.Second
+// readTestAfter is how long a connection must have been idle before Stale tests it with a real read. That is needed
+// only for transports that don't support peeking.
+const readTestAfter = time.Second
 
-// Stale reports whether the broker has closed the connection, or sent bytes that were not asked for, while
-// it was idle.
+// Stale reports whether the broker has closed the connection or sent unexpected bytes while the connection was idle.
+// idle is how long it has been idle.
 func (c *Conn) Stale(idle time.Duration) bool {
 	if quiet, ok := c.peeker.quiet(); ok {
 		return !quiet
 	}
-	if idle < blindAfter {
+	if idle < readTestAfter {
 		return false
 	}
-	// With a deadline in the past, a read would not report the end of the stream.
+	// The deadline must be in the future, or the read would time out without noticing the end of the stream.
 	if c.nc.SetReadDeadline(time.Now().Add(time.Millisecond)) != nil {
 		return true
 	}

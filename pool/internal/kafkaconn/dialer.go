@@ -16,8 +16,9 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Config says how connections are made and used. The Dialers of a cluster share one. Package pool
-// describes the fields for its users; all must be set, except for TLS, SASL, Protocol, LookupHost, Proxied, DialAddr and SettingNames.
+// Config says how connections are made and used. All Dialers of a cluster share one Config. Most fields are described
+// in pool.Config. TLS, SASL, Protocol, LookupHost, Proxied, DialAddr, SettingNames and Check are optional, and the
+// other fields must be set.
 type Config struct {
 	ClientID        string
 	SoftwareName    string
@@ -30,8 +31,8 @@ type Config struct {
 	Protocol        string
 	Dial            func(ctx context.Context, network, addr string) (net.Conn, error)
 	LookupHost      func(ctx context.Context, host string) ([]string, error)
-	Proxied         bool                     // Dial comes from ThroughProxy
-	DialAddr        func(addr string) string // where to dial for an address
+	Proxied         bool                     // Dial is a result of ThroughProxy
+	DialAddr        func(addr string) string // maps a broker's address to the address to dial
 	MaxListBytes    int
 	SettingNames    func(text string) string
 
@@ -47,18 +48,18 @@ type Observer interface {
 	// Begin and End mark the start and the end of an exchange, during which a response is due.
 	Begin()
 	End()
-	// Sent counts requests.
+	// Sent reports that requests have been written to a connection.
 	Sent(key kafkawire.APIKey, v kafkawire.Version, requests int)
-	// Responded notes a response. ready is false while the connection is being made.
+	// Responded reports a response. ready is false if the connection is still being set up.
 	Responded(ready bool)
-	// Throttled notes that the broker reads no request from the connection for a while, because of a quota.
+	// Throttled reports that the broker will read no request from the connection for a while, because of a quota.
 	Throttled(time.Duration)
-	// Took notes the latency of the first response of an exchange on a ready connection.
+	// Took reports how long the first response of an exchange took on a ready connection.
 	Took(latency time.Duration)
 }
 
-// Dialer makes connections to one address, and remembers what helps the next connection. It is safe for
-// concurrent use.
+// Dialer makes connections to one address. It remembers what earlier connections have found out, such as which
+// ApiVersions version works. It is safe for concurrent use.
 type Dialer struct {
 	// Advertised says that the address comes from Metadata, and not from the settings. Set it before Connect.
 	Advertised bool
@@ -69,11 +70,11 @@ type Dialer struct {
 	observer Observer
 	learned  learned
 	spokeTLS atomic.Bool // a TLS handshake has succeeded
-	silent   atomic.Bool // see Silent
+	silent   atomic.Bool // the server has accepted a connection, but not responded yet; see Silent
 	failing  atomic.Bool // the last Connect failed
 
-	trustedUntil atomic.Pointer[time.Time] // see DoubtsCertificate
-	credential   atomic.Value              // see LastCredential
+	trustedUntil atomic.Pointer[time.Time] // when the broker's certificate expires, or when it was rejected
+	credential   atomic.Value              // the secret of the last login, as a string; see LastCredential
 
 	preferred atomic.Pointer[string] // which of the host's resolved addresses the next connection tries first
 	took      atomic.Int64           // nanoseconds from the dial to the end of the last successful negotiation
@@ -88,15 +89,15 @@ func NewDialer(cfg *Config, addr string, observer Observer) *Dialer {
 	return d
 }
 
-// Connect makes a connection ready. Each step has DialTimeout, not counting the time that it waits for DNS:
+// Connect returns a new, ready connection. Each step may take DialTimeout, not counting the time that it waits for DNS:
 //
 //  1. open:         resolve the name, dial its addresses, then TLS
 //  2. negotiate:    ApiVersions, on several connections if it gets no response
 //  3. authenticate: SaslHandshake, then SaslAuthenticate as often as the mechanism needs
 //  4. Config.Check
-//  5. ready:        the limits of a connection in use
+//  5. ready:        switch to RequestTimeout and the normal limit on response sizes
 //
-// The caller must close the connection. Canceling ctx does not affect it after Connect has returned.
+// The caller must close the connection. Canceling ctx has no effect on the connection after Connect has returned.
 func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 	c, err := d.connect(ctx)
 	if d.mayRepeatCheck(err) {
@@ -106,7 +107,7 @@ func (d *Dialer) Connect(ctx context.Context) (*Conn, error) {
 	if ctx.Err() == nil { // a canceled dial says nothing about the broker
 		d.failing.Store(err != nil)
 	}
-	if shortage := openfiles.Shortage(err); shortage != nil { // in any step, since DNS and the login need files too
+	if shortage := openfiles.Shortage(err); shortage != nil { // any step can run out of file descriptors, even DNS or the login
 		err = &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: Advise(shortage, openfiles.Advice)}
 	}
 	if err != nil {
@@ -129,7 +130,7 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	}
 	if err := d.finish(ctx, c); err != nil {
 		c.Close()
-		sorted := slices.Sorted(slices.Values(addresses)) // in this order, every address gets its turn
+		sorted := slices.Sorted(slices.Values(addresses)) // prefer the next address in a fixed order, so that each gets a turn
 		d.preferred.Store(&sorted[(slices.Index(sorted, addresses[index])+1)%len(sorted)])
 		return nil, err
 	}
@@ -138,7 +139,7 @@ func (d *Dialer) connect(ctx context.Context) (*Conn, error) {
 	return c, nil
 }
 
-// finish takes the steps after the negotiation.
+// finish runs the steps that follow the negotiation: the SASL login and Config.Check.
 func (d *Dialer) finish(ctx context.Context, c *Conn) error {
 	if d.cfg.SASL != nil {
 		err := c.Authenticate(ctx)
@@ -168,7 +169,7 @@ const opDial = "dial"
 func (n *negotiation) openOnce(ctx context.Context) (*Conn, error) {
 	d := n.d
 	withTimeout := context.WithTimeout
-	if d.cfg.Proxied { // Dial has yet to resolve the name of the proxy
+	if d.cfg.Proxied { // Dial resolves the proxy's name, and the wait for DNS must not count
 		withTimeout = dns.WithTimeout
 	}
 
@@ -185,7 +186,7 @@ func (n *negotiation) openOnce(ctx context.Context) (*Conn, error) {
 
 	d.silent.Store(true)
 	c := newConn(nc, d)
-	if err := d.secure(ctx, c); err != nil {
+	if err := d.startTLS(ctx, c); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -201,8 +202,9 @@ func (d *Dialer) dialError(ctx context.Context, err error) error {
 	return &Error{Kind: Unreachable, Addr: d.addr, Op: opDial, Err: d.explainDial(err)}
 }
 
-// source returns the setting that the address comes from, for advice.
-func (d *Dialer) source() string {
+// addrSetting names the setting that the Dialer's address comes from, so that advice can tell the operator where to fix
+// it.
+func (d *Dialer) addrSetting() string {
 	if d.Advertised {
 		return "the broker's advertised.listeners"
 	}
@@ -222,12 +224,13 @@ func (d *Dialer) orCorrectAddress(advice string) string {
 	}
 }
 
-// Kafka enforces its connection limits before it reads a byte, so also before TLS. It closes a connection that exceeds
-// a limit of the client's address. At a limit of the broker or the listener, it lets the connection wait.
+// These texts name Kafka's connection limits in error messages. Kafka enforces the limits before it reads a byte, and
+// so before TLS. It closes a connection that exceeds a limit for the client's IP address, but lets a connection wait if
+// it exceeds a limit of the broker or the listener.
 const (
 	limitThatCloses = "a broker connection limit (max.connections.per.ip, or the quota connection_creation_rate)"
 	limitThatDelays = "a broker connection limit (max.connections or max.connection.creation.rate)"
-	// restartOrLimit explains why an address that has worked closes a new connection.
+	// restartOrLimit gives the likely causes if an address that used to work closes a new connection.
 	restartOrLimit = " (likely causes: a restart, or " + limitThatCloses + ")"
 )
 
@@ -260,12 +263,13 @@ func (d *Dialer) explainDial(err error) error {
 	}
 }
 
-// ErrNotListening says that the address of a broker itself refuses connections.
+// ErrNotListening means that a broker's own address refuses connections, as opposed to a proxy or a tunnel in front of
+// it.
 var ErrNotListening = errors.New("nothing is listening")
 
 var errClosed = errors.New("the pool was closed")
 
-// Panicked returns the error of a dial during which a function of the configuration panicked.
+// Panicked returns the error for a dial during which one of the functions in [Config] panicked.
 func Panicked(addr string, value any) error {
 	return &Error{Kind: Unreachable, Addr: addr, Op: "connect", Err: fmt.Errorf("panic: %v", value)}
 }
@@ -273,16 +277,16 @@ func Panicked(addr string, value any) error {
 // Silent reports whether a dial is in progress whose server has accepted the connection, but has not responded yet.
 func (d *Dialer) Silent() bool { return d.silent.Load() }
 
-// NoResponseYet returns the error for a dial for which Silent reports true.
+// NoResponseYet returns an error that describes the dial in progress while [Dialer.Silent] reports true.
 func (d *Dialer) NoResponseYet() error {
 	return d.cfg.NamedError(&Error{Kind: Unreachable, Addr: d.addr, Err: Advise(errors.New("the server accepts the connection, but has not responded yet"),
-		"if this persists, check the port in "+d.source()+" and kafka.tls.*, and look for "+limitThatDelays)})
+		"if this persists, check the port in "+d.addrSetting()+" and kafka.tls.*, and look for "+limitThatDelays)})
 }
 
 // SpokeRecently reports whether the address has responded to ApiVersions in the last ten minutes.
 func (d *Dialer) SpokeRecently() bool { return d.learned.spokeRecently() }
 
-// Forget makes the next connection negotiate from the beginning.
+// Forget discards the remembered ApiVersions version, so that the next connection negotiates from the beginning.
 func (d *Dialer) Forget() { d.learned.forget() }
 
 // LastCredential returns the password or the token of the last login, or "" if that login had none.

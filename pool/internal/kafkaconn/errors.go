@@ -27,14 +27,14 @@ const (
 	Closed
 	InvalidAnswer
 
-	// Kinds is the number of kinds, with 0 for no error.
+	// Kinds is the number of kinds, including the zero value, which means that there is no [Error].
 	Kinds = int(iota + 1)
 )
 
 var kindNames = [Kinds]string{"unknown", "unreachable", "tls_failed", "sasl_failed", "not_kafka", "timeout",
 	"unsupported", "exhausted", "closed", "invalid_answer"}
 
-// String returns the kind in the form of a metric's label.
+// String returns the name of the kind, as it appears in metric labels.
 func (k ErrorKind) String() string {
 	if int(k) >= Kinds {
 		k = 0
@@ -42,16 +42,16 @@ func (k ErrorKind) String() string {
 	return kindNames[k]
 }
 
-// Error is the type of all errors of packages pool and kafkaconn, except for a canceled context: then
-// errors.Is(err, context.Canceled) holds, and there is no *Error.
+// Error is the error that packages pool and kafkaconn return when a connection or a request fails. If the caller
+// cancels a request, there is no *Error in the chain, and errors.Is(err, context.Canceled) is true instead.
 type Error struct {
 	Kind ErrorKind
 	// Addr is the broker as host:port; empty if the error concerns several brokers.
 	Addr string
 	// Op is the operation that failed: "dial", "ApiVersions v3", "acquire".
 	Op string
-	// Have and Want are set for Unsupported: the versions of the API that the broker offers, and those
-	// that the caller can use. Have is {-1, -1} if the broker does not offer the API.
+	// Have and Want are set if Kind is Unsupported. Have is the range of API versions that the broker offers, or {-1,
+	// -1} if it does not offer the API. Want is the range that the caller can use.
 	Have, Want kafkawire.VersionRange
 	Err        error
 }
@@ -63,12 +63,13 @@ func (e *Error) Error() string {
 	return e.Addr + ": " + e.text()
 }
 
-// text is the message without the address. If it names the cause, the operation would only distract.
+// text returns the message without the address. It also omits the operation if the error has advice, because such an
+// error already names its cause.
 func (e *Error) text() string {
 	if e.Op == "" || Advised(e.Err) {
 		return e.Err.Error()
 	}
-	if e.Op == "acquire" { // a word of the pool, which users do not know
+	if e.Op == "acquire" { // users don't know this term of the pool
 		return "connecting: " + e.Err.Error()
 	}
 	return e.Op + ": " + e.Err.Error()
@@ -94,7 +95,8 @@ type advisedError struct {
 
 func (e *advisedError) Unwrap() error { return e.error }
 
-// Advise returns an error for which [Advised] reports true. The advice may be empty if the cause shows what to do.
+// Advise returns an error that joins a cause with advice on what to do, and for which [Advised] reports true. The
+// advice may be empty if the cause makes it obvious.
 func Advise(cause error, advice string) error {
 	if advice == "" {
 		return &advisedError{cause, cause.Error(), ""}
@@ -102,7 +104,8 @@ func Advise(cause error, advice string) error {
 	return &advisedError{fmt.Errorf("%w; %s", cause, advice), cause.Error(), advice}
 }
 
-// Parts returns the cause of the error of one broker without its address, and the advice if the error has some.
+// Parts splits the error of one broker into its cause, without the broker's address, and its advice, which may be
+// empty.
 func Parts(err error) (cause, advice string) {
 	var advised *advisedError
 	var e *Error
@@ -116,8 +119,8 @@ func Parts(err error) (cause, advice string) {
 	}
 }
 
-// Advised reports whether the text of err names a specific cause and says what to do. General advice would only
-// distract from it.
+// Advised reports whether the text of err names a specific cause and says what to do. Callers should not add general
+// advice to such an error, because it would only distract.
 func Advised(err error) bool {
 	for ; err != nil; err = errors.Unwrap(err) {
 		switch e := err.(type) { //nolint:errorlint // the outermost of the two decides
@@ -133,13 +136,14 @@ func Advised(err error) bool {
 // Causes are the errors of several attempts or brokers.
 type Causes []error //nolint:errname // one error has several
 
-// causesNamed limits the length of the text: each key of a response may carry it.
+// causesNamed is how many errors, and how many addresses per error, the text of [Causes] lists. The text must stay
+// short, because a response may repeat it for each key.
 const causesNamed = 10
 
-// Error lists the errors. Brokers with the same error share one text.
+// Error lists the errors. If several brokers have the same error, it appears once, after their addresses.
 func (c Causes) Error() string {
 	var texts []string
-	addrs := make(map[string][]string) // by text
+	addrs := make(map[string][]string) // the addresses that have each text
 	for _, err := range c {
 		text, addr := err.Error(), ""
 		if e, ok := err.(*Error); ok { //nolint:errorlint // the text of an error around it would be lost
@@ -154,17 +158,18 @@ func (c Causes) Error() string {
 		}
 		addrs[text] = at
 	}
-	named := firstOf(texts)
+
+	named := truncateList(texts)
 	for i, text := range named[:min(len(named), causesNamed)] {
-		if at := firstOf(addrs[text]); len(at) > 0 {
+		if at := truncateList(addrs[text]); len(at) > 0 {
 			named[i] = strings.Join(at, ", ") + ": " + text
 		}
 	}
 	return strings.Join(named, "; ")
 }
 
-// firstOf returns the first elements of a list, and how many more there are.
-func firstOf(list []string) []string {
+// truncateList cuts a list after causesNamed elements, and appends "and N more" if it has dropped any.
+func truncateList(list []string) []string {
 	if more := len(list) - causesNamed; more > 0 {
 		return append(slices.Clone(list[:causesNamed]), fmt.Sprintf("and %d more", more))
 	}
@@ -211,13 +216,13 @@ func WantsRebootstrap(err error) bool {
 	return errors.As(err, &e) && e.Code == kafkawire.ErrRebootstrapRequired
 }
 
-// ioCause removes what [Error] says already: the address and the operation.
+// ioCause strips the address and the operation from a network error, because [Error] already reports both.
 func ioCause(addr string, err error) error {
 	var op *net.OpError
 	if !errors.As(err, &op) {
 		return err
 	}
-	if op.Addr != nil && op.Addr.String() != addr { // an address that the name resolves to
+	if op.Addr != nil && op.Addr.String() != addr { // keep the IP address that the host name resolved to
 		return fmt.Errorf("%s: %w", op.Addr, op.Err)
 	}
 	return op.Err

@@ -15,18 +15,18 @@ import (
 // larger, because the broker reads it completely.
 const maxInFlight = 64 << 10
 
-// exchange is one call of [Conn.Exchange].
+// exchange holds the progress of one call of [Conn.Exchange].
 type exchange struct {
-	reqs     []kafkawire.Request
-	resps    []kafkawire.Response
-	v        kafkawire.Version
-	window   int
-	firstID  int32
-	sizes    []int // the bytes of each request that was sent
-	sent     int
-	done     int
-	inFlight int   // the bytes of the requests that have no response yet
-	refused  error // the encoder's error; responses to earlier requests still come
+	reqs      []kafkawire.Request
+	resps     []kafkawire.Response
+	v         kafkawire.Version
+	window    int
+	firstID   int32
+	sizes     []int // the size in bytes of each request that was sent
+	sent      int
+	done      int
+	inFlight  int   // the total size of the requests that have no response yet
+	encodeErr error // why a request could not be encoded; the responses to earlier requests are still read
 }
 
 // Exchange sends the requests in version v and decodes the responses into resps, in order. At most window requests are in
@@ -82,7 +82,8 @@ func (c *Conn) end(stop func() bool) {
 	}
 	c.ctx = nil
 
-	// The pool remembers a broker's newest connection even if it has broken in the middle of a large response.
+	// Free a large buffer even if the connection broke in the middle of a response, because the pool keeps a reference
+	// to each broker's newest connection.
 	if c.in.buffered() == 0 || c.broken != nil {
 		c.in.shrink()
 	}
@@ -94,13 +95,13 @@ func (c *Conn) end(stop func() bool) {
 func (c *Conn) pipeline(x *exchange) error {
 	for x.done < len(x.reqs) {
 		// Refill the window only when it is half empty, which makes fewer and larger writes.
-		if outstanding := x.sent - x.done; x.refused == nil && x.sent < len(x.reqs) && outstanding <= x.window/2 {
+		if outstanding := x.sent - x.done; x.encodeErr == nil && x.sent < len(x.reqs) && outstanding <= x.window/2 {
 			if err := c.send(x, x.window-outstanding); err != nil {
 				return err
 			}
 		}
 		if x.sent == x.done {
-			return x.refused
+			return x.encodeErr
 		}
 		if err := c.receive(x); err != nil {
 			return err
@@ -123,7 +124,7 @@ func (c *Conn) send(x *exchange, n int) error {
 	}
 	key := x.reqs[before].APIKey()
 	if err := c.write(); err != nil {
-		return c.lost(key, x.v, err)
+		return c.failIO(key, x.v, err)
 	}
 	c.observer.Sent(key, x.v, x.sent-before)
 	return nil
@@ -136,7 +137,7 @@ func (c *Conn) encode(x *exchange, n int) {
 		h := kafkawire.RequestHeader{Version: x.v, CorrelationID: c.lastID + 1, ClientID: c.cfg.ClientID}
 		out, err := kafkawire.AppendRequest(c.out, h, req)
 		if err != nil {
-			x.refused = err
+			x.encodeErr = err
 			return
 		}
 		size := len(out) - len(c.out)
@@ -161,6 +162,7 @@ func (c *Conn) receive(x *exchange) error {
 		return err
 	}
 	defer decoded()
+
 	frame, err := c.in.next(limit)
 	if size, ok := c.in.announced(); err != nil && ok && isList(key) && size > c.cfg.MaxListBytes {
 		c.observer.Responded(c.ready)
@@ -168,11 +170,12 @@ func (c *Conn) receive(x *exchange) error {
 			"raise kafka.max-list-bytes, and give coordsvc the memory for it"))
 	}
 	if err != nil {
-		return c.lost(key, x.v, err)
+		return c.failIO(key, x.v, err)
 	}
 	if c.lacksBackend(key, id, frame) {
 		return c.fail(Unreachable, key, x.v, errNoBackend)
 	}
+
 	c.waiting = false // the next read or write starts a new timeout
 	c.observer.Responded(c.ready)
 	got, body, err := kafkawire.DecodeResponseHeader(frame, key, x.v)
@@ -185,6 +188,7 @@ func (c *Conn) receive(x *exchange) error {
 	if got != id && !quirk {
 		return c.fail(InvalidAnswer, key, x.v, fmt.Errorf("the response has correlation id %d, not the request's %d", got, id))
 	}
+
 	if err := resp.Decode(body, x.v); err != nil {
 		return c.fail(InvalidAnswer, key, x.v, err)
 	}
@@ -193,26 +197,26 @@ func (c *Conn) receive(x *exchange) error {
 	return nil
 }
 
-// The maximum sizes of responses, in bytes. A decoded response takes several times the memory of its frame, and a hostile
-// server sends the worst one. So the limits are near what a broker may need.
+// These are the maximum sizes of responses, in bytes. A decoded response takes several times the memory of its frame,
+// and a hostile server can pick the most expensive content. So each limit is close to what a real broker may need.
 const (
-	maxSingleLookup = 128 << 10 // FindCoordinator below v4: two strings of up to 32,767 bytes
-	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on: the base, to which batchFactor times the request size is added
-	batchFactor     = 128       // FindCoordinator response bytes per request byte: a short key may get a host name or an error message
-	maxOther        = 2 << 20   // the base for other small responses: 200 bytes for each of 10,000 keys; twice the request size is added
-	maxAllTopics    = 8 << 20   // Metadata of all topics: 150,000 partitions with three replicas
-	maxSlow         = 32 << 20  // a response that may be large: Metadata with 600,000 partitions
+	maxSingleLookup = 128 << 10 // FindCoordinator before v4, which returns two strings of up to 32,767 bytes
+	minBatchLookup  = 256 << 10 // FindCoordinator from v4 on may return this plus batchFactor times the request size
+	batchFactor     = 128       // high, because a short key may get a long host name or error message
+	maxOther        = 2 << 20   // other small responses get this (200 bytes for each of 10,000 keys) plus twice the request
+	maxAllTopics    = 8 << 20   // Metadata for all topics; enough for 150,000 partitions with three replicas
+	maxSlow         = 32 << 20  // any response while Conn.Slow is set; enough for Metadata with 600,000 partitions
 	maxAdmitted     = 1 << 30   // replaces maxSlow if the caller's Admit decides what fits into memory
 )
 
-// ErrListTooLarge says that a response exceeds Config.MaxListBytes.
+// ErrListTooLarge means that a ListGroups or ListTransactions response exceeds Config.MaxListBytes.
 var ErrListTooLarge = errors.New("the broker's list is too large")
 
 func isList(key kafkawire.APIKey) bool {
 	return key == kafkawire.APIKeyListGroups || key == kafkawire.APIKeyListTransactions
 }
 
-// maxResponse returns the maximum size of the response to a request of so many bytes.
+// maxResponse returns the maximum size of a response, given the size of its request. Both are in bytes.
 func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request int) int {
 	if isList(key) {
 		return c.cfg.MaxListBytes
@@ -223,6 +227,7 @@ func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request in
 	if c.Slow {
 		return maxSlow
 	}
+
 	limit := maxOther + 2*request
 	switch key {
 	case kafkawire.APIKeyFindCoordinator:
@@ -235,7 +240,7 @@ func (c *Conn) maxResponse(key kafkawire.APIKey, v kafkawire.Version, request in
 			limit = maxAllTopics
 		}
 	case kafkawire.APIKeyAPIVersions, kafkawire.APIKeySaslHandshake, kafkawire.APIKeySaslAuthenticate:
-	default: // such as DescribeLogDirs: the request does not show the size of the response
+	default: // for APIs such as DescribeLogDirs, the size of the request says nothing about the response
 		limit = maxFrame
 	}
 	return min(limit, c.maxFrame)

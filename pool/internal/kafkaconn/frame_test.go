@@ -24,7 +24,7 @@ func TestOtherServersHaveCauseAndAdvice(t *testing.T) {
 		"J\x00\x00\x00\x0a8.0": {fmt.Sprintf("this is not a Kafka broker (it announces a response of 1241513984 bytes; the maximum is %d)", maxFrameUnproven),
 			"check the host and the port in kafka.brokers"},
 	} {
-		f := frameReader{src: strings.NewReader(greeting), source: "kafka.brokers"}
+		f := frameReader{src: strings.NewReader(greeting), addrSetting: "kafka.brokers"}
 		_, err := f.next(maxFrameUnproven)
 		cause, advice := Parts(err)
 		require.Equal(t, want, [2]string{cause, advice})

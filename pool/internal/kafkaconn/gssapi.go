@@ -5,15 +5,15 @@ import (
 	"fmt"
 )
 
-// A KerberosLogin has the client's part of one authentication with GSSAPI (RFC 4752).
+// A KerberosLogin holds the client's part of one authentication with GSSAPI (RFC 4752).
 type KerberosLogin struct {
 	// Principal is the client's principal, such as coordsvc/app.example@EXAMPLE.COM.
 	Principal string
-	// Token is the first token. It has the ticket for the broker, and does not ask for mutual authentication.
+	// Token is the first token. It contains the ticket for the broker, and does not ask for mutual authentication.
 	Token []byte
 	// Answer checks the broker's token, and returns the client's final token.
 	Answer func(offer []byte) ([]byte, error)
-	// Refused is called if the authentication fails, so that the next one does not use the same ticket.
+	// Refused is called if the authentication fails, so that the next login does not use the same ticket.
 	Refused func()
 }
 
@@ -54,7 +54,8 @@ func (g *gssapi) next(challenge []byte) ([]byte, bool, error) {
 	}
 }
 
-// getsNoAnswer reports whether Kafka before 1.0 stays silent after the token that a conversation has just returned.
+// getsNoAnswer reports whether the token that conv has just returned is the final GSSAPI token, to which Kafka before
+// 1.0 sends no response.
 func getsNoAnswer(conv conversation) bool {
 	g, ok := conv.(*gssapi)
 	return ok && g.sent == 2

@@ -16,11 +16,11 @@ type hangUpError struct {
 
 func (e *hangUpError) Unwrap() error { return e.error }
 
-// hungUp returns the cause of a request that ended with an error for which isHangUp is true.
+// hungUp explains an error for which isHangUp is true, and records the request's API for [ClosedOn].
 func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 	cause := ioCause(c.addr, err)
 	if errors.Is(err, io.EOF) {
-		cause = fmt.Errorf("the broker closed the connection instead of answering%s", c.partly())
+		cause = fmt.Errorf("the broker closed the connection instead of answering%s", c.partialNote())
 	}
 
 	hasNegotiated := c.ready || c.session.Mechanism != ""
@@ -31,7 +31,8 @@ func (c *Conn) hungUp(api kafkawire.APIKey, err error) error {
 	return &hangUpError{cause, api}
 }
 
-// orProxyLacksVersion is about proxies that pass on the broker's list of API versions, but can't parse all of them.
+// orProxyLacksVersion adds a second possible cause to the message about a closed connection. Some proxies pass on the
+// broker's list of API versions, although they can't parse all of those versions.
 const orProxyLacksVersion = ", or a proxy doesn't support this API version"
 
 // ClosedOn returns the API of a request that failed because the peer closed the connection. It doesn't look into
@@ -44,8 +45,8 @@ func ClosedOn(err error) (api kafkawire.APIKey, closed bool) {
 	return hangUp.api, true
 }
 
-// IsEssential reports whether no client can work without an API. A proxy may block any other API by closing the
-// connection, although the broker is healthy.
+// IsEssential reports whether every Kafka client needs this API. A proxy may block any other API by closing the
+// connection, even though the broker is healthy.
 func IsEssential(api kafkawire.APIKey) bool {
 	switch api {
 	case kafkawire.APIKeyAPIVersions, kafkawire.APIKeySaslHandshake, kafkawire.APIKeySaslAuthenticate,

@@ -23,7 +23,8 @@ const (
 type mechanism struct {
 	name     string
 	validate func(*SASL) error
-	// begin gets the credentials. No error may show the secret.
+	// begin fetches the credentials and starts a conversation. It also returns the secret, so that it can be removed
+	// from error messages.
 	begin func(context.Context, *Conn) (_ conversation, secret string, _ error)
 	// advice says what to do if a broker refuses the credentials.
 	advice string
@@ -118,13 +119,13 @@ func beginIAM(ctx context.Context, c *Conn) (conversation, string, error) {
 	return &oneMessage{message: message}, message, nil
 }
 
-// host returns the name by which the broker is known, also behind a tunnel.
+// host returns the host name in the broker's own address, even if the connection goes through a tunnel.
 func (c *Conn) host() string {
-	host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has checked it
+	host, _, _ := net.SplitHostPort(c.addr) // the caller of NewDialer has validated the address
 	return host
 }
 
-// oneMessage is a mechanism in which only the client has something to prove: PLAIN and AWS_MSK_IAM.
+// oneMessage is a conversation in which the client sends a single message, as in PLAIN and AWS_MSK_IAM.
 type oneMessage struct {
 	message string
 	sent    bool
@@ -143,7 +144,7 @@ type oauthBearer struct {
 	token      string
 	extensions map[string]string
 	sent       bool
-	status     string // the broker's text about the token
+	status     string // the broker's explanation of why it rejects the token
 }
 
 const endOfPair = "\x01"

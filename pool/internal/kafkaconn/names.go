@@ -2,7 +2,8 @@ package kafkaconn
 
 import "errors"
 
-// Named returns a text with the names that the settings have for this cluster. See Config.SettingNames.
+// Named rewrites the names of settings in a text, such as kafka.brokers, to the names that they have for this cluster.
+// It uses Config.SettingNames.
 func (cfg *Config) Named(text string) string {
 	if cfg.SettingNames == nil {
 		return text
@@ -10,7 +11,8 @@ func (cfg *Config) Named(text string) string {
 	return cfg.SettingNames(text)
 }
 
-// NamedError is [Config.Named] for an [Error]. It keeps the chain, and the parts that [Parts] returns.
+// NamedError applies [Config.Named] to the text of an [Error], and to the cause and advice that [Parts] returns for it.
+// The chain of wrapped errors stays intact.
 func (cfg *Config) NamedError(err error) error {
 	e, ok := err.(*Error) //nolint:errorlint // the text of an error around it would be lost
 	if !ok || cfg.SettingNames == nil {
@@ -24,7 +26,7 @@ func (cfg *Config) NamedError(err error) error {
 	return &named
 }
 
-// NamedLike is [Config.Named] for the cluster that an error comes from.
+// NamedLike applies [Config.Named] to a text, using the Config of the cluster that err comes from.
 func NamedLike(err error, text string) string {
 	var named *namedError
 	if !errors.As(err, &named) {

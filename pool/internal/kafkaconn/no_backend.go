@@ -10,14 +10,15 @@ import (
 // This file recognizes a proxy that can't reach its broker. A TCP proxy just closes the connection, but Kroxylicious
 // first answers ApiVersions with UNKNOWN_SERVER_ERROR. That response is no sign that the broker is alive.
 
-// backendDials is how many connections a bootstrap address gets, because the proxy may choose another broker for each.
+// backendDials is how many times to dial a bootstrap address whose proxy can't reach a broker. The proxy may choose
+// another broker for each connection.
 const backendDials = 5
 
 var errNoBackend = Advise(errors.New("a proxy probably can't reach the broker, because ApiVersions returned UNKNOWN_SERVER_ERROR"),
 	"check that the broker is running, and read the proxy's log")
 
-// lacksBackend reports whether a frame is such a response. In all versions of ApiVersions, the error code directly
-// follows the correlation id.
+// lacksBackend reports whether a frame is an ApiVersions response with UNKNOWN_SERVER_ERROR, on a connection that is
+// not ready yet. In all versions of ApiVersions, the error code directly follows the correlation id.
 func (c *Conn) lacksBackend(key kafkawire.APIKey, id int32, frame []byte) bool {
 	const idBytes, codeBytes = 4, 2
 	if c.ready || key != kafkawire.APIKeyAPIVersions || len(frame) < idBytes+codeBytes {

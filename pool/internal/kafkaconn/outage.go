@@ -9,7 +9,7 @@ import (
 // A LoginOutageError says that the service that issues the credentials is unreachable or overloaded. Nobody has
 // refused the credentials, so the login may succeed at any moment.
 type LoginOutageError struct {
-	// Service names that service in a sentence, such as "the KDC".
+	// Service names the unavailable service as it would appear in a sentence, such as "the KDC".
 	Service string
 	Err     error
 }

@@ -4,7 +4,7 @@ package kafkaconn
 
 import "net"
 
-// peeker cannot look at connections here; see peek_unix.go.
+// peeker is a stub for platforms that can't peek at a socket. peek_unix.go has the real implementation.
 type peeker struct{}
 
 func (*peeker) init(net.Conn) {}

@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// peeker looks at an idle connection without waiting or reading. It finds the end of the stream, and bytes that were not
-// asked for.
+// peeker checks an idle connection without blocking or consuming any bytes. It detects the end of the stream, and
+// unexpected bytes.
 type peeker struct {
 	raw    syscall.RawConn
-	look   func(fd uintptr) // made once, so that a look allocates nothing
-	usable bool             // what the last look found
+	peek   func(fd uintptr) // created once, so that peeking allocates nothing
+	usable bool             // the last peek found the connection open, with nothing to read
 	byte   [1]byte
 }
 
@@ -26,19 +26,19 @@ func (p *peeker) init(nc net.Conn) {
 		return
 	}
 	p.raw = raw
-	p.look = func(fd uintptr) {
+	p.peek = func(fd uintptr) {
 		_, _, err := syscall.Recvfrom(int(fd), p.byte[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
 		// An idle connection has nothing to read. No error means the end of the stream, or a late response.
 		p.usable = err == syscall.EAGAIN || err == syscall.EINTR
 	}
 }
 
-// quiet reports whether the connection is open and has nothing to read. ok is false if the peeker cannot look.
+// quiet reports whether the connection is open and has nothing to read. ok is false if the socket can't be peeked at.
 func (p *peeker) quiet() (quiet, ok bool) {
 	if p.raw == nil {
 		return false, false
 	}
-	if err := p.raw.Control(p.look); err != nil {
+	if err := p.raw.Control(p.peek); err != nil {
 		return false, true
 	}
 	return p.usable, true

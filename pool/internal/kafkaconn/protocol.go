@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// TLS and SASL are settings, but the protocol in kafka.brokers can decide about them, too. This file gives advice for
-// the one that the user wrote.
+// A user can turn on TLS and SASL either with their own settings, or with a prefix such as SASL_SSL:// in
+// kafka.brokers. This file words the advice to match the way that the user chose.
 
-// switchTLS says how to use TLS. We never advise turning it off, because no failed handshake proves that a
-// listener is plaintext. A TLS listener at a connection limit fails in the same ways.
-func (cfg *Config) switchTLS() string {
+// tlsAdvice says how to turn TLS on. coordsvc never advises turning it off, because a failed handshake doesn't prove
+// that a listener is plaintext. A TLS listener that is at a connection limit fails in the same ways.
+func (cfg *Config) tlsAdvice() string {
 	if cfg.Protocol == "" {
 		return "set kafka.tls.enabled"
 	}
 	return cfg.replaceProtocol(true, strings.HasPrefix(cfg.Protocol, "SASL_"))
 }
 
-// switchSASL says how to authenticate, or how to stop if the configuration has SASL.
-func (cfg *Config) switchSASL() string {
+// saslAdvice says how to turn SASL on if it is off, and how to turn it off if it is on.
+func (cfg *Config) saslAdvice() string {
 	useSASL := cfg.SASL == nil
 	advice := "unset kafka.sasl.mechanism"
 	if useSASL {
@@ -41,10 +41,10 @@ func (cfg *Config) replaceProtocol(useTLS, useSASL bool) string {
 	return fmt.Sprintf("write %s:// instead of %s:// in kafka.brokers", protocol, cfg.Protocol)
 }
 
-// settings lists what decides how connections begin.
-func (d *Dialer) settings() string {
+// settingsToCheck lists the settings that must match the broker's listener, for advice.
+func (d *Dialer) settingsToCheck() string {
 	if d.cfg.Protocol != "" {
-		return "the protocol and the port in " + d.source() + ", kafka.tls.* and kafka.sasl.*"
+		return "the protocol and the port in " + d.addrSetting() + ", kafka.tls.* and kafka.sasl.*"
 	}
-	return "the port in " + d.source() + ", kafka.tls.* and kafka.sasl.*"
+	return "the port in " + d.addrSetting() + ", kafka.tls.* and kafka.sasl.*"
 }

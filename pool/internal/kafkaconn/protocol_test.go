@@ -24,10 +24,10 @@ func TestAdviceAboutTheProtocol(t *testing.T) {
 			cfg.SASL = &SASL{}
 		}
 		if cfg.TLS == nil {
-			require.Equal(t, want.tls, cfg.switchTLS(), protocol)
+			require.Equal(t, want.tls, cfg.tlsAdvice(), protocol)
 		}
-		require.Equal(t, want.sasl, cfg.switchSASL(), protocol)
+		require.Equal(t, want.sasl, cfg.saslAdvice(), protocol)
 	}
 	cfg := &Config{TLS: func() *tls.Config { return nil }, SASL: &SASL{}}
-	require.Equal(t, "unset kafka.sasl.mechanism", cfg.switchSASL())
+	require.Equal(t, "unset kafka.sasl.mechanism", cfg.saslAdvice())
 }

@@ -23,6 +23,7 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 		password, _ := at.User.Password()
 		auth = &proxy.Auth{User: at.User.Username(), Password: password}
 	}
+
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		nc, err := dial(ctx, network, at.Host)
 		if err != nil {
@@ -32,6 +33,7 @@ func ThroughProxy(at *url.URL, dial dialFunc) dialFunc {
 			}
 			return nil, Advise(fmt.Errorf("cannot connect to the proxy %s (%w)", at.Host, ioCause(at.Host, err)), advice)
 		}
+
 		socks, err := proxy.SOCKS5(network, at.Host, auth, opened{nc})
 		if err == nil {
 			_, err = socks.(proxy.ContextDialer).DialContext(ctx, network, addr)
@@ -59,7 +61,7 @@ func explainProxy(at, addr string, err error) error {
 	}
 }
 
-// opened gives package proxy a connection that is open already.
+// opened is a proxy.Dialer that hands package proxy a connection that is already open.
 type opened struct{ nc net.Conn }
 
 func (o opened) Dial(_, _ string) (net.Conn, error) { return o.nc, nil }

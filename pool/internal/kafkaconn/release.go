@@ -6,28 +6,29 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// releaseSign is an API version that brokers offer from a release of Apache Kafka on.
-type releaseSign struct {
+// A releaseMarker is an API version that first appeared in a certain release of Apache Kafka.
+type releaseMarker struct {
 	release string
 	api     kafkawire.APIKey
 	version kafkawire.Version
 }
 
-// APIs that only serve as signs.
+// coordsvc reads the versions of these APIs to guess the broker's Kafka release. It never sends them, except for
+// DescribeLogDirs.
 const (
 	apiFetch             kafkawire.APIKey = 1
 	apiListOffsets       kafkawire.APIKey = 2
 	apiJoinGroup         kafkawire.APIKey = 11
 	apiCreateTopics      kafkawire.APIKey = 19
 	apiAddPartitionsToTx kafkawire.APIKey = 24
-	apiWriteTxnMarkers   kafkawire.APIKey = 27 // between brokers, so other products lack it
+	apiWriteTxnMarkers   kafkawire.APIKey = 27 // used only between brokers, so other Kafka-compatible products lack it
 	apiDescribeLogDirs   kafkawire.APIKey = 35
 )
 
-// releaseSigns has one sign for each release, oldest first. We prefer APIs that a broker serves
-// itself: for the others, it offers only what the controller supports, too. Brokers of 3.3 and
-// 3.4 offer the same.
-var releaseSigns = []releaseSign{
+// releaseMarkers has one marker for each release, oldest first. It prefers APIs that a broker serves itself, because
+// for an API that a broker forwards, it offers only the versions that the controller supports too. Kafka 3.3 and 3.4
+// offer the same versions, so they share a marker.
+var releaseMarkers = []releaseMarker{
 	{"0.10.0", apiFetch, 2},
 	{"0.10.1", apiFetch, 3},
 	{"0.10.2", apiCreateTopics, 1},
@@ -59,18 +60,18 @@ var releaseSigns = []releaseSign{
 	{"4.4", kafkawire.APIKeyAPIVersions, 5},
 }
 
-// release returns the release of Apache Kafka that offers these versions, such as "3.7",
-// "3.3 or 3.4" or "4.4 or later". It returns "" if no release does: other products choose the
-// versions of each API on their own.
+// release returns the release of Apache Kafka that offers these versions, such as "3.7", "3.3 or 3.4" or "4.4 or
+// later". It returns "" if no release matches, as happens with other Kafka-compatible products, which choose the
+// versions of each API independently.
 func (v *Versions) release() string {
-	shows := func(s releaseSign) bool { return v.Offered(s.api).Max >= s.version }
-	next := slices.IndexFunc(releaseSigns, func(s releaseSign) bool { return !shows(s) })
+	shows := func(s releaseMarker) bool { return v.Offered(s.api).Max >= s.version }
+	next := slices.IndexFunc(releaseMarkers, func(s releaseMarker) bool { return !shows(s) })
 	switch {
 	case next < 0:
-		return releaseSigns[len(releaseSigns)-1].release + " or later"
-	case next == 0 || slices.ContainsFunc(releaseSigns[next:], shows):
+		return releaseMarkers[len(releaseMarkers)-1].release + " or later"
+	case next == 0 || slices.ContainsFunc(releaseMarkers[next:], shows):
 		return ""
 	default:
-		return releaseSigns[next-1].release
+		return releaseMarkers[next-1].release
 	}
 }

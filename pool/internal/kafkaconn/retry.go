@@ -9,15 +9,16 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// A failed dial counts as evidence that a broker is down, so one refused or lost connection must not fail it. The retry
-// comes before the SASL login, which is never repeated. It has no pause and never follows a timeout, because that would
-// delay the report of a broker that really is down.
+// The pool takes a failed dial as a sign that a broker is down, so a single refused or lost connection must not fail
+// the dial. The Dialer therefore retries once, but only before the SASL login, which is never repeated. It retries
+// without a pause and never after a timeout, so that a broker that really is down is reported without delay.
 
-// open returns a connection on which the first request can be sent.
+// open dials and does the TLS handshake. It tries once more if the connection is refused or closed, and the retry is
+// still available.
 func (n *negotiation) open(ctx context.Context) (*Conn, error) {
 	c, err := n.openOnce(ctx)
-	wasTurnedAway := KindOf(err) == Unreachable && (isRefusal(err) || isHangUp(err))
-	if (wasTurnedAway || errors.Is(err, errHandshakeClosed)) && n.takeRetry() {
+	wasRefusedOrClosed := KindOf(err) == Unreachable && (isRefusal(err) || isHangUp(err))
+	if (wasRefusedOrClosed || errors.Is(err, errHandshakeClosed)) && n.takeRetry() {
 		return n.openOnce(ctx)
 	}
 	return c, err
@@ -28,10 +29,11 @@ func isRefusal(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || strings.Contains(err.Error(), "connection refused")
 }
 
-// takeRetry uses up the negotiation's only retry, and reports whether it was available. There is none after an earlier
-// failure, so that a broker that stays down gets no more dials than the pool's backoff allows.
+// takeRetry uses up the negotiation's only retry, and reports whether it was available. There is no retry if an earlier
+// connection of this negotiation or the previous Connect has failed, so that a broker that stays down gets no more
+// dials than the pool's backoff allows.
 func (n *negotiation) takeRetry() bool {
-	isFirstFailure := !n.retried && len(n.met) == 0 && !n.d.failing.Load()
+	isFirstFailure := !n.retried && len(n.earlierErrs) == 0 && !n.d.failing.Load()
 	n.retried = true
 	return isFirstFailure
 }

@@ -19,22 +19,21 @@ type SASL struct {
 	Mechanism string
 	// Username is for PLAIN and SCRAM.
 	Username string
-	// Credential returns the password, or the token for OAUTHBEARER. It is called for each authentication, with
-	// DialTimeout.
+	// Credential returns the password, or the token for OAUTHBEARER. It is called for each authentication.
 	Credential func(context.Context) (string, error)
 	// Extensions are sent with the token of OAUTHBEARER (KIP-342).
 	Extensions map[string]string
-	// Sign replaces Credential for AWS_MSK_IAM. It returns the signed message for a broker, whose host name is part of
-	// the signature. Its errors should name the cause and the fix.
+	// Sign replaces Credential for AWS_MSK_IAM. It returns the signed message for a broker, and needs the broker's host
+	// name because that is part of the signature. Its errors should name the cause and the fix.
 	Sign func(ctx context.Context, host string) (string, error)
-	// Kerberos replaces Credential for GSSAPI. It begins an authentication at a broker, whose host name is part of its
-	// principal. Its errors should name the cause and the fix.
+	// Kerberos replaces Credential for GSSAPI. It begins a login to a broker, and needs the broker's host name because
+	// that is part of the broker's principal. Its errors should name the cause and the fix.
 	Kerberos func(ctx context.Context, host string) (*KerberosLogin, error)
 	// Timeout limits each call of Credential, Sign and Kerberos. If it is shorter than DialTimeout, DialTimeout applies.
 	Timeout time.Duration
 }
 
-// Validate returns an error if a connection could not authenticate in this way.
+// Validate returns an error if the mechanism is unknown, or if a field that it needs is not set.
 func (s *SASL) Validate() error {
 	m := mechanismOf(s.Mechanism)
 	if m == nil {
@@ -45,37 +44,36 @@ func (s *SASL) Validate() error {
 
 // Session is a successful authentication (KIP-368).
 type Session struct {
-	Mechanism string // empty: the connection has not authenticated
+	Mechanism string // empty if the connection has not authenticated
 	Begun     time.Time
-	// Lifetime is how long the broker takes requests; 0 for no limit.
+	// Lifetime is how long the broker accepts requests before the connection must authenticate again. 0 means no limit.
 	Lifetime time.Duration
 }
 
-// conversation is one run of a mechanism.
+// A conversation is the client's side of one authentication with a SASL mechanism.
 type conversation interface {
-	// next returns the response to the broker's challenge, which is nil at first. The result done means that there is
-	// nothing more to send, and that the broker has proved what the mechanism demands.
+	// next returns the response to the broker's challenge, which is nil in the first round. done means that there is
+	// nothing more to send, and that the broker has proved its own identity if the mechanism requires that.
 	next(challenge []byte) (response []byte, done bool, err error)
 }
 
 const (
-	// maxRounds is more than any mechanism needs.
+	// maxRounds limits the rounds of a conversation. It is more than any mechanism needs.
 	maxRounds = 5
-	// maxToken is Kafka's own limit of a message in authentication
-	// (sasl.server.max.receive.size), in bytes.
+	// maxToken limits a SASL message, in bytes. It is the default of Kafka's own limit, sasl.server.max.receive.size.
 	maxToken = 512 << 10
 )
 
-// Authenticate runs the mechanism of the configuration, for the first time or again (KIP-368). No request may
-// be in flight. After an error the connection is broken.
+// Authenticate logs in with the configured SASL mechanism, either for the first time or to renew the session (KIP-368).
+// No request may be in flight. After an error the connection is broken.
 func (c *Conn) Authenticate(ctx context.Context) error {
 	sasl := c.cfg.SASL
 	m := mechanismOf(sasl.Mechanism)
-	soon, cancel := dns.WithTimeout(ctx, max(c.cfg.DialTimeout, sasl.Timeout))
+	beginCtx, cancel := dns.WithTimeout(ctx, max(c.cfg.DialTimeout, sasl.Timeout))
 	defer cancel()
-	conv, secret, err := m.begin(soon, c)
+	conv, secret, err := m.begin(beginCtx, c)
 	if err != nil {
-		return c.refused(err)
+		return c.failLogin(err)
 	}
 	timeout := c.timeout
 	c.timeout = c.cfg.DialTimeout
@@ -110,9 +108,9 @@ type saslExchange struct {
 	c         *Conn
 	ctx       context.Context
 	mechanism string
-	advice    string // for refused credentials
+	advice    string // what to advise if the broker rejects the credentials
 	secret    string
-	bare      bool // after SaslHandshake v0, tokens have no Kafka headers
+	bare      bool // tokens are sent without Kafka's request headers, as SaslHandshake v0 requires
 	lifetime  time.Duration
 }
 
@@ -121,31 +119,33 @@ func (s *saslExchange) handshake() error {
 	c := s.c
 	v := c.versions.saslHandshake
 	if v < 0 {
-		return c.refused(Advise(errors.New("the broker doesn't support SaslHandshake"), "use a listener that supports it, or remove kafka.sasl.*"))
+		return c.failLogin(Advise(errors.New("the broker doesn't support SaslHandshake"), "use a listener that supports it, or remove kafka.sasl.*"))
 	}
 	if c.versions.saslAuthenticate < 0 {
 		v = 0
 	}
 	s.bare = v == 0
+
 	var resp kafkawire.SaslHandshakeResponse
 	if err := c.call(s.ctx, &kafkawire.SaslHandshakeRequest{Mechanism: s.mechanism}, &resp, v); err != nil {
 		return err
 	}
+
 	switch resp.ErrorCode {
 	case kafkawire.ErrNone:
 		return nil
 	case kafkawire.ErrUnsupportedSaslMechanism:
-		return c.refused(Advise(fmt.Errorf("the listener does not offer the mechanism %s", s.mechanism),
+		return c.failLogin(Advise(fmt.Errorf("the listener does not offer the mechanism %s", s.mechanism),
 			"set kafka.sasl.mechanism to one that it offers: "+s.offered(resp.Mechanisms)))
 	case kafkawire.ErrIllegalSaslState:
 		if c.session.Mechanism != "" {
-			return c.refused(Advise(errors.New("the SASL session expired before coordsvc could renew it"),
+			return c.failLogin(Advise(errors.New("the SASL session expired before coordsvc could renew it"),
 				"if this repeats, check whether the coordsvc process is being paused, and look for sessions (connections.max.reauth.ms) or tokens that last only seconds"))
 		}
-		return c.refused(Advise(fmt.Errorf("the listener does not use SASL, or does not expect a SASL handshake at this point (%s)", resp.ErrorCode.Name()),
-			"use its SASL port, or "+c.cfg.switchSASL()))
+		return c.failLogin(Advise(fmt.Errorf("the listener does not use SASL, or does not expect a SASL handshake at this point (%s)", resp.ErrorCode.Name()),
+			"use its SASL port, or "+c.cfg.saslAdvice()))
 	default:
-		return c.refused(&CodeError{resp.ErrorCode})
+		return c.failLogin(&CodeError{resp.ErrorCode})
 	}
 }
 
@@ -178,7 +178,7 @@ func (s *saslExchange) converse(conv conversation) error {
 	for range maxRounds {
 		response, done, err := conv.next(challenge)
 		if err != nil {
-			return s.c.refused(fmt.Errorf("%s: %w", s.mechanism, err))
+			return s.c.failLogin(fmt.Errorf("%s: %w", s.mechanism, err))
 		}
 		if done {
 			return nil
@@ -192,7 +192,7 @@ func (s *saslExchange) converse(conv conversation) error {
 			return s.withStatus(conv, err)
 		}
 	}
-	return s.c.refused(fmt.Errorf("%s: the broker keeps sending challenges", s.mechanism))
+	return s.c.failLogin(fmt.Errorf("%s: the broker keeps sending challenges", s.mechanism))
 }
 
 // maxLifetime caps the session lifetime, because brokers have sent values that overflow a Duration. No connection lives
@@ -215,44 +215,45 @@ func (s *saslExchange) send(token []byte) ([]byte, error) {
 	switch resp.ErrorCode {
 	case kafkawire.ErrNone:
 		s.lifetime = lifetime(resp.SessionLifetimeMillis)
-		return append([]byte{}, resp.AuthBytes...), nil // the frame is valid only until the next one
+		return append([]byte{}, resp.AuthBytes...), nil // copied, because the next frame overwrites the buffer
 	case kafkawire.ErrSaslAuthenticationFailed:
-		return nil, s.c.refused(Advise(fmt.Errorf("the broker rejected the credentials (%s)%s", s.mechanism, s.words(resp.ErrorMessage)), s.advice))
+		return nil, s.c.failLogin(Advise(fmt.Errorf("the broker rejected the credentials (%s)%s", s.mechanism, s.quoteMessage(resp.ErrorMessage)), s.advice))
 	default:
-		return nil, s.c.refused(fmt.Errorf("%w%s", &CodeError{resp.ErrorCode}, s.words(resp.ErrorMessage)))
+		return nil, s.c.failLogin(fmt.Errorf("%w%s", &CodeError{resp.ErrorCode}, s.quoteMessage(resp.ErrorMessage)))
 	}
 }
 
-// sendBare exchanges a token as Kafka 0.10 and 0.11 do: a size and the bytes. Such a broker rejects credentials by closing the
-// connection.
+// sendBare exchanges a token in the format of Kafka 0.10 and 0.11, which is just a size and the bytes. Such a broker
+// rejects credentials by closing the connection. answered says whether the broker responds to this token.
 func (s *saslExchange) sendBare(token []byte, answered bool) ([]byte, error) {
 	answer, err := s.c.exchangeToken(s.ctx, token, answered)
 	if KindOf(err) == Unreachable {
 		text := fmt.Sprintf("the broker closed the connection instead of answering; without SaslAuthenticate, that is how a broker rejects credentials (%s)", s.mechanism)
-		return nil, s.c.refused(Advise(&printableError{ErrLoginClosed, text}, s.advice))
+		return nil, s.c.failLogin(Advise(&printableError{ErrLoginClosed, text}, s.advice))
 	}
 	return answer, err
 }
 
-// words formats the broker's message as a suffix for an error, with the secret removed.
-func (s *saslExchange) words(message string) string {
+// quoteMessage formats the broker's message as a suffix for an error, with the secret removed.
+func (s *saslExchange) quoteMessage(message string) string {
 	if message == "" {
 		return ""
 	}
 	return fmt.Sprintf(": it says %q", Excerpt(redact(s.secret, message)))
 }
 
-// withStatus adds the broker's text about a refused token.
+// withStatus replaces err with the broker's own explanation, if the broker has rejected an OAUTHBEARER token and given
+// one.
 func (s *saslExchange) withStatus(conv conversation, err error) error {
 	bearer, ok := conv.(*oauthBearer)
 	if !ok || bearer.status == "" || KindOf(err) != SASLFailed {
 		return err
 	}
-	return s.c.refused(Advise(fmt.Errorf("the broker rejected the token%s", s.words(bearer.status)), s.advice))
+	return s.c.failLogin(Advise(fmt.Errorf("the broker rejected the token%s", s.quoteMessage(bearer.status)), s.advice))
 }
 
-// refused breaks the connection after a failed authentication.
-func (c *Conn) refused(err error) error {
+// failLogin breaks the connection after a failed authentication, and returns an error of kind SASLFailed.
+func (c *Conn) failLogin(err error) error {
 	c.broken = &Error{Kind: SASLFailed, Addr: c.addr, Op: "SASL", Err: err}
 	return c.broken
 }
@@ -264,17 +265,17 @@ func (c *Conn) exchangeToken(ctx context.Context, token []byte, answered bool) (
 		return nil, err
 	}
 	defer c.end(c.begin(ctx))
-	const key, v = kafkawire.APIKeySaslAuthenticate, 0 // for errors
+	const key, v = kafkawire.APIKeySaslAuthenticate, 0 // used only to label errors
 	c.out = append(binary.BigEndian.AppendUint32(c.out[:0], uint32(len(token))), token...)
 	if err := c.write(); err != nil {
-		return nil, c.lost(key, v, err)
+		return nil, c.failIO(key, v, err)
 	}
 	if !answered {
 		return nil, nil
 	}
-	response, err := c.in.sized(0, maxToken)
+	response, err := c.in.nextWithMin(0, maxToken)
 	if err != nil {
-		return nil, c.lost(key, v, err)
+		return nil, c.failIO(key, v, err)
 	}
 	c.observer.Responded(c.ready)
 	return slices.Clone(response), nil

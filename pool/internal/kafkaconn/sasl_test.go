@@ -32,8 +32,8 @@ func TestScramKeysAreKept(t *testing.T) {
 
 func TestSecretsInWhatABrokerSays(t *testing.T) {
 	s := &saslExchange{secret: "hunter2"}
-	require.Equal(t, `: it says "no [secret] here"`, s.words("no hunter2 here"))
-	require.Less(t, len(s.words(strings.Repeat("x", 1000))), 350)
-	require.Empty(t, s.words(""))
+	require.Equal(t, `: it says "no [secret] here"`, s.quoteMessage("no hunter2 here"))
+	require.Less(t, len(s.quoteMessage(strings.Repeat("x", 1000))), 350)
+	require.Empty(t, s.quoteMessage(""))
 	require.Equal(t, `PLAIN, "[secret]"`, s.offered([]string{"PLAIN", "hunter2"}))
 }

@@ -20,7 +20,7 @@ const (
 	maxConversations = 1000
 )
 
-// scramClients keeps the client for the current password, because its keys are costly to derive.
+// scramClients caches the SCRAM client for the current password, because deriving its keys is expensive.
 type scramClients struct {
 	mu            sync.Mutex
 	client        *scram.Client
@@ -51,7 +51,7 @@ type failedScram struct{ err error }
 
 func (f failedScram) next([]byte) ([]byte, bool, error) { return nil, false, f.err }
 
-// scramConversation is RFC 5802 without channel binding, which Kafka does not support.
+// scramConversation implements SCRAM (RFC 5802) without channel binding, which Kafka does not support.
 type scramConversation struct {
 	steps *scram.ClientConversation
 	nonce string // the client's nonce
@@ -79,8 +79,8 @@ func (s *scramConversation) next(challenge []byte) ([]byte, bool, error) {
 	return []byte(response), false, nil
 }
 
-// checkServerFirst makes two checks that the library does not make: the broker must extend our nonce, and must not ask for
-// endless work.
+// checkServerFirst makes two checks of the broker's first message that the library does not make. The broker's nonce
+// must extend the client's nonce, and the number of iterations must be between minIterations and maxIterations.
 func (s *scramConversation) checkServerFirst(message string) error {
 	fields := strings.Split(message, ",")
 	for _, field := range fields {

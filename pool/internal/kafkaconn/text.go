@@ -6,8 +6,8 @@ import (
 	"unicode"
 )
 
-// printableError is an error of a library that repeats what the peer sent. That text may be long, invalid
-// UTF-8, or made to move a terminal's cursor.
+// printableError replaces the text of an error, but keeps the error in the chain. Its main use is for library errors
+// that repeat what the peer sent, which may be long, invalid UTF-8, or contain terminal escape sequences.
 type printableError struct {
 	error
 	text string
@@ -17,7 +17,7 @@ func (e *printableError) Error() string { return e.text }
 
 func (e *printableError) Unwrap() error { return e.error }
 
-// asPrintable makes the text of such an error fit to print.
+// asPrintable returns err with a text that is safe to print, even if it repeats what the peer sent.
 func asPrintable(err error) error {
 	const shown = 1000
 	text := err.Error()
@@ -27,8 +27,7 @@ func asPrintable(err error) error {
 	return err
 }
 
-// printable returns at most so many bytes of a text, with escapes if it has characters that cannot be
-// printed.
+// printable cuts a text after shown bytes, and escapes any characters that cannot be printed.
 func printable(text string, shown int) string {
 	text = clip(text, shown)
 	if !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
@@ -52,7 +51,7 @@ func clip(message string, shown int) string {
 	return message
 }
 
-// redact removes the secret from a broker's text, if there is one.
+// redact replaces each occurrence of the secret in a broker's message. An empty secret changes nothing.
 func redact(secret, message string) string {
 	if secret == "" || message == "" {
 		return message

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// secure does the TLS handshake if Config.TLS is set.
-func (d *Dialer) secure(ctx context.Context, c *Conn) error {
+// startTLS does the TLS handshake if Config.TLS is set.
+func (d *Dialer) startTLS(ctx context.Context, c *Conn) error {
 	if d.cfg.TLS == nil {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (c *Conn) ReplacedSNI() bool {
 
 // checkTLSPort returns the advice for a handshake that gets no response.
 func (d *Dialer) checkTLSPort() string {
-	return "check the broker's log and its number of connections, and that " + d.source() + " has the port of a TLS listener"
+	return "check the broker's log and its number of connections, and that " + d.addrSetting() + " has the port of a TLS listener"
 }
 
 const opTLS = "TLS handshake"

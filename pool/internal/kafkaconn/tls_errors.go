@@ -14,25 +14,25 @@ import (
 	"time"
 )
 
-// handshake is what we know about a TLS handshake. It explains later errors: an alert does
-// not say which certificate it is about, nor whether we sent one.
+// handshake records what happened in a TLS handshake, to help explain errors. A TLS alert alone does not say which
+// certificate it is about, or whether coordsvc sent one.
 type handshake struct {
-	host        string    // from the address
-	serverName  string    // the host, unless the configuration has another name
-	onlyVersion uint16    // 0 if we offer TLS 1.2 and 1.3
+	host        string    // the host in the broker's address
+	serverName  string    // the name to verify, which is the host unless the configuration sets another
+	onlyVersion uint16    // the only TLS version that we offer, or 0 if we offer both 1.2 and 1.3
 	requested   bool      // the broker asked for a client certificate
 	configured  bool      // we have a client certificate
 	sent        bool      // we sent a client certificate
-	unfit       diagnosis // why we did not send our client certificate
+	whyNotSent  diagnosis // why we did not send our client certificate
 }
 
 // replacesHost reports whether kafka.tls.server-name has taken the place of the host.
 func (h *handshake) replacesHost() bool { return !strings.EqualFold(h.serverName, h.host) }
 
-// observeHandshake changes cfg so that the handshake records what happens to our certificate.
+// observeHandshake changes cfg so that the handshake records what happens to the client certificate.
 func observeHandshake(cfg *tls.Config, host string) *handshake {
 	own, certificates := cfg.GetClientCertificate, cfg.Certificates
-	h := &handshake{host: host, serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, unfit: diagnosis{cause: "GetClientCertificate returned none"}}
+	h := &handshake{host: host, serverName: cfg.ServerName, configured: len(certificates) > 0 || own != nil, whyNotSent: diagnosis{cause: "GetClientCertificate returned none"}}
 	if lowest := max(cfg.MinVersion, tls.VersionTLS12); lowest == cfg.MaxVersion || lowest == tls.VersionTLS13 {
 		h.onlyVersion = lowest
 	}
@@ -48,19 +48,19 @@ func observeHandshake(cfg *tls.Config, host string) *handshake {
 	return h
 }
 
-// choose returns the first certificate that the broker accepts, as package tls does, or an
-// empty one.
+// choose returns the first certificate that the broker accepts, as package tls does. If there is none, it records why
+// in h.whyNotSent, and returns an empty certificate.
 func (h *handshake) choose(request *tls.CertificateRequestInfo, certificates []tls.Certificate) *tls.Certificate {
 	for i := range certificates {
 		err := request.SupportsCertificate(&certificates[i])
 		if err == nil {
 			return &certificates[i]
 		}
-		h.unfit = diagnosis{cause: "it does not match the broker's certificate request: " + err.Error()}
+		h.whyNotSent = diagnosis{cause: "it does not match the broker's certificate request: " + err.Error()}
 		anyIssuer := *request
 		anyIssuer.AcceptableCAs = nil
 		if anyIssuer.SupportsCertificate(&certificates[i]) == nil {
-			h.unfit = diagnosis{fmt.Sprintf("the broker accepts none of its issuers (%s), only %s", quoted(issuers(certificates[i])), quoted(request.AcceptableCAs)),
+			h.whyNotSent = diagnosis{fmt.Sprintf("the broker accepts none of its issuers (%s), only %s", quoteNames(issuers(certificates[i])), quoteNames(request.AcceptableCAs)),
 				"add the intermediate CA certificates to kafka.tls.cert-file, or use a certificate from an accepted CA"}
 		}
 	}
@@ -79,8 +79,8 @@ func issuers(chain tls.Certificate) [][]byte {
 	return names
 }
 
-// quoted formats the first few DER-encoded names for an error message.
-func quoted(names [][]byte) string {
+// quoteNames formats the first few DER-encoded names for an error message.
+func quoteNames(names [][]byte) string {
 	const shown = 3
 	var texts []string
 	for _, der := range names[:min(len(names), shown)] {
@@ -103,22 +103,23 @@ func (h *handshake) explain(err error, d *Dialer) error {
 		name    x509.HostnameError
 		noTLS   tls.RecordHeaderError
 	)
+
 	err = asPrintable(err)
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && invalid.Cert != nil:
-		return explainValidity(invalid.Cert, sentByBroker(err)).of(err)
+		return explainValidity(invalid.Cert, sentByBroker(err)).wrap(err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.IncompatibleUsage:
-		return diagnosis{cause: "the broker's certificate is not valid for server authentication (its extended key usage lacks serverAuth)"}.of(err)
+		return diagnosis{cause: "the broker's certificate is not valid for server authentication (its extended key usage lacks serverAuth)"}.wrap(err)
 	case errors.As(err, &unknown):
-		return explainUnknownCA(unknown.Cert).of(err)
+		return explainUnknownCA(unknown.Cert).wrap(err)
 	case errors.As(err, &name):
-		return h.explainName(name, d.source()).of(err)
+		return h.explainName(name, d.addrSetting()).wrap(err)
 	case errors.As(err, &noTLS):
-		return Advise(errors.New("the listener does not speak TLS: it answered with another protocol"), "check the host and the port in "+d.source())
+		return Advise(errors.New("the listener does not speak TLS: it answered with another protocol"), "check the host and the port in "+d.addrSetting())
 	case isAlert(err):
 		return h.explainAlert(err)
 	case strings.Contains(err.Error(), "unsupported protocol version"):
-		return h.noCommonVersion().of(err)
+		return h.noCommonVersion().wrap(err)
 	case isHangUp(err):
 		advice := d.checkTLSPort()
 		if h.replacesHost() {
@@ -136,8 +137,8 @@ var errHandshakeClosed = errors.New("the server closed the connection during the
 // A diagnosis explains an error of package tls in our words. The advice may be empty.
 type diagnosis struct{ cause, advice string }
 
-// of returns an error that adds the diagnosis to err. The text of err comes last, because it is long and hard to read.
-func (d diagnosis) of(err error) error {
+// wrap returns an error that adds the diagnosis to err. The text of err comes last, because it is long and hard to read.
+func (d diagnosis) wrap(err error) error {
 	return &advisedError{fmt.Errorf("%w: %w", Advise(errors.New(d.cause), d.advice), err), d.cause, d.advice}
 }
 
@@ -190,7 +191,7 @@ func explainUnknownCA(cert *x509.Certificate) diagnosis {
 	}
 }
 
-func (h *handshake) explainName(err x509.HostnameError, source string) diagnosis {
+func (h *handshake) explainName(err x509.HostnameError, addrSetting string) diagnosis {
 	if cert := err.Certificate; cert != nil && len(cert.DNSNames)+len(cert.IPAddresses) == 0 {
 		return diagnosis{fmt.Sprintf("the broker's certificate has no host name as subject alternative name (SAN), and TLS ignores its common name %q", Excerpt(cert.Subject.CommonName)),
 			fmt.Sprintf("issue it again with the SAN %q", h.serverName)}
@@ -201,17 +202,18 @@ func (h *handshake) explainName(err x509.HostnameError, source string) diagnosis
 		return diagnosis{cause, "this name comes from kafka.tls.server-name, so correct that setting, or remove it if " + routesBySNI}
 	}
 	return diagnosis{cause,
-		"check that the address in " + source + " leads to your broker; if it does, connect with a name that the certificate lists, " +
+		"check that the address in " + addrSetting + " leads to your broker; if it does, connect with a name that the certificate lists, " +
 			"or set kafka.tls.server-name unless " + routesBySNI}
 }
 
-// routesBySNI describes the network in which one server name for all brokers would lead every connection to the same route.
+// routesBySNI is a condition in advice about kafka.tls.server-name. If a proxy routes by SNI, one server name for all
+// brokers would send every connection to the same broker.
 const routesBySNI = "an Ingress or a proxy chooses the broker by that name (SNI)"
 
 // maxHostName is the maximum length of a host name (RFC 1035, section 2.3.4).
 const maxHostName = 255
 
-// certificateNames lists the first names of a certificate.
+// certificateNames formats the first few host names and IP addresses of a certificate for an error message.
 func certificateNames(cert *x509.Certificate) string {
 	const shown = 5
 	if cert == nil {
@@ -227,9 +229,9 @@ func certificateNames(cert *x509.Certificate) string {
 	return printable(strings.Join(names, ", "), shown*maxHostName)
 }
 
-// isAlert recognizes an alert of the broker, and bytes that are not valid TLS. Package tls
-// does not export their type. In TLS 1.3 the broker checks our certificate after the
-// handshake, so its alert arrives in place of the first response.
+// isAlert reports whether err is a TLS alert from the broker, or an error about bytes that are not valid TLS. It checks
+// Op, because package tls does not export these error types. In TLS 1.3 the broker checks the client certificate after
+// the handshake, so its alert arrives in place of the first response.
 func isAlert(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error")
@@ -244,17 +246,18 @@ func (h *handshake) explainAlert(err error) error {
 	// OpenSSL and Java report a missing certificate as a failed handshake. Java 17 encrypts its
 	// alert with keys that are no longer valid, so we see a local error.
 	aboutRequest := h.requested && (aboutCertificate || op.Op == "local error" || strings.Contains(alert, "handshake failure"))
+
 	switch {
 	case aboutRequest && h.sent:
-		return diagnosis{cause: "the broker rejected the client certificate in kafka.tls.cert-file"}.of(op.Err)
+		return diagnosis{cause: "the broker rejected the client certificate in kafka.tls.cert-file"}.wrap(op.Err)
 	case aboutRequest && h.configured:
-		return diagnosis{"coordsvc sent no client certificate, because " + h.unfit.cause, h.unfit.advice}.of(op.Err)
+		return diagnosis{"coordsvc sent no client certificate, because " + h.whyNotSent.cause, h.whyNotSent.advice}.wrap(op.Err)
 	case aboutRequest:
-		return diagnosis{"the broker requires a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.of(op.Err)
+		return diagnosis{"the broker requires a client certificate", "set kafka.tls.cert-file and kafka.tls.key-file"}.wrap(op.Err)
 	case strings.Contains(alert, "protocol version"):
-		return h.noCommonVersion().of(op.Err)
+		return h.noCommonVersion().wrap(op.Err)
 	case strings.Contains(alert, "handshake failure"):
-		return diagnosis{"the broker and coordsvc have no cipher in common", "allow an ECDHE cipher of TLS 1.2 or 1.3 in its ssl.cipher.suites"}.of(op.Err)
+		return diagnosis{"the broker and coordsvc have no cipher in common", "allow an ECDHE cipher of TLS 1.2 or 1.3 in its ssl.cipher.suites"}.wrap(op.Err)
 	case op.Op == "local error":
 		return fmt.Errorf("cannot read the broker's data as TLS: %w", op.Err)
 	default:

@@ -13,19 +13,21 @@ type Versions struct {
 	APIs []kafkawire.APIVersionRange
 	// FindCoordinator is the highest version that both sides support.
 	FindCoordinator kafkawire.Version
-	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). The pool then assumes that it supports
-	// Metadata v0, and FindCoordinator v0 for groups. Such a broker would take a transactional id for a group id.
+	// Assumed reports that the broker has no ApiVersions (Kafka before 0.10). It is then assumed to support Metadata
+	// v0, and FindCoordinator v0 for groups only, because such a broker would mistake a transactional id for a group
+	// id.
 	Assumed bool
-	// Guessed reports that Assumed rests only on lost connections, so the connection must be replaced after [GuessedFor].
+	// Guessed reports that Assumed is only a guess, based on requests that got no response. The connection must then be
+	// replaced after [GuessedFor].
 	Guessed bool
-	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or
-	// "4.4 or later"; "" if none does.
+	// Release is the release of Apache Kafka that offers these APIs, such as "3.7", "3.3 or 3.4" or "4.4 or later". It
+	// is "" if no release matches.
 	Release string
 
 	// APIVersions is the version of ApiVersions that the broker responded to, or -1.
 	APIVersions kafkawire.Version
 
-	// The other versions in use; -1 if there is none.
+	// These are the highest versions of other APIs that both sides support, or -1 if there is none.
 	metadata         kafkawire.Version
 	saslHandshake    kafkawire.Version
 	saslAuthenticate kafkawire.Version
@@ -41,7 +43,8 @@ var assumedVersions = Versions{
 	APIVersions: noAPIVersions,
 }
 
-// maxAPIs is far more than the APIs of any broker. It bounds the memory that a list can take.
+// maxAPIs limits how many APIs are kept from a broker's list, which bounds its memory. No real broker has nearly as
+// many.
 const maxAPIs = 1000
 
 // newVersions takes the versions from the broker's list. The argument answered is the version of the response.
@@ -77,8 +80,8 @@ func (v *Versions) Common(key kafkawire.APIKey) kafkawire.Version {
 	return highest
 }
 
-// Version returns the highest version of an API that both sides support. The error has kind [Unsupported]
-// and the versions of both sides.
+// Version returns the highest version of an API that both sides support. If there is none, the error is of kind
+// [Unsupported] and contains the versions of both sides.
 func (c *Conn) Version(key kafkawire.APIKey) (kafkawire.Version, error) {
 	if v := c.versions.Common(key); v >= 0 {
 		return v, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// This file decides how long to wait for a response, and says what its absence means.
+// This file decides how long to wait for a response, and explains the error if none arrives.
 
 // startWait begins the wait for the next response. If the broker throttles us, the timeout starts when the throttling ends.
 func (c *Conn) startWait() {
@@ -22,8 +22,8 @@ func (c *Conn) startWait() {
 	}
 	c.deadline = c.since.Add(c.timeout)
 	ends, ok := c.ctx.Deadline()
-	c.byCtx = ok && ends.Before(c.deadline)
-	if c.byCtx {
+	c.ctxDeadline = ok && ends.Before(c.deadline)
+	if c.ctxDeadline {
 		c.deadline = ends
 	}
 }
@@ -60,7 +60,7 @@ func (c *Conn) write() error {
 	return c.setDeadline(c.deadline)
 }
 
-// Unanswered reports whether the last exchange has sent a request whose response has not begun.
+// Unanswered reports whether the last exchange sent a request whose response has not begun to arrive.
 func (c *Conn) Unanswered() bool { return c.unanswered }
 
 // AwaitResponse waits, without a time limit, for the first byte of the response to an unanswered request. It returns an
@@ -71,13 +71,14 @@ func (c *Conn) AwaitResponse() error {
 			return err
 		}
 		_, err := io.ReadFull(c.nc, make([]byte, 1))
-		if !errors.Is(err, os.ErrDeadlineExceeded) { // a timeout is only a late interrupt from the exchange, so retry
+		if !errors.Is(err, os.ErrDeadlineExceeded) { // a timeout can only be a late c.interrupt from the exchange, so try again
 			return err
 		}
 	}
 }
 
-// Read reads from the connection for the frameReader. It sets the deadline if no write has.
+// Read reads from the connection on behalf of the frameReader. It starts the wait for the response, unless a write has
+// already started it.
 func (c *Conn) Read(p []byte) (int, error) {
 	if !c.waiting {
 		c.startWait()
@@ -88,9 +89,10 @@ func (c *Conn) Read(p []byte) (int, error) {
 	return c.nc.Read(p)
 }
 
-// lost breaks the connection after a failed read or write, and returns an error that says what it means.
-func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error {
+// failIO breaks the connection after a failed read or write, and returns an error that explains the failure.
+func (c *Conn) failIO(key kafkawire.APIKey, v kafkawire.Version, err error) error {
 	c.silence = time.Since(c.since)
+
 	var wrong frameError
 	switch aborted := c.aborted.Load(); {
 	case aborted != nil:
@@ -102,10 +104,10 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(NotKafka, key, v, err)
 	case errors.Is(err, errUnread):
 		return c.fail(Timeout, key, v, err)
-	case isTimeout(err) && (c.byCtx || c.ctx.Err() != nil):
-		return c.fail(Timeout, key, v, fmt.Errorf("no answer before the caller's deadline%s: %w", c.partly(), context.DeadlineExceeded))
+	case isTimeout(err) && (c.ctxDeadline || c.ctx.Err() != nil):
+		return c.fail(Timeout, key, v, fmt.Errorf("no answer before the caller's deadline%s: %w", c.partialNote(), context.DeadlineExceeded))
 	case isTimeout(err):
-		return c.fail(Timeout, key, v, fmt.Errorf("no answer within %s%s", c.timeout, c.partly()))
+		return c.fail(Timeout, key, v, fmt.Errorf("no answer within %s%s", c.timeout, c.partialNote()))
 	case isAlert(err):
 		return c.fail(TLSFailed, key, v, c.tls.explainAlert(err))
 	case errors.Is(err, net.ErrClosed):
@@ -114,7 +116,7 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 		return c.fail(Unreachable, key, v, Advise(ErrLoginClosed, "check kafka.sasl.*"))
 	case isHangUp(err) && c.requiresSASL(key):
 		return c.fail(Unreachable, key, v, Advise(fmt.Errorf("%w (%s)%s", errMayRequireSASL, key, orProxyLacksVersion),
-			c.cfg.switchSASL()))
+			c.cfg.saslAdvice()))
 	case isHangUp(err):
 		return c.fail(Unreachable, key, v, c.hungUp(key, err))
 	default:
@@ -122,7 +124,8 @@ func (c *Conn) lost(key kafkawire.APIKey, v kafkawire.Version, err error) error 
 	}
 }
 
-// ErrLoginClosed says that a broker may have refused a login, although it didn't say so.
+// ErrLoginClosed means that the broker closed the connection during the SASL login, which may be its way of rejecting
+// the credentials.
 var ErrLoginClosed = errors.New("the broker closed the connection during the authentication, so the credentials are probably wrong")
 
 var errMayRequireSASL = errors.New("the listener probably requires SASL, because it closed the connection at the first request after ApiVersions")
@@ -135,8 +138,8 @@ func (c *Conn) requiresSASL(key kafkawire.APIKey) bool {
 	return isFirst && IsEssential(key) && c.session.Mechanism == "" && c.in.buffered() == 0
 }
 
-// partly returns a note for an error message about how much of the response has arrived, or "" if nothing has.
-func (c *Conn) partly() string {
+// partialNote returns a note for an error message about how much of the response has arrived, or "" if nothing has.
+func (c *Conn) partialNote() string {
 	if n := c.in.buffered(); n > 0 {
 		return fmt.Sprintf(" (%d bytes of the response arrived)", n)
 	}
