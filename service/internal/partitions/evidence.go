@@ -6,14 +6,16 @@ import (
 	"sync"
 )
 
-// Evidence is what brokers and controllers have shown during one call. Metadata is only their claim, and can be old
-// or frozen. Its methods are safe for concurrent use.
+// Evidence is what one call has observed of the brokers and controllers. It is kept apart from Metadata, which can be out
+// of date. Its methods are safe for concurrent use.
 type Evidence struct {
-	// Current are the nodes that keep up with the quorum, and Behind those that do not. Other nodes are not known.
+	// Current are the nodes that keep up with the controller quorum, and Behind are the nodes that don't. Nothing is
+	// known about a node that is in neither set.
 	Current, Behind Nodes
-	// Voters are the voters of the quorum. If the quorum is down, they are those that coordsvc has last seen, or nil.
+	// Voters are the voters of the controller quorum. While the quorum is down, they are the voters that coordsvc saw
+	// last, or nil.
 	Voters Nodes
-	// Frozen reports that the quorum or ZooKeeper does not work, so that no leader and no in-sync replica can change.
+	// Frozen reports that the controller quorum or ZooKeeper is down, so that no leader and no ISR can change.
 	Frozen bool
 	// ZooKeeperDown reports that ZooKeeper is the cause of Frozen.
 	ZooKeeperDown bool
@@ -22,14 +24,14 @@ type Evidence struct {
 	brokers map[int32]Broker
 }
 
-// Broker returns the state of a broker.
+// Broker returns the state of a broker. A broker for which no state was set counts as up.
 func (e *Evidence) Broker(node int32) Broker {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.brokers[node]
 }
 
-// Set records the state of a broker. Only package inspect decides it.
+// Set records the state of a broker. Only package inspect should call it.
 func (e *Evidence) Set(node int32, b Broker) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

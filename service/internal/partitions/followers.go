@@ -7,11 +7,13 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// LostLeaders has, for each running follower, the leaders whose ISRs it has left. If several followers have lost only
-// the same leader, the fault is more likely with that leader than with all of them.
+// LostLeaders maps each running follower to the leaders of the partitions in which it is out of sync. If several
+// followers lag behind the same leader and no other, the fault is more likely with that leader than with all the
+// followers.
 type LostLeaders map[int32]Nodes
 
-// Add notes the followers that have left the ISR of a partition. The replicas that a reassignment is adding never were in it.
+// Add records the running followers that have left the ISR of a partition. It skips the replicas in adding, which a
+// reassignment is still copying, because they have never been in the ISR.
 func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	if p.Leader < 0 || len(p.InSync) == len(p.Replicas) {
 		return
@@ -29,7 +31,8 @@ func (l LostLeaders) Add(p *Partition, adding []int32, e *Evidence) {
 	}
 }
 
-// Advice returns a blank and the advice to check a leader that some of the lagging brokers may be unable to reach, or "".
+// Advice returns the advice to check a leader that several lagging brokers may be unable to reach, or "" if there is no
+// such leader. The text begins with a space, so that it can be appended to other advice.
 func (l LostLeaders) Advice(lagging []int32) string {
 	all := NodesOf(slices.Collect(maps.Keys(l)))
 	for _, node := range lagging {

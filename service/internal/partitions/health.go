@@ -8,11 +8,11 @@ import (
 	"github.com/coordsvc/coordsvc/kafkawire"
 )
 
-// Health says whether the keys of a partition work now. Every answer of coordsvc takes it from
-// [Partition.Health]. The values are those of KeyPartition.health in the API, which describes them.
+// Health says whether the keys of a partition work right now. All commands and metrics take it from [Partition.Health].
+// The values match KeyPartition.health in the API, which documents them.
 type Health string
 
-// The first one that is true counts.
+// If several of these values apply to a partition, the first in this list is its health.
 const (
 	ListenerMissing Health = "LISTENER_MISSING"
 	NoLeader        Health = "NO_LEADER"
@@ -27,16 +27,16 @@ const (
 // A Response is what the leader of a partition said when coordsvc asked it for a key of the partition.
 type Response int
 
-// The responses.
+// These are the possible responses.
 const (
-	NotAsked Response = iota // or it may not tell
+	NotAsked Response = iota // also used if the response says nothing about the partition
 	Serves
 	Loads
 	Refuses
-	HasLeft // it no longer leads the partition
+	HasLeft // the broker no longer leads the partition
 	NoResponse
 	NotReached // the request failed for a cause that says nothing about the leader
-	CannotTell // its Kafka version has no request that shows it, or the request waits for a commit
+	CannotTell // this Kafka version has no suitable request, or the request would wait for a commit
 )
 
 // Health returns the health of a partition. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
@@ -45,6 +45,7 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 	leaderIsSilent := leader == NoResponse || noWord && e.Broker(p.Leader).Fails()
 	leaderNotSeen := leader == HasLeft || leader == NotReached || noWord && e.Broker(p.Leader).State == BrokerNotChecked
 	mayHaveTooFew := minInSync == 0 && len(p.InSync) < p.Required(math.MaxInt32)
+
 	switch {
 	case p.Hidden:
 		return ListenerMissing
@@ -65,8 +66,8 @@ func (p *Partition) Health(minInSync int32, leader Response, e *Evidence) Health
 	}
 }
 
-// LacksLeader reports whether no broker serves the partition: it has no leader, or its leader fails. A leader that only
-// lacks the listener of coordsvc still serves, and so does a slow one.
+// LacksLeader reports whether no broker serves the partition, because it has no leader or its leader is down or silent. A
+// leader counts as serving if it is only slow, or only lacks the listener that coordsvc uses.
 func (p *Partition) LacksLeader(e *Evidence) bool {
 	if p.Leader == kafkawire.NoNode {
 		return !p.Hidden
@@ -82,13 +83,14 @@ func (p *Partition) SilentFollowers(e *Evidence) Nodes {
 	})
 }
 
-// Blocking returns the silent followers that are dead as far as anybody can tell. A commit waits for every in-sync replica.
+// Blocking returns the silent followers that block commits, because a commit waits for every in-sync replica. A silent
+// follower counts only if it also lags behind the controller quorum, or if the cluster is frozen.
 func (p *Partition) Blocking(e *Evidence) Nodes {
 	return p.SilentFollowers(e).Where(func(node int32) bool { return e.Frozen || e.Behind.Has(node) })
 }
 
-// onFailedDisks returns the offline replicas of running brokers. With ZooKeeper, Metadata may still have the list of a
-// moment at which the broker was down, but not if the replica is back in sync.
+// onFailedDisks returns the replicas that are offline although their brokers are running. With ZooKeeper, the list of
+// offline replicas can be left over from when a broker was down, so a replica that is back in sync doesn't count.
 func (p *Partition) onFailedDisks(running []int32) (nodes []int32) {
 	for _, node := range p.Offline {
 		works := p.Leader != kafkawire.NoNode && slices.Contains(p.InSync, node)
@@ -104,7 +106,7 @@ func DiskProblem(nodes []int32) string {
 	return english.Brokers(nodes) + english.Form(len(nodes), " is up, but one of its log directories has", " are up, but a log directory of each has") + " failed"
 }
 
-// DiskAdvice returns the remedy for DiskProblem.
+// DiskAdvice returns the advice that goes with DiskProblem.
 func DiskAdvice(nodes []int32) string {
 	return "Check the server log of " + english.Brokers(nodes) + " to see which disk failed. Repair the disk, and restart " + english.Form(len(nodes), "the broker", "one broker at a time") +
 		". If any partition is offline, don't wipe the disk, because it may hold that partition's only complete copy."
@@ -115,13 +117,13 @@ func NotServedProblem(leaders []int32, names string) string {
 	return english.Brokers(leaders) + english.Form(len(leaders), " is rejecting requests for ", " are rejecting requests for ") + names + english.Form(len(leaders), " that it leads", " that they lead")
 }
 
-// NotServedAdvice returns the remedy for NotServedProblem. count is the number of partitions.
+// NotServedAdvice returns the advice that goes with NotServedProblem. count is the number of partitions.
 func NotServedAdvice(leaders []int32, count int) string {
 	return "Search the server log of " + english.Brokers(leaders) + " for errors about " + english.Form(count, "this partition", "these partitions") +
 		". If you find any, fix the cause and restart the broker."
 }
 
-// ListenerAdvice returns the remedy for brokers that don't advertise the listener that coordsvc uses.
+// ListenerAdvice returns the advice for brokers that don't advertise the listener that coordsvc uses.
 func ListenerAdvice(nodes []int32) string {
 	return "Configure " + english.Brokers(nodes) + " with the listener that coordsvc uses, or point coordsvc at a listener that every broker has."
 }

@@ -34,5 +34,5 @@ func (n Nodes) Where(keep func(node int32) bool) (kept Nodes) {
 	return kept
 }
 
-// Without returns the nodes that are not among the others.
+// Without returns the nodes of n that are not in others.
 func (n Nodes) Without(others []int32) Nodes { return without(n, others) }

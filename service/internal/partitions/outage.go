@@ -8,7 +8,8 @@ import (
 	"github.com/coordsvc/coordsvc/internal/text/english"
 )
 
-// A Remedy is what helps a broker that fails. It must be harmless in every condition that looks the same to coordsvc.
+// A Remedy is what the operator should do about a broker that is down or silent. Different failures can look the same to
+// coordsvc, so a remedy must be harmless in all of them.
 type Remedy int
 
 // The remedies for BrokerDown come first, and then those for BrokerSilent.
@@ -23,7 +24,8 @@ const (
 	CheckHandlers
 )
 
-// remedyTexts has the advice for one broker and for several. A text that begins with "If" follows the advice to start.
+// remedyTexts holds the advice for each remedy, worded for one broker and for several. A text that begins with "If" comes
+// after a sentence such as "Start broker 3."
 var remedyTexts = []struct {
 	remedy       Remedy
 	one, several string
@@ -51,17 +53,18 @@ var remedyTexts = []struct {
 		"Check %s: if their other clients time out too, they are hung, so restart them one at a time. Otherwise check any proxy or tunnel in front of them."},
 }
 
-// An Outage has the nodes that need the operator.
+// An Outage lists the nodes that need the operator's attention.
 type Outage struct {
-	// Down and Silent are the brokers in these states.
+	// Down and Silent are the brokers in the states BrokerDown and BrokerSilent.
 	Down, Silent Nodes
 
 	cutOff      Nodes
-	controllers Nodes // dedicated voters that the quorum has lost
+	controllers Nodes // dedicated controllers that are voters, and are down or lagging
 	evidence    *Evidence
 }
 
-// Outage returns the nodes that fail. The ignored ones are known to be lost, so nobody should try to start them.
+// Outage returns the nodes that are failing. It leaves out the ignored nodes, unless they are silent, because the
+// operator knows that they are lost and should not be told to start them.
 func (e *Evidence) Outage(ignored []int32) Outage {
 	isLostController := func(node int32) bool { return e.Behind.Has(node) && e.Broker(node).State == BrokerUp }
 	return Outage{
@@ -74,7 +77,7 @@ func (e *Evidence) Outage(ignored []int32) Outage {
 }
 
 // Advice returns the steps that end the outage, in the order in which they work, or "" if nothing fails. Every answer
-// takes them from here, so that they all agree.
+// takes its steps from here, so that all commands agree.
 //
 // The quorum or ZooKeeper comes first, because a broker can't start without it. A restart comes last, because the
 // cluster may be unable to spare another node.
@@ -100,7 +103,8 @@ func (o Outage) Advice() string {
 // CoversAll reports whether Advice also has the steps for the lost controllers and for the brokers that are cut off.
 func (o Outage) CoversAll() bool { return !o.evidence.Frozen && o.Silent != nil }
 
-// adviceWithoutQuorum begins with the controllers, unless a failing broker is known to be a voter itself.
+// adviceWithoutQuorum returns the advice for a cluster whose controller quorum is down. It begins with the controllers,
+// unless a failing broker is known to be a voter itself.
 func (o Outage) adviceWithoutQuorum() string {
 	failing := NodesOf(o.Down, o.Silent)
 	voters := failing.Where(o.evidence.Voters.Has)
@@ -117,7 +121,7 @@ func (o Outage) adviceWithoutQuorum() string {
 	return sequence(first, "Once the quorum is back,", o.repairs(failing.Without(voters)))
 }
 
-// repairs returns the remedies of the brokers, with the starts before the restarts.
+// repairs returns the advice for the remedies of the given brokers. Starting a broker comes before restarting one.
 func (o Outage) repairs(brokers Nodes) string {
 	var steps []string
 	if stopped := o.evidence.Stopped(brokers.Where(o.Down.Has)); stopped != nil {
@@ -132,7 +136,8 @@ func (o Outage) repairs(brokers Nodes) string {
 	return strings.Join(steps, " ")
 }
 
-// Before puts the steps of the outage before advice that may restart a broker.
+// Before returns the advice for the outage, followed by the given advice. Use it for advice that may restart a broker,
+// which is safe only after the outage has ended.
 func (o Outage) Before(advice string) string { return sequence(o.Advice(), "After that,", advice) }
 
 // sequence joins two pieces of advice, of which either may be empty. The words in link go before the second one.
@@ -143,7 +148,8 @@ func sequence(first, link, second string) string {
 	return first + " " + link + " " + strings.ToLower(second[:1]) + second[1:]
 }
 
-// Stopped returns the brokers that are down without those that are starting. Only they can be started, or be lost.
+// Stopped returns the brokers in down, except for those that are starting. Advice to start or replace a broker makes
+// sense only for the stopped brokers.
 func (e *Evidence) Stopped(down []int32) Nodes {
 	return NodesOf(down).Where(func(node int32) bool { return !e.Broker(node).IsStarting() })
 }
@@ -166,11 +172,11 @@ func (e *Evidence) HasStarting(nodes []int32) bool {
 	return slices.ContainsFunc(nodes, func(node int32) bool { return e.Broker(node).IsStarting() })
 }
 
-// HearsAll reports whether all the brokers keep up with the quorum. If the other brokers omit such a broker, they have
-// probably not learned yet that it was unfenced.
+// HearsAll reports whether all the given brokers keep up with the controller quorum. If other brokers don't list such a
+// broker, they probably haven't learned yet that it was unfenced.
 func (e *Evidence) HearsAll(nodes []int32) bool { return NodesOf(nodes).Without(e.Current) == nil }
 
-// CutOffClause returns "broker 3 is cut off from the controllers".
+// CutOffClause returns a clause such as "broker 3 is cut off from the controllers".
 func (e *Evidence) CutOffClause(nodes []int32) string {
 	if e.HearsAll(nodes) {
 		return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " missing from the other brokers' metadata"
@@ -178,7 +184,7 @@ func (e *Evidence) CutOffClause(nodes []int32) string {
 	return english.Brokers(nodes) + english.Form(len(nodes), " is", " are") + " cut off from the controllers"
 }
 
-// CutOffAdvice returns the remedy for CutOffClause.
+// CutOffAdvice returns the advice that goes with CutOffClause.
 func (e *Evidence) CutOffAdvice(nodes []int32) string {
 	network := "the network between " + english.Brokers(nodes) + " and the controllers."
 	if e.HearsAll(nodes) {
@@ -187,7 +193,8 @@ func (e *Evidence) CutOffAdvice(nodes []int32) string {
 	return "Check " + network
 }
 
-// FrozenClause says what has frozen the cluster.
+// FrozenClause returns a clause that says whether ZooKeeper or the controller quorum is down. Use it only if e.Frozen is
+// set.
 func (e *Evidence) FrozenClause() string {
 	if e.ZooKeeperDown {
 		return "ZooKeeper is probably down"

@@ -2,8 +2,16 @@
 // transactional ids and share partitions. Every key lives in one partition of such
 // a topic, and the leader of this partition coordinates the key.
 //
-// The package is pure: it computes the partition of a key, reads the partitions from a Metadata response, judges their
-// health and that of the brokers, and predicts what happens to them if brokers stop.
+// The package does no I/O. It computes the partition of a key, reads partitions from a Metadata response, judges the
+// health of partitions and brokers, and predicts what happens if brokers stop. It uses these terms:
+//
+//   - Evidence is what one call has observed of the brokers and controllers, as opposed to what Metadata claims.
+//   - The health of a partition says whether its keys work right now.
+//   - The fate of a partition is what would happen to it if certain brokers stopped.
+//   - A remedy is what the operator should do about a failing broker, such as starting or restarting it.
+//   - A broker fails if it is known to be down or silent. A silent broker doesn't respond, although Kafka lists it.
+//   - A cluster is frozen while its controller quorum or ZooKeeper is down, because no leader or ISR can change then.
+//   - The quorum hears a broker as long as the broker keeps up with the quorum's metadata log.
 package partitions
 
 import (
@@ -18,27 +26,28 @@ type Partition struct {
 	Index int32
 	// Leader is [kafkawire.NoNode] if no leader is visible.
 	Leader int32
-	// Hidden reports that a leader exists, but lacks the listener of our connection.
-	// Metadata then does not name it.
+	// Hidden reports that the partition has a leader, but that Metadata doesn't name it, because the leader lacks the
+	// listener that coordsvc uses.
 	Hidden bool
 	// Replicas are in assignment order: Kafka prefers the first one as leader.
 	Replicas []int32
 	InSync   []int32
-	// Offline are replicas that are down or, with KRaft, lack the listener of our
-	// connection.
+	// Offline are the replicas that are down. With KRaft, they also include replicas whose brokers lack the listener that
+	// coordsvc uses.
 	Offline []int32
-	// OnFailedDisk are the offline replicas whose brokers run. Their log directory has failed.
+	// OnFailedDisk are the replicas that are offline although their brokers are running, which means that their log
+	// directory has failed.
 	OnFailedDisk []int32
 
 	release Release
 }
 
-// A Release has the traits of a release of Kafka that decide how to read its partitions.
+// A Release holds the differences between Kafka versions that matter for interpreting a partition.
 type Release struct {
-	// Metadata is the version of the response.
+	// Metadata is the API version of the Metadata response.
 	Metadata kafkawire.Version
-	// CapsMinInSync reports that Kafka never requires more in-sync replicas than a partition has
-	// replicas. Brokers before 3.7 do.
+	// CapsMinInSync reports that Kafka caps min.insync.replicas at a partition's number of replicas. Brokers before 3.7
+	// don't.
 	CapsMinInSync bool
 }
 
@@ -56,14 +65,14 @@ func Read(m *kafkawire.MetadataResponse, r Release, topic string) (list []Partit
 	return list, m.Topics[i].ErrorCode
 }
 
-// A Reader reads the partitions of one Metadata response, which lists the Running brokers.
+// A Reader reads the partitions of one Metadata response. Running are the brokers which that response lists.
 type Reader struct {
 	Release
 
 	Running []int32
 }
 
-// Read returns one partition.
+// Read converts one partition of the response.
 func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 	p := Partition{Index: m.Partition, Leader: m.Leader, Replicas: m.Replicas, InSync: m.ISR, Offline: m.OfflineReplicas, release: r.Release}
 	if p.Leader < 0 {
@@ -74,7 +83,8 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 		p.Offline = without(m.Replicas, r.Running)
 	}
 	if p.Leader == kafkawire.NoNode && m.ErrorCode == kafkawire.ErrListenerNotFound {
-		// Brokers from 2.0 to 2.6 return this code for a dead leader, too. They all speak versions below 10.
+		// Kafka 2.0 to 2.6 returns this code for a dead leader too. Those brokers support only Metadata versions below
+		// 10, so in these versions the leader counts as hidden only if an in-sync replica is online.
 		p.Hidden = r.Metadata >= 10 || len(without(p.InSync, p.Offline)) > 0
 	}
 	p.OnFailedDisk = p.onFailedDisks(r.Running)
@@ -83,14 +93,14 @@ func (r *Reader) Read(m *kafkawire.MetadataPartition) Partition {
 
 // electable returns the in-sync replicas in the order in which Kafka elects them.
 func (p *Partition) electable() []int32 {
-	if p.release.Metadata == 0 || p.OrderUnknown() { // only brokers before 0.10 speak nothing higher than v0
+	if p.release.Metadata == 0 || p.OrderUnknown() { // v0 means Kafka before 0.10, which elects in ISR order
 		return p.InSync
 	}
 	return both(p.Replicas, p.InSync)
 }
 
-// OrderUnknown reports that the next leader is a guess. Kafka 0.10 elects in the order of the assignment, but its Metadata
-// loses this order (KAFKA-5329). The in-sync replicas have it until one of them falls behind.
+// OrderUnknown reports whether the next leader can only be guessed. Kafka 0.10 elects leaders in assignment order, but
+// its Metadata response loses that order (KAFKA-5329). The ISR keeps the order only until a replica falls behind.
 func (p *Partition) OrderUnknown() bool { return p.release.Metadata == 1 || p.release.Metadata == 2 }
 
 func nodes(brokers []kafkawire.MetadataBroker) []int32 {
@@ -113,7 +123,7 @@ const (
 	// sync to store anything. The coordinator then returns errors for offset commits.
 	CommitsFail
 	// NoCoordinator means that no broker can lead the partition, or that the next
-	// leader lacks the listener of our connection.
+	// leader lacks the listener that coordsvc uses.
 	NoCoordinator
 )
 
@@ -121,9 +131,9 @@ const (
 // have stopped together. The leader is [kafkawire.NoNode] if there is none or if it is
 // not known. minInSync is the topic's min.insync.replicas, or 0 if it is not known.
 //
-// The result is exact for the state that Metadata shows, if the cluster has a
-// controller and the order is not unknown. It assumes that no unclean election happens.
-// Answers show [Partition.IfStoppedNow], which also holds without a controller.
+// The result is exact for the state that Metadata shows, provided that the cluster has a controller and
+// [Partition.OrderUnknown] is false. It assumes that no unclean election happens. What coordsvc shows to users comes from
+// [Partition.IfStoppedNow], which is also right without a controller.
 func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, fate Fate) {
 	if p.Leader == kafkawire.NoNode {
 		return kafkawire.NoNode, NoCoordinator
@@ -145,7 +155,8 @@ func (p *Partition) IfStopped(stopping []int32, minInSync int32) (leader int32, 
 	return leader, fate
 }
 
-// IfStoppedNow is like IfStopped, but allows for a cluster without a quorum, in which no leader moves and no ISR shrinks.
+// IfStoppedNow is like IfStopped, but also handles a frozen cluster (see [Evidence.Frozen]), in which no leader moves and
+// no ISR shrinks.
 func (p *Partition) IfStoppedNow(stopping []int32, minInSync int32, e *Evidence) (leader int32, fate Fate) {
 	switch {
 	case !e.Frozen:
@@ -172,9 +183,9 @@ func (p *Partition) Hosts(brokers []int32) bool { return len(both(p.Replicas, br
 // Lagging returns the replicas that are not in sync.
 func (p *Partition) Lagging() []int32 { return without(p.Replicas, p.InSync) }
 
-// ToStart returns the brokers that can lead a partition without a leader once they run:
-// the in-sync replicas that are offline. From Kafka 4.1 on, no replica is in sync after the
-// last one has stopped. Then it returns all replicas that are offline, of which only some may be complete.
+// ToStart returns the brokers to start so that a leaderless partition gets a leader again. Normally these are the in-sync
+// replicas that are offline. From Kafka 4.1 on, the ISR is empty after its last replica has stopped. ToStart then returns
+// all offline replicas, although only some of them may have all records.
 func (p *Partition) ToStart() []int32 {
 	if offline := both(p.InSync, p.Offline); len(offline) > 0 {
 		return offline

@@ -2,13 +2,13 @@ package partitions
 
 import "github.com/coordsvc/coordsvc/internal/text/english"
 
-// Messages give the web address of the manual, because most users have no clone.
+// Messages link to the manual on the web, because most users don't have a clone of the repository.
 const (
 	repairs     = "https://github.com/coordsvc/coordsvc/blob/main/docs/repairs.md"
 	quorumPage  = repairs + "#restore-the-quorum-first"
 	replacePage = repairs + "#replace-a-permanently-lost-broker"
 	diskPage    = repairs + "#if-the-disk-is-dead"
-	// ResizePage has the repair after partitions were added to an internal topic.
+	// ResizePage describes the repair after partitions were added to an internal topic.
 	ResizePage = repairs + "#partitions-were-added-to-an-internal-topic"
 	// OneReplicaAdvice points to the repair for a partition of an internal topic that has one replica.
 	OneReplicaAdvice = "To add replicas, see " + repairs + "#add-replicas-to-an-internal-topic."
@@ -41,7 +41,8 @@ func (l Loss) Condition() string {
 	return "If " + english.Brokers(l.Brokers) + l.form(" is", " are") + " permanently lost"
 }
 
-// Repair returns the advice that follows Condition. No repair works without a controller, so that comes first.
+// Repair returns the advice that follows Condition. No repair works without a controller, so if the controller quorum or
+// ZooKeeper is down, the advice is to restore that first.
 func (l Loss) Repair(e *Evidence) string {
 	if e.ZooKeeperDown {
 		return "Restore ZooKeeper first, because no repair works without it. See " + quorumPage + "."

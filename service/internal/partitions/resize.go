@@ -2,10 +2,11 @@ package partitions
 
 import "github.com/coordsvc/coordsvc/kafkawire"
 
-// This file has the words for an internal topic whose number of partitions has changed while the brokers ran. They
-// must be the same in explanations and verdicts.
+// This file has the messages about an internal topic whose partition count changed while the brokers were running.
+// Explanations and verdicts share them, so that both say the same.
 
-// RestartCost returns a clause that says what a restart of the brokers does to the keys of such a topic.
+// RestartCost returns a clause that says what a broker restart does to the keys of an internal topic whose partition
+// count has changed.
 func RestartCost(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
@@ -17,7 +18,8 @@ func RestartCost(t kafkawire.KeyType) string {
 	}
 }
 
-// ResizeAdvice returns the steps that keep as much as possible of the keys of such a topic.
+// ResizeAdvice returns the steps that lose as little state as possible after the partition count of an internal topic has
+// changed.
 func ResizeAdvice(t kafkawire.KeyType) string {
 	switch t {
 	case kafkawire.KeyTypeTransaction:
@@ -30,7 +32,7 @@ func ResizeAdvice(t kafkawire.KeyType) string {
 	}
 }
 
-// ResizeManual and ResizeDoubt go with ResizeAdvice.
+// These sentences follow ResizeAdvice. ResizeManual links to the repair, and ResizeDoubt explains a possible false alarm.
 const (
 	ResizeManual = "The steps of the repair are at " + ResizePage + "."
 	ResizeDoubt  = "A proxy that adds a prefix to group ids or transactional ids can also make it look as if partitions were added. If you use such a proxy and nobody has added partitions, there is nothing to fix."
