@@ -6,18 +6,18 @@ import (
 	"sync"
 )
 
-// A call has the memory that one call of the API uses: its own, and that of shared results. A nil call
-// counts nothing.
+// A call tracks the memory that one API call uses, both for its own responses and for the results of shared reads.
+// Outside of an API call the *call is nil, and tracks nothing.
 type call struct {
 	Account
 	cancel context.CancelFunc
 
 	mu      sync.Mutex
-	held    map[any]use // nil after the end
+	held    map[any]use // the shared results that the call is using; nil after the call has ended
 	refusal *MemoryError
 }
 
-// A use is the part of one call in a shared result.
+// A use is one call's reference to the result of a shared read. leave gives it up.
 type use struct {
 	*Account
 	leave func()
@@ -28,9 +28,9 @@ type (
 	optionalKey struct{}
 )
 
-// BeginCall returns the context for one call. Its requests yield to lookups, and their responses count until end.
-// If a response does not fit into the memory, the context ends, and end returns why. The result of the call is
-// then worthless.
+// BeginCall returns the context for one call. The call's requests give way to lookups, and their responses count against
+// the limit until the caller calls end. If a response does not fit, the context is canceled and end returns the error.
+// The caller must then discard the call's result.
 func (m *Memory) BeginCall(ctx context.Context) (_ context.Context, end func() *MemoryError) {
 	c := &call{Account: Account{memory: m}, held: map[any]use{}}
 	ctx, c.cancel = context.WithCancel(c.Yielding(context.WithValue(ctx, callKey{}, c)))
@@ -54,13 +54,14 @@ func callOf(ctx context.Context) *call {
 	return c
 }
 
-// Optional returns a context for reads that the call can do without.
+// Optional returns a context for reads that the call can do without. If their responses don't fit into memory, only these
+// reads fail, and the call goes on.
 func Optional(ctx context.Context) context.Context {
 	return context.WithValue(ctx, optionalKey{}, true)
 }
 
-// hold keeps one result of a read until the end of the call, instead of the previous one. It reports false
-// if there is no call that could keep it.
+// hold keeps the result of a shared read until the call ends, and releases any earlier result that the call holds for the
+// same read. It returns false if c is nil or has ended, and the caller must then release the result itself.
 func (c *call) hold(read any, u use) bool {
 	if c == nil {
 		return false
@@ -77,7 +78,8 @@ func (c *call) hold(read any, u use) bool {
 	return true
 }
 
-// Reserve counts memory that the call of ctx allocates itself. An error ends the call.
+// Reserve charges the call in ctx for memory that the call allocates itself. If the memory is not available, Reserve
+// returns an error, and cancels the call unless ctx is [Optional].
 func Reserve(ctx context.Context, bytes int64) error {
 	c := callOf(ctx)
 	if c == nil {
@@ -90,7 +92,8 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// refuse ends the call because more memory was not free, unless the call can do without the request of ctx.
+// refuse cancels the call because the memory that it needs is not available. It does nothing if the request of ctx is
+// optional or has already been canceled.
 func (c *call) refuse(ctx context.Context, more *MemoryError) {
 	isOptional := ctx.Value(optionalKey{}) != nil
 	isAbandoned := errors.Is(ctx.Err(), context.Canceled) // such as the slower of two hedged requests
@@ -109,7 +112,8 @@ func (c *call) refuse(ctx context.Context, more *MemoryError) {
 		own += u.size()
 	}
 
-	// Other calls change the order of this call's reads, and thus its peak. So the sum counts only if the call is alone.
+	// Add what the call already holds to its need only if no other call holds memory. Concurrent calls change the order
+	// of this call's reads, and thus its peak, so the sum would be misleading.
 	c.refusal = &MemoryError{Need: more.Need, Max: more.Max}
 	if own >= more.held {
 		c.refusal.Need += own

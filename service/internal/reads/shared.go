@@ -9,99 +9,104 @@ import (
 	"github.com/coordsvc/coordsvc/internal/waits"
 )
 
-// Shared makes concurrent calls share a read, because the groups of a busy broker and the topics of
-// a large cluster have megabytes and take seconds. It runs one read for each ID at a time. A call
-// never gets a result that was requested before the call began.
+// Shared lets concurrent calls share a read. That is worthwhile because listing the groups of a busy broker, or the
+// topics of a large cluster, returns megabytes and takes seconds. Only one read runs at a time for each ID. A call never
+// gets a result that was requested before the call began.
 type Shared[ID comparable, T any] struct {
 	memory *Memory
-	// apart reads for the other calls while lists hold large results. If a broker hangs, lists hold the
-	// results of the other brokers until their timeout, and a verdict must not wait for that.
-	apart *Shared[ID, T]
+	// bypass serves the other calls while list calls (see ForList) are holding large results. If one broker hangs, a list
+	// call holds the results of the other brokers until it times out, and a verdict must not wait that long.
+	bypass *Shared[ID, T]
 
-	mu      sync.Mutex
-	pending map[ID]*sharedRead[T] // not requested yet, so every call may join
-	latest  map[ID]*sharedRead[T] // requested last: calls that began before that may join
-	running map[ID]chan struct{}  // a message ends the linger
-	inUse   map[ID]chan struct{}  // has an element for each large result that calls use
-	listed  map[ID]int            // the number of these results that lists use
+	mu        sync.Mutex
+	pending   map[ID]*sharedRead[T] // the read that has not started yet, which any call may join
+	latest    map[ID]*sharedRead[T] // the read that started last, which only calls that began before it may join
+	running   map[ID]chan struct{}  // set while run is active for the ID; a send starts the pending read early
+	slots     map[ID]chan struct{}  // a semaphore with one element per running read or large result in use
+	listSlots map[ID]int            // the number of slots that hold results for list calls
 }
 
 type sharedRead[T any] struct {
 	requested time.Time     // guarded by Shared.mu
-	read      Reader[T]     // of the call that joined last, because it knows most
+	read      Reader[T]     // from the call that joined last, whose information is the most recent
 	done      chan struct{} // closed when the result is set
 	value     T
 	err       error
-	users     int // calls, and the reader until it is done; guarded by Shared.mu
+	users     int // the calls that use the read, plus one until it has finished; guarded by Shared.mu
 	account   Account
 	waits     waits.Record
-	forList   bool // a list has joined before the request
-	large     bool // it has an element in Shared.inUse
+	forList   bool // a list call joined before the read started
+	large     bool // the result is large, so it keeps its element in Shared.slots
 }
 
-// NewShared returns a Shared whose results count for m.
+// NewShared returns a Shared whose results are charged to m.
 func NewShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
 	s := newShared[ID, T](m)
-	s.apart = newShared[ID, T](m)
+	s.bypass = newShared[ID, T](m)
 	return s
 }
 
 func newShared[ID comparable, T any](m *Memory) *Shared[ID, T] {
 	return &Shared[ID, T]{
-		memory:  m,
-		pending: map[ID]*sharedRead[T]{},
-		latest:  map[ID]*sharedRead[T]{},
-		running: map[ID]chan struct{}{},
-		inUse:   map[ID]chan struct{}{},
-		listed:  map[ID]int{},
+		memory:    m,
+		pending:   map[ID]*sharedRead[T]{},
+		latest:    map[ID]*sharedRead[T]{},
+		running:   map[ID]chan struct{}{},
+		slots:     map[ID]chan struct{}{},
+		listSlots: map[ID]int{},
 	}
 }
 
-// Timeout bounds one read, whoever waits for it.
+// Timeout limits one shared read, regardless of the deadlines of the calls that are waiting for it.
 const Timeout = 30 * time.Second
 
 const (
-	// linger is the time for which a request waits for further calls to share it. Ten
-	// commands that a script starts together arrive within this time.
+	// linger is how long a read waits for more calls to join before it starts. Ten commands that a script starts together
+	// arrive within this time.
 	linger = 50 * time.Millisecond
-	// keepFor is how long a result remains for calls that began before its request and are
-	// still reading the partitions.
+	// keepFor is how long a finished result stays available. It serves calls that began before the read started, but were
+	// still busy reading the partitions.
 	keepFor = 5 * time.Second
 
-	// Calls that begin at different times get different results of the same read. If a silent broker delays
-	// these calls, their results pile up in memory. So a read waits while calls use maxLargeResults large
-	// results of it, or one if memory is tight. The calls that arrive meanwhile share that read.
+	// Calls that begin at different times need separate results for the same ID. If a silent broker delays these calls,
+	// their results pile up in memory. So a new read waits while maxLargeResults large results for its ID are in use, or
+	// just one if memory is tight. All calls that arrive in the meantime share that read.
 	maxLargeResults = 2
 	largeResult     = 1 << 20 // bytes
 )
 
-// A Reader sends the requests of a read. Several calls may wait for the result, so ctx is not the context of one of
-// them. The responses count for the account.
+// A Reader sends the requests of a shared read. Several calls may be waiting for the result, so ctx doesn't belong to any
+// of them. The responses are charged to the account a.
 type Reader[T any] func(ctx context.Context, a *Account) (T, error)
 
 type noLingerKey struct{}
 
-// WithoutLinger returns a context whose calls do not wait for others to share a request.
+// WithoutLinger returns a context in which a shared read starts at once, instead of waiting briefly for more calls to
+// join.
 func WithoutLinger(ctx context.Context) context.Context {
 	return context.WithValue(ctx, noLingerKey{}, true)
 }
 
 type listKey struct{}
 
-// ForList returns the context for a call that only lists or counts. Other calls do not wait for its results to be freed.
+// ForList marks ctx as belonging to a list call, which is a call that only lists or counts. Other calls never wait for a
+// list call to free its large results.
 func ForList(ctx context.Context) context.Context { return context.WithValue(ctx, listKey{}, true) }
 
-// Get returns a result that was requested after a call began, with read if there is none yet.
-// Several calls may get it, so none may change it.
+// Get returns a result for id that was requested after began, the time at which the call began. If there is no such
+// result yet, it joins or starts a read that uses the function read. Several calls may get the same value, so they must
+// not modify it.
 func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Reader[T]) (value T, err error) {
 	type resultID struct {
 		of *Shared[ID, T]
 		id ID
 	}
+
 	isList := ctx.Value(listKey{}) != nil
 	if !isList && s.heldByLists(id) {
-		return s.apart.Get(ctx, id, began, read)
+		return s.bypass.Get(ctx, id, began, read)
 	}
+
 	r := s.join(id, began, isList, read)
 	if leave := func() { s.leave(id, r) }; !callOf(ctx).hold(resultID{s, id}, use{&r.account, leave}) {
 		defer leave()
@@ -109,6 +114,7 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 	if ctx.Value(noLingerKey{}) != nil {
 		s.endLinger(id, r)
 	}
+
 	defer r.noteWait(ctx, time.Now())
 	select {
 	case <-r.done:
@@ -118,14 +124,15 @@ func (s *Shared[ID, T]) Get(ctx context.Context, id ID, began time.Time, read Re
 			err = &MemoryError{Max: s.memory.max}
 		}
 	}
+
 	if refusal, ok := errors.AsType[*MemoryError](err); ok {
 		callOf(ctx).refuse(ctx, refusal)
 	}
 	return value, err
 }
 
-// noteWait records how long a call has waited for the read. If the read itself mostly waited for one thing, the call
-// names that.
+// noteWait records how long a call has waited for the read. If the read spent at least half of that time waiting for one
+// thing, that thing is recorded as the cause. Otherwise the cause is the shared read itself.
 func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	took := time.Since(since)
 	w := r.waits.Longest()
@@ -136,7 +143,8 @@ func (r *sharedRead[T]) noteWait(ctx context.Context, since time.Time) {
 	waits.Of(ctx).Add(w)
 }
 
-// leave ends one use of a result. After the last one, a result that counts for the memory is gone.
+// leave ends one use of a result. After the last use, it frees the result's memory, and no further call can get the
+// result. A result that is charged no memory stays available until forget drops it.
 func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,20 +156,21 @@ func (s *Shared[ID, T]) leave(id ID, r *sharedRead[T]) {
 	}
 	r.account.Release()
 	if r.large {
-		<-s.inUse[id]
+		<-s.slots[id]
 	}
 	if r.large && r.forList {
-		s.listed[id]--
+		s.listSlots[id]--
 	}
 }
 
 func (s *Shared[ID, T]) heldByLists(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.listed[id] > 0
+	return s.listSlots[id] > 0
 }
 
-// waitsForMemory reports whether r has not begun only because calls use earlier results.
+// waitsForMemory reports whether the only reason why r has not started is that calls are still using earlier large
+// results.
 func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -172,12 +181,15 @@ func (s *Shared[ID, T]) waitsForMemory(id ID, r *sharedRead[T]) bool {
 			return false
 		}
 	}
-	return s.pending[id] == r && len(s.inUse[id]) == maxLargeResults
+	return s.pending[id] == r && len(s.slots[id]) == maxLargeResults
 }
 
+// join adds a call to a read that satisfies it: the latest read if that started after began, or else the pending read,
+// which join creates if there is none.
 func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if latest := s.latest[id]; latest != nil && latest.requested.After(began) {
 		latest.users++
 		return latest
@@ -188,14 +200,15 @@ func (s *Shared[ID, T]) join(id ID, began time.Time, isList bool, read Reader[T]
 		r.read = read
 		return r
 	}
+
 	r := &sharedRead[T]{done: make(chan struct{}), users: 2, read: read, forList: isList, account: Account{memory: s.memory}}
 	s.pending[id] = r
-	if s.inUse[id] == nil {
-		s.inUse[id] = make(chan struct{}, maxLargeResults)
+	if s.slots[id] == nil {
+		s.slots[id] = make(chan struct{}, maxLargeResults)
 	}
 	if s.running[id] == nil {
 		s.running[id] = make(chan struct{}, 1)
-		go s.run(id, s.running[id], s.inUse[id])
+		go s.run(id, s.running[id], s.slots[id])
 	}
 	return r
 }
@@ -208,30 +221,34 @@ func (s *Shared[ID, T]) endLinger(id ID, r *sharedRead[T]) {
 	}
 }
 
-// run reads until no call waits.
-func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}) {
+// run performs the reads for one ID, one after another, until no read is pending.
+func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, slots chan struct{}) {
 	for {
 		select {
 		case <-time.After(linger):
 		case <-now:
 		}
-		if !s.isWanted(id) {
+		if !s.keepRunning(id) {
 			return
 		}
-		inUse <- struct{}{}
-		if s.memory.isTight() { // wait for the other place, too
-			inUse <- struct{}{}
-			<-inUse
+
+		slots <- struct{}{}
+		if s.memory.isTight() { // also wait until the other slot is free
+			slots <- struct{}{}
+			<-slots
 		}
-		r := s.next(id)
+
+		r := s.startPending(id)
 		ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 		r.value, r.err = r.read(r.account.Yielding(waits.With(ctx, &r.waits)), &r.account)
-		r.read = nil // the result remains for a while, and must not keep all that its reader refers to
+		r.read = nil // r outlives the read, and must not keep alive what the function has captured
 		cancel()
-		s.weigh(id, r)
+
+		s.freeSlotIfSmall(id, r)
 		s.leave(id, r)
 		close(r.done)
-		requested := r.requested // a timer with r would keep each result in memory, not only the latest
+
+		requested := r.requested // if the timer captured r, it would keep every result in memory for keepFor
 		if r.err != nil {
 			s.forget(id, requested) // another attempt may succeed
 		} else {
@@ -240,21 +257,22 @@ func (s *Shared[ID, T]) run(id ID, now <-chan struct{}, inUse chan struct{}) {
 	}
 }
 
-// weigh frees the place of a finished read, unless its result is large.
-func (s *Shared[ID, T]) weigh(id ID, r *sharedRead[T]) {
+// freeSlotIfSmall frees the slot of a finished read, unless its result is large. A large result keeps its slot until its
+// last user leaves.
+func (s *Shared[ID, T]) freeSlotIfSmall(id ID, r *sharedRead[T]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r.large = r.account.size() > largeResult
 	switch {
 	case !r.large:
-		<-s.inUse[id]
+		<-s.slots[id]
 	case r.forList:
-		s.listed[id]++
+		s.listSlots[id]++
 	}
 }
 
-// isWanted reports whether a read is pending. If none is, the caller must stop running.
-func (s *Shared[ID, T]) isWanted(id ID) bool {
+// keepRunning reports whether a read is pending. If none is, it unregisters the goroutine in run, which must then return.
+func (s *Shared[ID, T]) keepRunning(id ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pending[id] == nil {
@@ -263,8 +281,8 @@ func (s *Shared[ID, T]) isWanted(id ID) bool {
 	return s.pending[id] != nil
 }
 
-// next returns the pending read, which begins now.
-func (s *Shared[ID, T]) next(id ID) *sharedRead[T] {
+// startPending marks the pending read as started now, and returns it.
+func (s *Shared[ID, T]) startPending(id ID) *sharedRead[T] {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.pending[id]
@@ -274,7 +292,7 @@ func (s *Shared[ID, T]) next(id ID) *sharedRead[T] {
 	return r
 }
 
-// forget drops the latest result if it is still the one requested at that time.
+// forget drops the latest result for id, unless a newer read has replaced the read that started at the given time.
 func (s *Shared[ID, T]) forget(id ID, requested time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
